@@ -3,6 +3,7 @@
 import json
 import secrets
 import signal
+import time
 
 import pytest
 from botocore.exceptions import ClientError
@@ -10,7 +11,7 @@ from botocore.exceptions import ClientError
 from squorum_tests.nodes import keys
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, code_of
 
 
 def queue_at(node, name: str, **attributes: str) -> Queue:
@@ -89,6 +90,24 @@ def test_a_node_without_the_key_takes_no_message_and_loses_none(sealed_node):
     keys.use_master_keys(sealed_node, "one")
     sealed_node.start()
     assert queue.receive_one()["Body"] == "before"
+
+
+def test_a_wrong_master_key_never_seals(sealed_node):
+    queue = queue_at(sealed_node, "jobs")
+    queue.send("before")
+    assert sealed_node.stop() == 0
+    keys.use_master_keys(sealed_node, "wrong")
+    sealed_node.start()
+    # The node looks for a newer key every second.
+    time.sleep(3)
+    shown = keys.keys(sealed_node)
+    assert shown["master_key"].startswith("one/")
+    assert [node["can_open"] for node in shown["nodes"]] == [False]
+    assert code_of(queue.send) == "ServiceUnavailable"
+    keys.use_master_keys(sealed_node, "one")
+    sealed_node.process.send_signal(signal.SIGHUP)
+    keys.wait_until_sealed(sealed_node, "one")
+    assert queue.all_bodies() == ["before"]
 
 
 def test_a_new_master_key_takes_the_place_of_the_old_one(sealed_node):

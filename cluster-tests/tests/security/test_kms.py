@@ -120,21 +120,20 @@ def test_a_queue_names_a_key_of_the_service(node, service):
 class RefusingService(http.server.BaseHTTPRequestHandler):
     """Makes keys, but for a key that is named like a fault: that one is refused."""
 
-    refused_to_open: ClassVar[str | None] = None
+    # Faults of keys that were good once.
+    faults: ClassVar[dict[str, str]] = {}
 
     def do_POST(self) -> None:
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        fault = request.get("KeyId", "").partition("fault/")[2] or self.refused_to_open
-        if "CiphertextBlob" in request and base64.b64decode(request["CiphertextBlob"])[0] == 1:
-            # That of the master key.
-            fault = None
+        key = request.get("KeyId") or base64.b64decode(request["CiphertextBlob"]).decode()
+        fault = key.partition("fault/")[2] or self.faults.get(key)
         if fault:
             answer = {"__type": fault, "message": f"{fault} of the service"}
         else:
-            is_master = request.get("KeyId") == "master"
-            key = {"Plaintext": base64.b64encode(bytes(32)).decode()}
-            sealed = base64.b64encode(bytes([is_master])).decode()
-            answer = {"CiphertextBlob": sealed, **key}
+            answer = {
+                "CiphertextBlob": base64.b64encode(key.encode()).decode(),
+                "Plaintext": base64.b64encode(key.encode().ljust(32)).decode(),
+            }
         body = json.dumps(answer).encode()
         self.send_response(400 if fault else 200)
         self.send_header("Content-Length", str(len(body)))
@@ -161,7 +160,7 @@ def refusing():
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), RefusingService)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     yield server
-    RefusingService.refused_to_open = None
+    RefusingService.faults.clear()
     server.shutdown()
 
 
@@ -181,8 +180,21 @@ def test_what_the_service_says_is_passed_on(make_node, refusing):
     node.start()
     keys.wait_until_sealed(node, "kms-1")
     for fault, (code, shape, status) in FAULTS.items():
-        RefusingService.refused_to_open = fault
+        RefusingService.faults["good"] = fault
         with refused(code, f"{fault} of the service", status=status, shape=shape):
             queue.receive(wait=1)
-    RefusingService.refused_to_open = None
+    RefusingService.faults.clear()
     assert queue.receive_one()["Attributes"]["ApproximateReceiveCount"] == "1"
+
+
+def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
+    node = node_with(make_node, f"http://127.0.0.1:{refusing.server_port}", "old")
+    queue = queue_at(node, "jobs")
+    queue.send("a")
+    node.environment["SQUORUM_KMS_KEY"] = "new"
+    for faults in ({}, {"old": "DisabledException"}):
+        assert node.stop() == 0
+        RefusingService.faults.update(faults)
+        node.start()
+        keys.wait_until_sealed(node, "kms-2")
+    assert queue.receive_one()["Body"] == "a"

@@ -63,7 +63,10 @@ impl<S: Store> Resealer<S> {
         let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
         let mut sealing = sealing.unwrap_or_else(|| Record::new(Sealing::default()));
         let newest = keys.newest();
-        if sealing.value.master_key != newest && self.all_have(newest) {
+        let current = &sealing.value.master_key;
+        // A node without the current key cannot tell whether its own is newer, or just wrong.
+        let has_current = current.is_empty() || keys.names().any(|name| name == current);
+        if has_current && current != newest && self.all_have(newest) {
             sealing.value = Sealing {
                 master_key: newest.to_owned(),
                 begun_at_ms: gateway.meta.wall().0,

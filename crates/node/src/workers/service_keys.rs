@@ -1,8 +1,9 @@
 use std::time::Duration;
 
 use squorum_cluster::stopped;
-use squorum_identities::{Change, Identities, Record, RecordKey};
-use squorum_proto::identity::{ServiceKey, ServiceKeys as KeyRecords};
+use squorum_identities::{Change, Identities, IdentityError, Record, RecordKey};
+use squorum_kms::KmsError;
+use squorum_proto::identity::{Sealing, ServiceKey, ServiceKeys as KeyRecords};
 use squorum_sealing::MasterKeyRing;
 use squorum_store::Store;
 use tokio::sync::watch;
@@ -63,7 +64,7 @@ impl<S: Store> ServiceKeys<S> {
     }
 }
 
-/// In their order, as the last one seals.
+/// Opens the keys in their order, as the last one seals. The service may have retired those that seal nothing.
 async fn open<S: Store>(
     gateway: &Gateway<S>,
     service: &KeyService,
@@ -71,13 +72,26 @@ async fn open<S: Store>(
     keys: &[ServiceKey],
 ) -> Result<(), String> {
     let cluster = gateway.cluster.id.to_string();
-    for key in keys {
-        if !ring.has(&key.id) {
-            let opened = service.kms.open(&key.sealed, &cluster).await;
-            ring.add(&key.id, &opened.map_err(|error| error.to_string())?);
+    let last_opened = keys.iter().rposition(|key| ring.has(&key.id));
+    let closed = &keys[last_opened.map_or(0, |index| index + 1)..];
+    for key in closed {
+        match service.kms.open(&key.sealed, &cluster).await {
+            Ok(opened) => ring.add(&key.id, &opened),
+            Err(KmsError::Refused(_))
+                if closed.last() != Some(key) && is_in_use(gateway, key) == Ok(false) => {}
+            Err(error) => return Err(error.to_string()),
         }
     }
     Ok(())
+}
+
+/// Whether the key seals new records, or has sealed one that is still there.
+fn is_in_use<S: Store>(gateway: &Gateway<S>, key: &ServiceKey) -> Result<bool, IdentityError> {
+    let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
+    let current = sealing.map(|sealing| sealing.value.master_key);
+    let secrets = gateway.secrets_by_key(usize::MAX)?;
+    let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
+    Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
 }
 
 async fn add<S: Store>(
