@@ -92,6 +92,24 @@ def test_a_node_without_the_key_takes_no_message_and_loses_none(sealed_node):
     assert queue.receive_one()["Body"] == "before"
 
 
+def test_a_node_without_the_key_does_not_call_a_queue_empty(make_cluster):
+    """Its other partitions are empty, and say so."""
+    cluster = make_cluster()
+    for node in cluster.nodes:
+        keys.use_master_keys(node, "one")
+    cluster.start()
+    keys.wait_until_sealed(cluster.nodes[0], "one")
+    queue = queue_at(cluster.nodes[0], "jobs")
+    queue.send("a")
+    keyless = cluster.nodes[2]
+    assert keyless.stop() == 0
+    del keyless.environment["SQUORUM_MASTER_KEY_FILE"]
+    cluster.start_node(2)
+    there = Queue(client.sqs(keyless.endpoint), queue.url)
+    assert code_of(lambda: there.receive(wait=0)) == "ServiceUnavailable"
+    assert queue.receive_one(wait=10)["Attributes"]["ApproximateReceiveCount"] == "1"
+
+
 def test_a_wrong_master_key_never_seals(sealed_node):
     queue = queue_at(sealed_node, "jobs")
     queue.send("before")

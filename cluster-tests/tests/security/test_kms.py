@@ -70,11 +70,10 @@ def service():
 
 @pytest.fixture
 def node(make_node, service):
-    return node_with(make_node, service.endpoint, service.make_key())
+    return start_with(make_node(), service.endpoint, service.make_key())
 
 
-def node_with(make_node, endpoint: str, key: str):
-    node = make_node()
+def start_with(node, endpoint: str, key: str):
     node.environment |= {
         "SQUORUM_KMS_ENDPOINT": endpoint,
         "SQUORUM_KMS_KEY": key,
@@ -166,7 +165,7 @@ def refusing():
 
 @pytest.mark.fact("error.kms")
 def test_what_the_service_says_is_passed_on(make_node, refusing):
-    node = node_with(make_node, f"http://127.0.0.1:{refusing.server_port}", "master")
+    node = start_with(make_node(), f"http://127.0.0.1:{refusing.server_port}", "master")
     queue = queue_at(node, "jobs")
     for fault, (code, shape, status) in FAULTS.items():
         queue.set(KmsMasterKeyId=f"fault/{fault}")
@@ -188,7 +187,7 @@ def test_what_the_service_says_is_passed_on(make_node, refusing):
 
 
 def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
-    node = node_with(make_node, f"http://127.0.0.1:{refusing.server_port}", "old")
+    node = start_with(make_node(), f"http://127.0.0.1:{refusing.server_port}", "old")
     queue = queue_at(node, "jobs")
     queue.send("a")
     node.environment["SQUORUM_KMS_KEY"] = "new"
@@ -198,3 +197,16 @@ def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
         node.start()
         keys.wait_until_sealed(node, "kms-2")
     assert queue.receive_one()["Body"] == "a"
+
+
+def test_a_key_id_from_before_the_service_stops_no_send(own_node, refusing):
+    queue = queue_at(own_node, "jobs", KmsMasterKeyId="fault/NotFoundException")
+    assert own_node.stop() == 0
+    start_with(own_node, f"http://127.0.0.1:{refusing.server_port}", "master")
+    queue.set(VisibilityTimeout=60)
+    queue.send("a")
+    assert queue.receive_one()["Body"] == "a"
+    finding = "does not know the queue's KmsMasterKeyId"
+    assert finding in json.dumps(own_node.status()["findings"])
+    queue.set(KmsMasterKeyId="good")
+    assert finding not in json.dumps(own_node.status()["findings"])

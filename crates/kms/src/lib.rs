@@ -3,6 +3,7 @@
 //! The service makes a key and gives it twice: readable, for now, and sealed, to be stored beside what the key has
 //! sealed. Whoever may use the key there gets it readable again.
 
+mod cache;
 mod error;
 
 use std::collections::BTreeMap;
@@ -24,6 +25,7 @@ use squorum_sigv4::{Credentials, sign};
 use squorum_tls::{CertificateError, client_config};
 use tokio::time::timeout;
 
+pub use self::cache::KeyCache;
 pub use self::error::{KmsError, KmsRefusal};
 
 /// Below the time that clients wait for a send.

@@ -481,7 +481,7 @@ impl From<ServiceError> for ApiError {
             ServiceError::KeyRefused { refusal, message } => {
                 ApiError::KeyRefused { refusal, message }
             }
-            ServiceError::Unavailable { reason } => {
+            ServiceError::Unavailable { reason } | ServiceError::KeyUnavailable { reason } => {
                 tracing::debug!(reason, "service is unavailable");
                 ApiError::Unavailable
             }

@@ -28,6 +28,7 @@ pub fn certificate_finding(whose: &str, seconds_left: i64) -> Option<Finding> {
 impl<S: Store> Node<S> {
     pub(crate) fn encryption_findings(&self) -> Vec<Finding> {
         let mut findings = self.key_findings();
+        findings.extend(self.unknown_key_findings());
         findings.extend(self.plain_connection_findings());
         findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {
             let seconds_left = encryption.identity().seconds_left();
@@ -48,9 +49,20 @@ impl<S: Store> Node<S> {
             severity: Severity::Warning,
             what: format!("node {} lacks the master key {master_key}", node.node),
             why: "its clients are refused where something is to be sealed or opened".to_owned(),
-            next_step: "put the key into the file that its --master-key-file names".to_owned(),
+            next_step: "put the key into its --master-key-file, or let it reach its --kms-endpoint"
+                .to_owned(),
         };
         lacking.map(finding).collect()
+    }
+
+    fn unknown_key_findings(&self) -> impl Iterator<Item = Finding> {
+        let queues = self.gateway().queues_with_unknown_keys().into_iter();
+        queues.map(|queue| Finding {
+            severity: Severity::Info,
+            what: format!("the account's key seals the messages of {}", queue.arn()),
+            why: "the key service does not know the queue's KmsMasterKeyId".to_owned(),
+            next_step: "set KmsMasterKeyId to a key of the service, or remove it".to_owned(),
+        })
     }
 
     /// Connections of this node to others that are not encrypted although it could.

@@ -78,10 +78,9 @@ impl<S: Store> Gateway<S> {
                 place: None,
             }),
         };
-        let fifo = queue.attributes.is_fifo();
         let mut messages = Vec::with_capacity(peeked.messages.len());
         for row in peeked.messages {
-            messages.push(self.peeked_message(partition, row, fifo).await?);
+            messages.push(self.peeked_message(queue, partition, row).await?);
         }
         Ok(PeekPage {
             messages,
@@ -145,14 +144,15 @@ impl<S: Store> Gateway<S> {
 impl<S: Store> Gateway<S> {
     async fn peeked_message(
         &self,
+        queue: &QueueInfo,
         partition: PartitionId,
         row: PeekedRow,
-        fifo: bool,
     ) -> Result<PeekedMessage, ServiceError> {
-        let envelope = self.open(&row.message).await;
+        let fifo = queue.attributes.is_fifo();
+        let envelope = self.open(queue, &row.message).await;
         let envelope = envelope.map_err(|error| match error {
             OpenError::Closed(error) => error,
-            OpenError::Damaged(_) => internal(&error.to_string()),
+            damage => internal(&damage.to_string()),
         })?;
         Ok(PeekedMessage {
             id: envelope.id,

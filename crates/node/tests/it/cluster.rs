@@ -427,7 +427,7 @@ impl Client {
 pub(crate) fn entry(group: &str, body: &str) -> SendEntry {
     SendEntry {
         body: Bytes::copy_from_slice(body.as_bytes()),
-        body_md5: [0; 16],
+        body_md5: [1; 16],
         attributes: Bytes::new(),
         size_bytes: body.len(),
         delay_seconds: None,

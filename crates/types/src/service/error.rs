@@ -69,6 +69,9 @@ pub enum ServiceError {
         refusal: KeyRefusal,
         message: String,
     },
+    /// This node cannot get a key now. No other partition of the queue helps; another node or a retry may.
+    #[error("key is unavailable: {reason}")]
+    KeyUnavailable { reason: &'static str },
     /// The outcome is unknown or the node cannot serve now; the client may retry.
     #[error("service is unavailable: {reason}")]
     Unavailable { reason: &'static str },

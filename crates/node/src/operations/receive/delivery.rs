@@ -47,7 +47,7 @@ impl<S: Store> Gateway<S> {
             let Some(message) = stored.remove(&delivered.seq) else {
                 continue;
             };
-            match self.open(&message).await {
+            match self.open(queue, &message).await {
                 Ok(envelope) => {
                     let sent_at = message.sent_at;
                     let handle = ReceiptHandle {
@@ -60,12 +60,12 @@ impl<S: Store> Gateway<S> {
                         handle, &delivered, envelope, sent_at, fifo,
                     ));
                 }
+                Err(OpenError::Closed(error)) => return Err(error),
                 // It stays in flight, comes again, and ends with the dead letters: the others do not wait for it.
-                Err(error @ OpenError::Damaged(_)) => {
+                Err(error) => {
                     tracing::error!(%error, queue = %queue.name, "a message is not handed out");
                     damaged = Some(error);
                 }
-                Err(OpenError::Closed(error)) => return Err(error),
             }
         }
         if let Some(error) = damaged.filter(|_| handed_out.is_empty()) {

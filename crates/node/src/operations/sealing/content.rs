@@ -2,13 +2,17 @@ use bytes::Bytes;
 use prost::Message;
 use squorum_proto::queue::{self as proto, SealedContent};
 use squorum_queue::StoredMessage;
+use squorum_sealing::AccountKey;
 use squorum_store::Store;
-use squorum_types::service::ServiceError;
+use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId};
 use thiserror::Error;
 
 use super::SealingKey;
 use crate::operations::Gateway;
+
+/// Stands for the digest of a sealed message, which is sealed with its body.
+const NO_DIGEST: [u8; 16] = [0; 16];
 
 /// Why a message cannot be shown.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -19,6 +23,9 @@ pub(crate) enum OpenError {
     /// Nobody opens it any more.
     #[error("message {0} was changed on disk or on its way: it does not open")]
     Damaged(MessageId),
+    /// The same, where not even its id can be read.
+    #[error("the message at position {0} was changed on disk or on its way: it cannot be read")]
+    Unreadable(u64),
 }
 
 impl SealingKey {
@@ -39,7 +46,7 @@ impl SealingKey {
         MessageEnvelope {
             id: envelope.id,
             body: sealed.into(),
-            body_md5: [0; 16],
+            body_md5: NO_DIGEST,
             attributes: Bytes::new(),
             key_id: self.name.clone(),
             group_id: envelope.group_id,
@@ -51,41 +58,112 @@ impl SealingKey {
     }
 }
 
-fn malformed(error: &impl ToString) -> OpenError {
-    OpenError::Closed(ServiceError::Internal {
-        reason: error.to_string(),
-    })
-}
-
 impl<S: Store> Gateway<S> {
     /// The message as it was sent.
-    pub(crate) async fn open(&self, stored: &StoredMessage) -> Result<MessageEnvelope, OpenError> {
-        let envelope = proto::MessageEnvelope::decode(stored.envelope.clone());
-        let envelope = envelope.map_err(|error| malformed(&error))?;
-        let envelope = MessageEnvelope::try_from(envelope).map_err(|error| malformed(&error))?;
+    pub(crate) async fn open(
+        &self,
+        queue: &QueueInfo,
+        stored: &StoredMessage,
+    ) -> Result<MessageEnvelope, OpenError> {
+        let envelope = decode(stored)?;
         if envelope.key_id.is_empty() {
             return Ok(envelope);
         }
-        let key = self.opening_key(&envelope.key_id).await?;
-        let damaged = || OpenError::Damaged(envelope.id);
-        let context = context(&envelope.key_id, envelope.id);
-        let opened = key.open(&context, envelope.body.to_vec());
-        let opened = Bytes::from(opened.map_err(|_| damaged())?);
-        let content = SealedContent::decode(opened).map_err(|_| damaged())?;
-        let body_md5 = content.body_md5.as_ref().try_into();
-        Ok(MessageEnvelope {
-            body: content.body,
-            body_md5: body_md5.map_err(|_| damaged())?,
-            attributes: content.attributes,
-            key_id: String::new(),
-            deduplication_id: content.deduplication_id,
-            trace_header: content.trace_header,
-            ..envelope
-        })
+        let key = self.opening_key(queue, &envelope.key_id).await?;
+        let key = key.ok_or(OpenError::Damaged(envelope.id))?;
+        unseal(envelope, &key)
     }
+}
+
+fn decode(stored: &StoredMessage) -> Result<MessageEnvelope, OpenError> {
+    let envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
+    let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
+    let envelope = envelope.ok_or(OpenError::Unreadable(stored.seq))?;
+    // A ciphertext that has lost the name of its key is no body.
+    match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
+        true => Err(OpenError::Damaged(envelope.id)),
+        false => Ok(envelope),
+    }
+}
+
+fn unseal(envelope: MessageEnvelope, key: &AccountKey) -> Result<MessageEnvelope, OpenError> {
+    let damaged = || OpenError::Damaged(envelope.id);
+    let context = context(&envelope.key_id, envelope.id);
+    let opened = key.open(&context, envelope.body.to_vec());
+    let opened = Bytes::from(opened.map_err(|_| damaged())?);
+    let content = SealedContent::decode(opened).map_err(|_| damaged())?;
+    let body_md5 = content.body_md5.as_ref().try_into();
+    Ok(MessageEnvelope {
+        body: content.body,
+        body_md5: body_md5.map_err(|_| damaged())?,
+        attributes: content.attributes,
+        key_id: String::new(),
+        deduplication_id: content.deduplication_id,
+        trace_header: content.trace_header,
+        ..envelope
+    })
 }
 
 /// What a ciphertext belongs to. Part of the persisted format.
 fn context(key: &str, id: MessageId) -> Vec<u8> {
     [key.as_bytes(), &[0], &id.0].concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_sealing::Key;
+    use squorum_types::Timestamp;
+    use tokio::time::Instant;
+
+    use super::*;
+
+    #[test]
+    fn no_flipped_bit_gives_another_body() {
+        let key = AccountKey::new(Key::new([7; 32]));
+        let sealing = SealingKey {
+            name: "000000000000/1".to_owned(),
+            key: key.data_key([8; 16]),
+            made_at: Instant::now(),
+        };
+        let sent = MessageEnvelope {
+            id: MessageId([9; 16]),
+            body: Bytes::from_static(b"body"),
+            body_md5: [1; 16],
+            attributes: Bytes::from_static(b"attributes"),
+            key_id: String::new(),
+            group_id: "group".to_owned(),
+            deduplication_id: "id".to_owned(),
+            trace_header: "trace".to_owned(),
+            sender_id: "sender".to_owned(),
+            dead_letter_source: String::new(),
+        };
+        let open = |bytes: Vec<u8>| {
+            let envelope = decode(&StoredMessage {
+                seq: 5,
+                sent_at: Timestamp(0),
+                envelope: bytes.into(),
+            })?;
+            match envelope.key_id.is_empty() {
+                true => Ok(envelope),
+                false => unseal(envelope, &key),
+            }
+        };
+        let sealed = sealing.seal(sent.clone());
+        let ciphertext_bits = sealed.body.len() * 8;
+        let sealed = proto::MessageEnvelope::from(sealed).encode_to_vec();
+        assert_eq!(open(sealed.clone()).as_ref(), Ok(&sent));
+        let mut named = 0;
+        for bit in 0..sealed.len() * 8 {
+            let mut changed = sealed.clone();
+            changed[bit / 8] ^= 1 << (bit % 8);
+            match open(changed) {
+                Ok(opened) => {
+                    assert_eq!(opened.body, sent.body, "bit {bit}");
+                    assert_eq!(opened.attributes, sent.attributes, "bit {bit}");
+                }
+                Err(error) => named += usize::from(error == OpenError::Damaged(sent.id)),
+            }
+        }
+        assert!(named >= ciphertext_bits);
+    }
 }

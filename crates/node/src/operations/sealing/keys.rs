@@ -6,17 +6,16 @@ use parking_lot::Mutex;
 use squorum_identities::{
     Change, ChangeError, Identities, IdentityError, Record, RecordKey, RecordKind,
 };
-use squorum_kms::KmsError;
 use squorum_meta::read;
 use squorum_proto::identity::{AccountKey as KeyRecord, Sealing};
 use squorum_sealing::{AccountKey, DataKey, Key, MasterKeyRing, MasterKeys};
 use squorum_store::Store;
-use squorum_types::AccountId;
-use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
+use squorum_types::service::{QueueInfo, ServiceError};
+use squorum_types::{AccountId, Timestamp};
 use tokio::time::Instant;
 
 use super::sealed_by;
-use super::service::{KeyService, Turns, is_service_key, service_failed};
+use super::service::{KeyService, QueueKeys, is_service_key, service_failed};
 use crate::operations::{Gateway, read_error, service_error};
 
 /// Keys in memory, at most.
@@ -32,34 +31,16 @@ pub(crate) struct Sealer {
     master: Option<Arc<MasterKeyRing>>,
     pub(super) service: Option<KeyService>,
     // Held for a lookup or an insertion.
-    pub(super) known: Mutex<Known>,
-    pub(super) turns: Turns,
+    known: Mutex<Known>,
+    pub(super) queue_keys: QueueKeys,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Known {
+struct Known {
     /// What seals for each account, as of a revision of meta's identities; `None`: nothing is sealed.
     sealing: HashMap<AccountId, (u64, Option<Arc<SealingKey>>)>,
-    /// What seals for each key of the service.
-    pub(super) service: HashMap<String, Arc<SealingKey>>,
     /// By their names.
-    pub(super) opening: HashMap<String, Arc<AccountKey>>,
-}
-
-impl Known {
-    pub(super) fn remember_opening(&mut self, name: &str, key: Arc<AccountKey>) {
-        if self.opening.len() >= CACHED_MAX {
-            self.opening.clear();
-        }
-        self.opening.insert(name.to_owned(), key);
-    }
-
-    pub(super) fn remember_service(&mut self, key_id: &str, key: Arc<SealingKey>) {
-        if self.service.len() >= CACHED_MAX {
-            self.service.clear();
-        }
-        self.service.insert(key_id.to_owned(), key);
-    }
+    opening: HashMap<String, Arc<AccountKey>>,
 }
 
 /// Seals the messages of an account for a while.
@@ -72,7 +53,7 @@ pub(crate) struct SealingKey {
 }
 
 impl SealingKey {
-    pub(super) fn is_fresh(&self, age_max: Duration) -> bool {
+    fn is_fresh(&self, age_max: Duration) -> bool {
         self.made_at.elapsed() < age_max && !self.key.is_used_up()
     }
 }
@@ -83,7 +64,7 @@ impl Sealer {
             master,
             service,
             known: Mutex::default(),
-            turns: Turns::default(),
+            queue_keys: QueueKeys::default(),
         }
     }
 
@@ -104,40 +85,16 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
     ) -> Result<Option<Arc<SealingKey>>, ServiceError> {
-        let reuse_seconds = queue.attributes.kms_data_key_reuse_period_seconds;
-        let age_max = Duration::from_secs(reuse_seconds.into());
-        let own = self.account_sealing_key(&queue.account, age_max).await;
-        let own = own.map_err(service_error)?;
-        match self.service_key_of(queue).filter(|_| own.is_some()) {
-            Some(key_id) => match self.service_sealing_key(key_id, age_max).await {
-                Ok(key) => Ok(Some(key)),
-                Err(error) => self.in_place_of(queue, own, error),
-            },
-            None => Ok(own),
-        }
-    }
-
-    /// A key id that was set while nothing was sealed could be anything: if the service does not know it, the account's
-    /// key takes its place.
-    fn in_place_of(
-        &self,
-        queue: &QueueInfo,
-        own: Option<Arc<SealingKey>>,
-        error: KmsError,
-    ) -> Result<Option<Arc<SealingKey>>, ServiceError> {
-        let is_unknown =
-            matches!(&error, KmsError::Refused(refusal) if refusal.kind == KeyRefusal::NotFound);
+        let own = self.account_sealing_key(&queue.account, reuse_period(queue));
+        let own = own.await.map_err(service_error)?;
+        let Some(key_id) = self.service_key_of(queue).filter(|_| own.is_some()) else {
+            return Ok(own);
+        };
         let sealing = self.get::<Sealing>(&RecordKey::sealing());
-        let begun_at = sealing
-            .map_err(service_error)?
-            .map(|record| record.value.begun_at_ms);
-        match is_unknown && begun_at.is_some_and(|begun_at| queue.modified_at.0 < begun_at) {
-            true => {
-                tracing::debug!(%error, queue = %queue.name, "the account's key seals instead");
-                Ok(own)
-            }
-            false => Err(service_failed(error)),
-        }
+        let sealing = sealing.map_err(service_error)?;
+        let since = Timestamp(sealing.map_or(0, |sealing| sealing.value.begun_at_ms));
+        let named = self.service_sealing_key(queue, key_id, since).await;
+        Ok(named.map_err(service_failed)?.or(own))
     }
 
     async fn account_sealing_key(
@@ -260,34 +217,57 @@ impl<S: Store> Gateway<S> {
         Ok(counts.into_iter().collect())
     }
 
-    /// What opens messages that name this key.
-    pub(super) async fn opening_key(&self, name: &str) -> Result<Arc<AccountKey>, ServiceError> {
-        let known = self.sealer.known.lock().opening.get(name).cloned();
-        match known {
-            Some(known) => Ok(known),
-            None if is_service_key(name) => {
-                let key = self.service_opening_key(name).await;
-                key.map_err(service_failed)
-            }
-            None => self.account_opening_key(name).map_err(service_error),
+    /// What opens messages that name this key; `None`: the cluster has no such key.
+    pub(super) async fn opening_key(
+        &self,
+        queue: &QueueInfo,
+        name: &str,
+    ) -> Result<Option<Arc<AccountKey>>, ServiceError> {
+        if is_service_key(name) {
+            let key = self.service_opening_key(queue, name).await;
+            return key.map(Some).map_err(service_failed);
         }
+        if let Some(key) = self.account_opening_key(name).map_err(key_failed)? {
+            return Ok(Some(key));
+        }
+        // Another node may have made the key a moment ago.
+        Box::pin(self.meta.confirm()).await?;
+        self.account_opening_key(name).map_err(key_failed)
     }
 
-    fn account_opening_key(&self, name: &str) -> Result<Arc<AccountKey>, IdentityError> {
-        let parts = name.split_once('/');
-        let parts = parts
-            .and_then(|(account, number)| Some((AccountId::parse(account)?, number.parse().ok()?)));
-        let (account, number) = parts.ok_or_else(|| IdentityError::Internal {
-            reason: format!("{name} is no name of a key"),
-        })?;
-        let record = self.get::<KeyRecord>(&RecordKey::account_key(&account, number))?;
-        let record = record.ok_or(IdentityError::Unavailable {
-            reason: "this node does not have the key of the message yet",
-        })?;
+    fn account_opening_key(&self, name: &str) -> Result<Option<Arc<AccountKey>>, IdentityError> {
+        if let Some(known) = self.sealer.known.lock().opening.get(name) {
+            return Ok(Some(Arc::clone(known)));
+        }
+        let record = record_of(name).map(|key| self.get::<KeyRecord>(&key));
+        let Some(record) = record.transpose()?.flatten() else {
+            return Ok(None);
+        };
         let key = Arc::new(AccountKey::new(key_of(&record.value)?));
-        let mut known = self.sealer.known.lock();
-        known.remember_opening(name, Arc::clone(&key));
-        Ok(key)
+        let opening = &mut self.sealer.known.lock().opening;
+        if opening.len() >= CACHED_MAX {
+            opening.clear();
+        }
+        opening.insert(name.to_owned(), Arc::clone(&key));
+        Ok(Some(key))
+    }
+}
+
+pub(super) fn reuse_period(queue: &QueueInfo) -> Duration {
+    Duration::from_secs(queue.attributes.kms_data_key_reuse_period_seconds.into())
+}
+
+/// The record that the name of an account's key leads to.
+fn record_of(name: &str) -> Option<RecordKey> {
+    let (account, number) = name.split_once('/')?;
+    let account = AccountId::parse(account)?;
+    Some(RecordKey::account_key(&account, number.parse().ok()?))
+}
+
+fn key_failed(error: IdentityError) -> ServiceError {
+    match error {
+        IdentityError::Unavailable { reason } => ServiceError::KeyUnavailable { reason },
+        error => service_error(error),
     }
 }
 

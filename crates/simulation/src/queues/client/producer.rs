@@ -160,7 +160,7 @@ fn entry(letter: &Letter) -> SendEntry {
     };
     let body = body::of(letter.tag);
     SendEntry {
-        body_md5: [0; 16],
+        body_md5: [1; 16],
         attributes: Default::default(),
         size_bytes: body.len(),
         body,
