@@ -1,5 +1,4 @@
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::io;
 use std::path::Path;
 
 use aws_lc_rs::rand;
@@ -30,22 +29,8 @@ pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
     for part in [id, ":", &encoded, "\n"] {
         text.push_str(part);
     }
-    // Whoever reads the file meanwhile has the old one or the new one, whole.
     MasterKeys::parse(&text, path.display().to_string())?;
-    let new = path.with_extension("new");
-    let replace = || -> io::Result<()> {
-        let _ = std::fs::remove_file(&new);
-        let mut options = std::fs::OpenOptions::new();
-        let mut file = options
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&new)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        std::fs::rename(&new, path)
-    };
-    replace().map_err(written)
+    squorum_secret_file::write(path, &text).map_err(written)
 }
 
 #[cfg(test)]

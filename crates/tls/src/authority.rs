@@ -1,8 +1,7 @@
 //! An authority for clusters that have none, and the certificates of their nodes.
 
-use std::io::{self, Write};
+use std::io;
 use std::net::IpAddr;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use rcgen::{
@@ -194,21 +193,8 @@ fn make_directory(path: &Path) -> Result<(), AuthorityError> {
     })
 }
 
-/// A reader has the old file or the new one, whole. Nobody but its owner reads it.
 fn write(path: &Path, text: &str) -> Result<(), AuthorityError> {
-    let new = path.with_extension("new");
-    let written = || -> io::Result<()> {
-        let _ = std::fs::remove_file(&new);
-        let mut file = std::fs::OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&new)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        std::fs::rename(&new, path)
-    };
-    written().map_err(|source| AuthorityError::Write {
+    squorum_secret_file::write(path, text).map_err(|source| AuthorityError::Write {
         path: path.to_owned(),
         source,
     })
