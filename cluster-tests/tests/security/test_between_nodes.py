@@ -5,6 +5,7 @@ import signal
 import socket
 import ssl
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -31,8 +32,9 @@ def give_certificates(cluster: Cluster, directory) -> None:
 
 def answers_plainly(cluster: Cluster, index: int) -> bool:
     """Whether HTTP/2 without TLS is answered at the port between nodes."""
-    place = cluster.nodes[index].place
-    with socket.create_connection((place.host, CLUSTER_PORT), timeout=10) as stream:
+    arguments = cluster.nodes[index].arguments
+    host, port = arguments[arguments.index("--cluster-listen") + 1].split(":")
+    with socket.create_connection((host, int(port)), timeout=10) as stream:
         stream.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes(3) + b"\x04" + bytes(5))
         try:
             return stream.recv(1) != b""
@@ -47,6 +49,10 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     )
     queue.send("before")
     assert answers_plainly(cluster, 1)
+    # One of them comes back at another address.
+    moved = cluster.nodes[2]
+    before, after = (f"{moved.place.host}:{port}" for port in (CLUSTER_PORT, CLUSTER_PORT + 1))
+    moved.arguments = tuple(after if given == before else given for given in moved.arguments)
     give_certificates(cluster, tmp_path / "tls")
     keys.wait_until_plain_connections_end(cluster)
     assert not any(answers_plainly(cluster, index) for index in range(3))
@@ -59,8 +65,16 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     node.spawn()
     assert node.process.wait(DEADLINE_SECONDS) == 1
     assert "--cluster-tls-directory is needed" in node.log_tail()
+    keys.use_cluster_certificate(node, tmp_path / "foreign", "node2")
+    node.spawn()
+    deadline = time.monotonic() + DEADLINE_SECONDS
+    while f"cannot speak TLS to {after}" not in str(cluster.nodes[0].status()["findings"]):
+        assert time.monotonic() < deadline
+        time.sleep(0.1)
+    cluster.kill(2)
     node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = directory
     cluster.start_node(2)
+    assert node.metric("squorum_cluster_tls_certificate_expires_at_seconds") > time.time()
 
 
 def test_whoever_has_no_certificate_gets_an_alert(cluster, tmp_path):

@@ -68,6 +68,10 @@ impl<S: Store> AdminState<S> {
             process: ProcessFigures::read(),
             lost_lines: (self.lost_lines)(),
             certificate: self.certificate.as_deref().map(CertificateFigures::of),
+            cluster_certificate: running
+                .as_ref()
+                .and_then(|running| running.node.encryption())
+                .map(|encryption| CertificateFigures::of_node(encryption.identity())),
             node: running.as_ref().map(|running| running.node.observe()),
             audit_lost_lines: running
                 .as_ref()

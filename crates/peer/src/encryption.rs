@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -16,12 +17,12 @@ use parking_lot::Mutex;
 use squorum_tls::NodeIdentity;
 use squorum_types::accept::is_of_one_connection;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::dialer::{BoxedIo, Dialer};
+use crate::plain_stream::PlainStream;
 
 /// TLS begins with a record of this type, which begins no connection of HTTP/2.
 const HANDSHAKE: u8 = 22;
@@ -37,7 +38,7 @@ pub struct Encryption(Arc<Shared>);
 
 struct Shared {
     identity: NodeIdentity,
-    is_required: watch::Sender<bool>,
+    is_required: AtomicBool,
     /// What became of the last dial to each address: nothing, or why it is not encrypted.
     // Held for a lookup or an insertion.
     dialled: Mutex<BTreeMap<String, Option<String>>>,
@@ -47,7 +48,7 @@ impl Encryption {
     pub fn new(identity: NodeIdentity) -> Encryption {
         Encryption(Arc::new(Shared {
             identity,
-            is_required: watch::Sender::new(false),
+            is_required: AtomicBool::new(false),
             dialled: Mutex::default(),
         }))
     }
@@ -56,13 +57,14 @@ impl Encryption {
         &self.0.identity
     }
 
-    /// From now on no plain connection is made or taken.
+    /// Ends all plain connections, and from now on makes and takes none.
     pub fn require(&self) {
-        self.0.is_required.send_replace(true);
+        self.0.is_required.store(true, Ordering::Relaxed);
+        self.0.dialled.lock().retain(|_, reason| reason.is_none());
     }
 
     pub fn is_required(&self) -> bool {
-        *self.0.is_required.borrow()
+        self.0.is_required.load(Ordering::Relaxed)
     }
 
     /// Whether the last connection to an address was encrypted.
@@ -74,36 +76,46 @@ impl Encryption {
             .is_some_and(Option::is_none)
     }
 
-    /// Addresses whose last connection was plain, and why.
-    pub fn plain_connections(&self) -> Vec<(String, String)> {
+    /// Addresses whose last handshake failed, and why.
+    pub fn failed_handshakes(&self) -> Vec<(String, String)> {
         let dialled = self.0.dialled.lock();
-        let plain = dialled.iter();
-        plain
-            .filter_map(|(address, reason)| Some((address.clone(), reason.clone()?)))
+        let all = dialled.iter();
+        all.filter_map(|(address, reason)| Some((address.clone(), reason.clone()?)))
             .collect()
     }
 
     async fn connect(&self, address: &str) -> io::Result<BoxedIo> {
-        let encrypted = self.encrypt(address).await;
-        let reason = match encrypted {
+        match self.encrypt(address).await {
             Ok(stream) => {
                 self.0.dialled.lock().insert(address.to_owned(), None);
-                return Ok(stream);
+                Ok(stream)
             }
-            Err(Failure::Unreached(error)) => return Err(error),
-            Err(Failure::Handshake(error)) if self.is_required() => return Err(error),
-            Err(Failure::Handshake(error)) => error.to_string(),
-        };
-        let stream = dial(address).await?;
-        let known = self
-            .0
-            .dialled
-            .lock()
-            .insert(address.to_owned(), Some(reason.clone()));
-        if known.flatten().as_ref() != Some(&reason) {
-            tracing::info!(address, reason, "speaks to a node without TLS");
+            Err(Failure::Unreached(error)) => {
+                self.0.dialled.lock().remove(address);
+                Err(error)
+            }
+            Err(Failure::Handshake(error)) if self.is_required() => {
+                // Other errors are those of a node that has just ended.
+                if error.kind() == io::ErrorKind::InvalidData && self.note(address, &error) {
+                    tracing::warn!(address, %error, "cannot speak TLS to a node");
+                }
+                Err(error)
+            }
+            Err(Failure::Handshake(error)) => {
+                let stream = PlainStream::new(dial(address).await?, self.clone())?;
+                if self.note(address, &error) {
+                    tracing::info!(address, %error, "speaks to a node without TLS");
+                }
+                Ok(Box::new(stream))
+            }
         }
-        Ok(Box::new(stream))
+    }
+
+    /// Notes a failed handshake. Returns whether it is the first one in a row.
+    fn note(&self, address: &str, error: &io::Error) -> bool {
+        let mut dialled = self.0.dialled.lock();
+        let last = dialled.insert(address.to_owned(), Some(error.to_string()));
+        last.flatten().is_none()
     }
 
     async fn encrypt(&self, address: &str) -> Result<BoxedIo, Failure> {
@@ -122,10 +134,7 @@ impl Encryption {
             let mut first = [0];
             stream.peek(&mut first).await?;
             if first != [HANDSHAKE] {
-                return match self.is_required() {
-                    true => Err(io::Error::other("a plain connection")),
-                    false => Ok(Box::new(stream) as BoxedIo),
-                };
+                return Ok(Box::new(PlainStream::new(stream, self.clone())?) as BoxedIo);
             }
             let acceptor = TlsAcceptor::from(self.0.identity.server());
             Ok(Box::new(acceptor.accept(stream).await?) as BoxedIo)
@@ -160,24 +169,22 @@ pub fn accept_encrypted(
     encryption: Encryption,
 ) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     let accepted = stream::unfold(listener, async |listener| {
-        let accepted = listener.accept().await.map(|(stream, _)| stream);
+        let accepted = listener.accept().await;
         Some((accepted, listener))
     });
     let opened = accepted.map(move |accepted| {
         let encryption = encryption.clone();
         async move {
-            match accepted {
-                Ok(stream) => Ok(encryption.accept(stream).await),
-                Err(error) => Err(error),
-            }
+            let (stream, address) = accepted?;
+            Ok((encryption.accept(stream).await, address))
         }
     });
     opened
         .buffer_unordered(HANDSHAKES_MAX)
         .filter_map(async |opened| match opened {
-            Ok(Ok(stream)) => Some(Ok(stream)),
-            Ok(Err(error)) => {
-                tracing::debug!(%error, "somebody was turned away from the port between nodes");
+            Ok((Ok(stream), _)) => Some(Ok(stream)),
+            Ok((Err(error), address)) => {
+                tracing::debug!(%address, %error, "somebody was turned away from the port between nodes");
                 None
             }
             Err(error) if is_of_one_connection(&error) => None,

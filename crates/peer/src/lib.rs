@@ -35,6 +35,7 @@ mod error;
 mod greeting;
 mod link;
 mod peers;
+mod plain_stream;
 mod server;
 mod services;
 mod start;

@@ -12,6 +12,7 @@ use thiserror::Error;
 use time::{Duration, OffsetDateTime};
 
 use crate::files::read_certificates;
+use crate::node_identity::is_name;
 use crate::{CertificateError, PairFiles};
 
 const CA: &str = "ca.pem";
@@ -32,6 +33,8 @@ pub enum AuthorityError {
     Damaged { path: PathBuf, reason: String },
     #[error("{0:?} is no name of a host")]
     Host(String),
+    #[error("{0:?} is no name of a node: 1 to 63 letters, digits, hyphens, underscores and dots")]
+    Name(String),
     #[error("cannot write {}: {source}", path.display())]
     Write { path: PathBuf, source: io::Error },
     #[error(transparent)]
@@ -133,6 +136,9 @@ impl Authority {
         hosts: &[String],
         now: OffsetDateTime,
     ) -> Result<Issued, AuthorityError> {
+        if !is_name(name) {
+            return Err(AuthorityError::Name(name.to_owned()));
+        }
         let key = KeyPair::generate()?;
         let mut parameters = CertificateParams::default();
         parameters.distinguished_name = named(name);
@@ -148,7 +154,7 @@ impl Authority {
         parameters.subject_alt_names = hosts.collect::<Result<_, _>>()?;
         let identity = format!("squorum://{name}");
         let identity = identity.as_str().try_into();
-        let identity = identity.map_err(|_| AuthorityError::Host(name.to_owned()))?;
+        let identity = identity.map_err(|_| AuthorityError::Name(name.to_owned()))?;
         parameters.subject_alt_names.push(SanType::URI(identity));
         let certificate = parameters.signed_by(&key, &self.issuer)?.pem();
         let directory = self.directory.join(name);

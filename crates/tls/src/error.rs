@@ -18,6 +18,12 @@ pub enum CertificateError {
     },
     #[error("the key in {} is not that of the certificate in {}", key.display(), certificate.display())]
     Mismatch { certificate: PathBuf, key: PathBuf },
+    #[error("nodes that trust {} refuse the certificate in {}: {reason}", ca.display(), certificate.display())]
+    Untrusted {
+        certificate: PathBuf,
+        ca: PathBuf,
+        reason: String,
+    },
     #[error("the certificate in {} ended on {ended}", path.display())]
     Expired { path: PathBuf, ended: String },
     #[error("the certificate in {} begins on {begins}: is the clock right?", path.display())]

@@ -1,5 +1,6 @@
 //! How nodes prove to each other who they are: by a certificate of the cluster's authority that names a node.
 
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -66,10 +67,13 @@ impl NodeIdentity {
         Arc::clone(&self.configurations.read().server)
     }
 
+    pub fn expires_at(&self) -> OffsetDateTime {
+        self.configurations.read().expires_at
+    }
+
     /// Until the certificate ends.
     pub fn seconds_left(&self) -> i64 {
-        let ends = self.configurations.read().expires_at;
-        (ends - OffsetDateTime::now_utc()).whole_seconds()
+        (self.expires_at() - OffsetDateTime::now_utc()).whole_seconds()
     }
 
     /// How often changed files were bad.
@@ -118,6 +122,12 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
             .map_err(|error| damaged(&ca, "certificate", &error))?,
         roots,
     });
+    let checked = verifier.check_own(&pair.key.cert);
+    checked.map_err(|error| CertificateError::Untrusted {
+        certificate: certificate.clone(),
+        ca,
+        reason: error.to_string(),
+    })?;
     // What is wrong with it now is wrong with the pair.
     let failed = |error: Error| damaged(certificate, "certificate", &error);
     let resolver = Arc::new(rustls::sign::SingleCertAndKey::from(Arc::clone(&pair.key)));
@@ -154,9 +164,13 @@ fn name_in(certificate: &CertificateDer<'_>) -> Option<String> {
             _ => None,
         });
     let name = uris.next()?.strip_prefix(SCHEME)?;
+    (is_name(name) && uris.next().is_none()).then(|| name.to_owned())
+}
+
+/// Whether a node, and the folder of its certificates, can be called so.
+pub(crate) fn is_name(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-    let is_name = (1..=63).contains(&name.len()) && name.bytes().all(is_allowed);
-    (is_name && uris.next().is_none()).then(|| name.to_owned())
+    (1..=63).contains(&name.len()) && name.bytes().all(is_allowed) && !matches!(name, "." | "..")
 }
 
 /// Believes certificates that the cluster's authority has signed and that name a node.
@@ -164,6 +178,17 @@ fn name_in(certificate: &CertificateDer<'_>) -> Option<String> {
 struct NodeVerifier {
     chain: Arc<dyn ClientCertVerifier>,
     roots: Arc<RootCertStore>,
+}
+
+impl NodeVerifier {
+    /// Checks this node's chain as the others do, at both ends of a connection.
+    fn check_own(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
+        let (own, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
+        let (any_host, now) = (ServerName::from(Ipv4Addr::UNSPECIFIED), UnixTime::now());
+        self.verify_client_cert(own, intermediates, now)?;
+        self.verify_server_cert(own, intermediates, &any_host, &[], now)?;
+        Ok(())
+    }
 }
 
 fn check_name(certificate: &CertificateDer<'_>) -> Result<(), Error> {

@@ -30,9 +30,16 @@ async fn greet(node: &NodeIdentity, client: std::sync::Arc<ClientConfig>) -> io:
         stream.read_to_string(&mut text).await?;
         Ok(text)
     };
-    let (served, greeted): (io::Result<()>, _) = tokio::join!(served, greeted);
+    let (served, greeted): (io::Result<()>, io::Result<_>) = tokio::join!(served, greeted);
     // A client of TLS 1.3 is done before the server has looked at its certificate.
-    served.and(greeted)
+    assert_eq!(served.is_ok(), greeted.is_ok());
+    greeted
+}
+
+fn is_alert(greeted: &io::Result<String>) -> bool {
+    let error = greeted.as_ref().err().and_then(|error| error.get_ref());
+    let error = error.and_then(|error| error.downcast_ref());
+    matches!(error, Some(rustls::Error::AlertReceived(_)))
 }
 
 fn identity(directory: &Path, name: &str) -> NodeIdentity {
@@ -50,6 +57,32 @@ async fn nodes_of_one_authority_know_each_other() {
     let foreign = identity(other.path(), "node2");
     assert!(greet(&one, foreign.client()).await.is_err());
     assert!(greet(&foreign, one.client()).await.is_err());
+    // This one trusts the node, so it is the node that has to refuse.
+    let mut trusting = ClientConfig::clone(&one.client());
+    trusting.client_auth_cert_resolver = foreign.client().client_auth_cert_resolver.clone();
+    assert!(is_alert(&greet(&one, trusting.into()).await));
+}
+
+#[tokio::test]
+async fn a_pair_of_another_authority_does_not_replace_a_good_one() {
+    let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (one, two) = (identity(own.path(), "node1"), identity(own.path(), "node2"));
+    identity(other.path(), "node1");
+    for file in ["node1/node.pem", "node1/node-key.pem"] {
+        fs::copy(other.path().join(file), own.path().join(file)).unwrap();
+    }
+    one.read_again();
+    assert_eq!(one.failed_reads(), 1);
+    assert_eq!(greet(&one, two.client()).await.unwrap(), "hello");
+}
+
+#[test]
+fn a_path_is_no_name() {
+    let (directory, now) = (tempfile::tempdir().unwrap(), OffsetDateTime::now_utc());
+    let authority = Authority::open(&directory.path().join("tls"), now).unwrap();
+    for name in ["", ".", "..", "../node", "node 1"] {
+        assert!(authority.issue(name, &[], now).is_err(), "{name}");
+    }
 }
 
 /// The authority signs certificates for clients' sake, too: those are no nodes.
@@ -87,6 +120,7 @@ async fn near_misses_of_the_name_are_turned_away() {
         config.client_auth_cert_resolver = resolver(certificate.der(), &key);
         let greeted = greet(&node, config.into()).await;
         assert_eq!(greeted.is_ok(), is_node, "{names:?}: {greeted:?}");
+        assert_eq!(is_alert(&greeted), !is_node, "{names:?}: {greeted:?}");
     }
 }
 
@@ -97,7 +131,10 @@ async fn who_has_no_certificate_is_turned_away() {
     let mut config = ClientConfig::clone(&node.client());
     config.client_auth_cert_resolver = std::sync::Arc::new(Nothing);
     let refused = greet(&node, config.into()).await.unwrap_err();
-    assert!(refused.to_string().contains("no certificates"), "{refused}");
+    assert!(
+        refused.to_string().contains("CertificateRequired"),
+        "{refused}"
+    );
 }
 
 #[derive(Debug)]

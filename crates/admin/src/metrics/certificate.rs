@@ -1,8 +1,8 @@
-//! The certificate that clients are shown.
+//! The certificates that clients and other nodes are shown.
 
 use std::fmt;
 
-use squorum_tls::ServedCertificate;
+use squorum_tls::{NodeIdentity, ServedCertificate};
 
 use super::sheet::Sheet;
 
@@ -20,6 +20,14 @@ impl CertificateFigures {
             failed_reads: certificate.failed_reads(),
         }
     }
+
+    pub(crate) fn of_node(identity: &NodeIdentity) -> CertificateFigures {
+        let expires_at = identity.expires_at().unix_timestamp();
+        CertificateFigures {
+            expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
+            failed_reads: identity.failed_reads(),
+        }
+    }
 }
 
 pub(super) fn write(sheet: &mut Sheet<'_>, certificate: &CertificateFigures) -> fmt::Result {
@@ -31,6 +39,22 @@ pub(super) fn write(sheet: &mut Sheet<'_>, certificate: &CertificateFigures) -> 
     sheet.counter(
         "squorum_tls_certificate_failed_reads",
         "How often new files of the certificate were bad, so that the old one was served on",
+        certificate.failed_reads,
+    )
+}
+
+pub(super) fn write_cluster(
+    sheet: &mut Sheet<'_>,
+    certificate: &CertificateFigures,
+) -> fmt::Result {
+    sheet.gauge(
+        "squorum_cluster_tls_certificate_expires_at_seconds",
+        "When the certificate that other nodes are shown ends, in seconds since 1970",
+        certificate.expires_at_seconds,
+    )?;
+    sheet.counter(
+        "squorum_cluster_tls_certificate_failed_reads",
+        "How often new files in the cluster's TLS directory were bad, so that the old ones were used on",
         certificate.failed_reads,
     )
 }

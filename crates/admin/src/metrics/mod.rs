@@ -43,6 +43,7 @@ pub struct Figures {
     pub lost_lines: LostLines,
     /// `None`: no TLS with clients.
     pub certificate: Option<CertificateFigures>,
+    pub cluster_certificate: Option<CertificateFigures>,
     pub audit_lost_lines: Option<u64>,
 }
 
@@ -89,6 +90,9 @@ impl Collector for Figures {
         lost_lines::write(&mut sheet, self.lost_lines)?;
         if let Some(certificate) = &self.certificate {
             certificate::write(&mut sheet, certificate)?;
+        }
+        if let Some(certificate) = &self.cluster_certificate {
+            certificate::write_cluster(&mut sheet, certificate)?;
         }
         if let Some(lines) = self.audit_lost_lines {
             lost_lines::write_audit(&mut sheet, lines)?;

@@ -108,6 +108,7 @@ fn requests() -> Requests {
 fn everything() -> Figures {
     Figures {
         certificate: None,
+        cluster_certificate: None,
         lost_lines: LostLines::default(),
         audit_lost_lines: Some(3),
         version: "0.1.0",

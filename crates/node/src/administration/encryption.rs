@@ -29,7 +29,7 @@ impl<S: Store> Node<S> {
     pub(crate) fn encryption_findings(&self) -> Vec<Finding> {
         let mut findings = self.key_findings();
         findings.extend(self.unknown_key_findings());
-        findings.extend(self.plain_connection_findings());
+        findings.extend(self.handshake_findings());
         findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {
             let seconds_left = encryption.identity().seconds_left();
             certificate_finding("by which other nodes know this one", seconds_left)
@@ -65,19 +65,37 @@ impl<S: Store> Node<S> {
         })
     }
 
-    /// Connections of this node to others that are not encrypted although it could.
-    fn plain_connection_findings(&self) -> Vec<Finding> {
-        let encryption = self.inner.encryption.iter();
-        let plain = encryption.filter(|encryption| !encryption.is_required());
-        let plain = plain.flat_map(|encryption| encryption.plain_connections());
-        let finding = |(address, reason)| Finding {
-            severity: Severity::Info,
-            what: format!("this node speaks to {address} without TLS"),
-            why: reason,
-            next_step: "start that node with a --cluster-tls-directory of the same authority"
-                .to_owned(),
+    /// Nodes that this one speaks to plainly, or not at all, although it has a certificate.
+    fn handshake_findings(&self) -> Vec<Finding> {
+        let Some(encryption) = &self.inner.encryption else {
+            return Vec::new();
         };
-        plain.map(finding).collect()
+        let finding = |(address, why)| {
+            let (severity, what) = match encryption.is_required() {
+                true => (
+                    Severity::Warning,
+                    format!("this node cannot speak TLS to {address}"),
+                ),
+                false => (
+                    Severity::Info,
+                    format!("this node speaks to {address} without TLS"),
+                ),
+            };
+            Finding {
+                severity,
+                what,
+                why,
+                next_step: "start that node with a --cluster-tls-directory of the same authority"
+                    .to_owned(),
+            }
+        };
+        let failed = encryption.failed_handshakes().into_iter();
+        failed.map(finding).collect()
+    }
+
+    /// How this node encrypts what it says to others, if it has a certificate.
+    pub fn encryption(&self) -> Option<&Encryption> {
+        self.inner.encryption.as_ref()
     }
 
     /// What neither signatures nor policies guard, in words.

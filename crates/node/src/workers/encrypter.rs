@@ -87,5 +87,10 @@ pub(crate) fn reaches_all(
 ) -> bool {
     let (members, own) = (roster.get(), view.node());
     let mut others = members.members.iter().filter(|member| member.node != own);
-    others.all(|member| encryption.has_reached(&member.address))
+    others.all(|member| {
+        // The roster does not follow a member that has moved.
+        let report = view.report(member.node);
+        let reported = report.as_ref().and_then(|report| report.address.as_ref());
+        encryption.has_reached(reported.unwrap_or(&member.address))
+    })
 }

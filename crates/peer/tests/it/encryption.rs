@@ -62,7 +62,7 @@ async fn tls_is_tried_first_and_plain_connections_end_when_nobody_needs_them() {
     assert_eq!(greet(&one, plain).await.unwrap(), "hello");
     assert_eq!(greet(&TcpDialer, encrypted).await.unwrap(), "hello");
     assert!(one.has_reached(&encrypted.to_string()) && !one.has_reached(&plain.to_string()));
-    assert_eq!(one.plain_connections()[0].0, plain.to_string());
+    assert_eq!(one.failed_handshakes()[0].0, plain.to_string());
 
     one.require();
     two.require();
@@ -84,4 +84,20 @@ async fn a_silent_stranger_holds_up_nobody() {
     let address = serve(Some(two)).await;
     let _silent = tokio::net::TcpStream::connect(address).await.unwrap();
     assert_eq!(greet(&one, address).await.unwrap(), "hello");
+}
+
+#[tokio::test]
+async fn an_open_plain_connection_ends_when_tls_is_required() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = encryption(directory.path(), "node1");
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let mut incoming = accept_encrypted(listener, node.clone()).boxed();
+    let mut stranger = TcpDialer.dial(&address).await.unwrap();
+    stranger.write_all(b"PRI").await.unwrap();
+    let mut accepted = incoming.next().await.unwrap().unwrap();
+    assert_eq!(accepted.read_u8().await.unwrap(), b'P');
+    node.require();
+    assert!(accepted.read_u8().await.is_err());
+    assert!(accepted.write_u8(0).await.is_err());
 }
