@@ -18,6 +18,7 @@ from botocore.exceptions import ClientError, SSLError
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.nodes.node import Node, binary
 from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.signatures import Request
 
 DEADLINE_SECONDS = 30.0
 
@@ -89,6 +90,25 @@ def test_plain_http_can_be_refused_but_for_health(node, certificates):
     assert node.admin_get("/health/ready")[0] == 200
     assert node.admin_get("/status")[0] == 403
     assert status_over_tls(node, certificates / "ca.pem") == 200
+
+
+def test_a_proxy_can_speak_tls_for_both_ports(make_node):
+    node = make_node(arguments=("--require-tls", "--trusted-proxies", "127.0.0.9"))
+    node.start()
+    for port, path in ((node.port, "/?Action=ListQueues"), (node.admin_port, "/status")):
+        request = Request("GET", f"127.0.0.1:{port}", path).having(x_forwarded_proto="https")
+        assert request.send("127.0.0.9").status == 200
+        assert request.send("127.0.0.7").status == 403
+
+
+def test_a_public_url_leads_nobody_out_of_tls(node, certificates):
+    assert node.stop() == 0
+    node.environment["SQUORUM_PUBLIC_URL"] = "http://sqs.test:9324"
+    node.start()
+    clients = {"http": client.sqs(node.endpoint), "https": encrypted(node, certificates / "ca.pem")}
+    for scheme, sqs in clients.items():
+        url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
+        assert url.startswith(f"{scheme}://sqs.test:9324/")
 
 
 def status_over_tls(node: Node, ca) -> int:

@@ -214,7 +214,11 @@ impl<S: Backend> FrontEnd<S> {
 
     fn base_url(&self, head: &Parts, from: &From) -> String {
         if let Some(url) = &self.public_url {
-            return url.clone();
+            // A client that follows the URL must not leave TLS.
+            return match url.strip_prefix("http://") {
+                Some(host) if from.origin.is_secure => format!("https://{host}"),
+                _ => url.clone(),
+            };
         }
         let scheme = match from.origin.is_secure {
             true => "https://",

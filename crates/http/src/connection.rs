@@ -128,7 +128,7 @@ pub(crate) async fn serve<H: Handler>(
     mut shutdown: watch::Receiver<bool>,
 ) {
     let limits = shared.limits;
-    let exchange = Arc::new(Exchange::new(&limits));
+    let exchange = Arc::new(Exchange::new(limits.idle_timeout, limits.head_timeout));
     let stream = GuardedStream::new(stream, Arc::clone(&exchange), limits.write_timeout);
     let connection = Arc::new(Connection {
         shared,

@@ -21,8 +21,6 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
-use super::Limits;
-
 /// What a connection waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
@@ -75,17 +73,17 @@ struct State {
 }
 
 impl Exchange {
-    pub(super) fn new(limits: &Limits) -> Exchange {
+    pub(super) fn new(idle_timeout: Duration, head_timeout: Duration) -> Exchange {
         let state = State {
             phase: Phase::Idle,
-            deadline: Some(Instant::now() + limits.idle_timeout),
+            deadline: Some(Instant::now() + idle_timeout),
             written_bytes: 0,
             outgoing: Vec::new(),
         };
         Exchange {
             state: Mutex::new(state),
-            idle_timeout: limits.idle_timeout,
-            head_timeout: limits.head_timeout,
+            idle_timeout,
+            head_timeout,
         }
     }
 
@@ -171,24 +169,9 @@ mod tests {
 
     use super::*;
 
-    const LIMITS: Limits = Limits {
-        connections_max: 1,
-        body_bytes_max: 0,
-        discarded_bytes_max: 0,
-        request_bytes_max: 0,
-        response_bytes_max: 0,
-        idle_timeout: Duration::ZERO,
-        head_timeout: Duration::ZERO,
-        body_timeout: Duration::ZERO,
-        body_bytes_per_second_min: 1,
-        write_timeout: Duration::ZERO,
-        connection_time_max: None,
-        shutdown_grace: Duration::ZERO,
-    };
-
     #[tokio::test]
     async fn a_response_is_taken_when_flushed_and_wholly_written() {
-        let exchange = Exchange::new(&LIMITS);
+        let exchange = Exchange::new(Duration::ZERO, Duration::ZERO);
         let taken = Arc::new(AtomicU32::new(0));
         let outgoing = || {
             let taken = Arc::clone(&taken);

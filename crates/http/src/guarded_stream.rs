@@ -62,22 +62,27 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         cx: &mut Context<'_>,
         result: Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
-        match result {
-            Poll::Ready(Ok(bytes)) => {
-                self.exchange.wrote(bytes);
-                self.write_deadline = None;
-                Poll::Ready(Ok(bytes))
-            }
-            Poll::Ready(Err(error)) => Poll::Ready(Err(error)),
-            Poll::Pending => {
-                let write_timeout = self.write_timeout;
-                let deadline = *self
-                    .write_deadline
-                    .get_or_insert_with(|| Instant::now() + write_timeout);
-                ready!(self.poll_deadline(cx, deadline));
-                Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
-            }
+        let bytes = ready!(self.in_time(cx, result))?;
+        self.exchange.wrote(bytes);
+        Poll::Ready(Ok(bytes))
+    }
+
+    /// Fails a write that has been pending for too long. TLS also writes when it flushes or shuts down.
+    fn in_time<T>(
+        &mut self,
+        cx: &mut Context<'_>,
+        result: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        if result.is_ready() {
+            self.write_deadline = None;
+            return result;
         }
+        let write_timeout = self.write_timeout;
+        let deadline = *self
+            .write_deadline
+            .get_or_insert_with(|| Instant::now() + write_timeout);
+        ready!(self.poll_deadline(cx, deadline));
+        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
 }
 
@@ -137,7 +142,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
 
     /// hyper calls this only when its own buffer is empty.
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(Pin::new(&mut self.stream).poll_flush(cx))?;
+        let result = Pin::new(&mut self.stream).poll_flush(cx);
+        ready!(self.in_time(cx, result))?;
         if let Some(deadline) = self.exchange.flushed() {
             // hyper has asked for the next request already, and does not ask again by itself.
             let _ = self.poll_deadline(cx, deadline);
@@ -146,6 +152,28 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(cx)
+        let result = Pin::new(&mut self.stream).poll_shutdown(cx);
+        self.in_time(cx, result)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncWriteExt, BufWriter, duplex};
+    use tokio::time::timeout;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_tail_that_nobody_reads_has_a_deadline() -> io::Result<()> {
+        let (soon, never) = (Duration::from_millis(10), Duration::from_secs(60));
+        let (server, _client) = duplex(1);
+        let exchange = Arc::new(Exchange::new(never, never));
+        // It buffers as TLS does.
+        let mut stream = GuardedStream::new(BufWriter::new(server), exchange, soon);
+        stream.write_all(b"tail").await?;
+        assert!(timeout(never, stream.flush()).await?.is_err());
+        assert!(timeout(never, stream.shutdown()).await?.is_err());
+        Ok(())
     }
 }

@@ -36,6 +36,7 @@ pub(crate) fn served(
     Ok(Ingress {
         tls: tls.transpose()?.map(Into::into),
         requires_tls: configuration.require_tls,
+        trusted_proxies: configuration.ingress.trusted_proxies.clone(),
         ..ingress
     })
 }
