@@ -1,5 +1,7 @@
 """The audit log has a line for every call that manages something and every refusal, and no secret."""
 
+import contextlib
+import http.client
 import json
 import os
 import re
@@ -119,6 +121,41 @@ def test_the_admin_port_has_lines_too(audited, log):
     while len(log.read_text().splitlines()) < 3:
         assert time.monotonic() < deadline, log.read_text()
         time.sleep(0.02)
+
+
+def test_the_admin_port_says_who_looked_and_what_failed(audited, log):
+    host = f"{audited.place.host}:{audited.admin_port}"
+    client.of_service("sqs", audited.endpoint, ROOT).create_queue(QueueName="orders")
+    ana = new_user(client.of_service("iam", audited.endpoint, ROOT), "ana")
+    peek = Request("GET", host, f"/queues/{client.ACCOUNT}/orders/messages")
+    asked = [(ROOT, peek), (ana, peek), (ROOT, Request("POST", host, "/nodes"))]
+    for key, request in asked:
+        Signer(key, service="squorum").sign(request).send()
+    names = [f"{request.method} {request.path}" for _, request in asked]
+    events = wait_for_events(log, "CreateQueue", "CreateUser", "CreateAccessKey", *names)[3:]
+    told = [(event["userIdentity"]["accessKeyId"], event.get("errorCode")) for event in events]
+    assert told == [(ROOT.id, None), (ana.id, "AccessDenied"), (ROOT.id, "RequestFailed")]
+
+
+def test_hanging_up_hides_no_change(make_cluster, log):
+    cluster = make_cluster()
+    node = cluster.nodes[0]
+    node.environment["SQUORUM_AUDIT_LOG"] = str(log)
+    for member in cluster.nodes:
+        member.found_closed()
+    cluster.start()
+    # A change waits a second for a member that is gone.
+    assert cluster.nodes[2].stop() == 0
+    query = (("Action", "CreateUser"), ("UserName", "ana"), ("Version", "2010-05-08"))
+    request = Request("GET", f"{node.place.host}:{node.port}", query=query)
+    request = Signer(ROOT, service="iam").sign(request)
+    iam = client.of_service("iam", cluster.nodes[1].endpoint, ROOT, attempts=10)
+    deadline = time.monotonic() + DEADLINE_SECONDS
+    with contextlib.closing(http.client.HTTPConnection(request.host)) as connection:
+        connection.request("GET", request.target, headers=request.headers)
+        while not iam.list_users()["Users"]:
+            assert time.monotonic() < deadline
+    wait_for_events(log, "CreateUser")
 
 
 def test_a_renamed_log_begins_anew_at_a_hang_up_signal(audited, log):

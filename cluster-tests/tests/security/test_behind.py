@@ -12,9 +12,12 @@ from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow, deny
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.sqs.signatures import Request
 
 # The promise: a node judges by nothing that is older.
 STALE_SECONDS_MAX = 1.0
+# The same while the cluster is open.
+OPEN_STALE_SECONDS_MAX = 10.0
 UNAVAILABLE = "ServiceUnavailable"
 DEADLINE_SECONDS = 30.0
 FAULTS = {
@@ -60,3 +63,12 @@ def test_a_node_that_is_behind_lets_nobody_in(closed_cluster, change):
             assert time.monotonic() < deadline
         assert code == refusal
         cluster.wait_until_well()
+
+
+def test_the_last_node_of_an_open_cluster_says_how_it_is(cluster):
+    node = cluster.nodes[0]
+    cluster.kill(1)
+    cluster.kill(2)
+    time.sleep(OPEN_STALE_SECONDS_MAX + 1)
+    for path in ("/metrics", "/status"):
+        assert Request("GET", f"{node.place.host}:{node.admin_port}", path).send().status == 200

@@ -56,7 +56,7 @@ impl Right {
             "/policy/explain" => "squorum:ExplainPolicy",
             "/keys" if !is_read(&head.method) => "squorum:RotateKeys",
             _ if !is_read(&head.method) => "squorum:ChangeMembers",
-            _ if path.ends_with("/messages") => "squorum:PeekMessages",
+            _ if is_peek(head) => "squorum:PeekMessages",
             _ => "squorum:GetStatus",
         };
         // `/queues/{account}/{name}` is about the account's own. The routes decode both.
@@ -99,6 +99,32 @@ pub(crate) fn is_health(head: &Parts) -> bool {
     Right::of(head) == Right::Nothing
 }
 
+/// What tells how a node is, also while it starts or is cut off.
+pub(crate) fn is_monitoring(head: &Parts) -> bool {
+    is_read(&head.method) && matches!(head.uri.path(), "/status" | "/metrics")
+}
+
+/// What shows the content of messages.
+pub(crate) fn is_peek(head: &Parts) -> bool {
+    head.uri.path().ends_with("/messages")
+}
+
+/// Why somebody was not let in, and who he is, if he has proved it.
+#[derive(Clone, Debug)]
+pub(crate) struct Refusal {
+    pub(crate) error: AccessError,
+    pub(crate) requester: Option<Box<Requester>>,
+}
+
+impl<E: Into<AccessError>> From<E> for Refusal {
+    fn from(error: E) -> Refusal {
+        Refusal {
+            error: error.into(),
+            requester: None,
+        }
+    }
+}
+
 /// Who was let in.
 #[derive(Clone, Debug)]
 pub(crate) enum Visitor {
@@ -117,7 +143,7 @@ pub(crate) async fn admit<S: Store>(
     head: &Parts,
     body: &[u8],
     origin: &Origin,
-) -> Result<Visitor, AccessError> {
+) -> Result<Visitor, Refusal> {
     let right = Right::of(head);
     if right == Right::Nothing {
         return Ok(Visitor::Anybody);
@@ -131,12 +157,20 @@ pub(crate) async fn admit<S: Store>(
         account,
     } = right
     else {
-        return Err(AccessError::NotTheOwner);
+        return Err(AccessError::NotTheOwner.into());
     };
     let Some(running) = state.running() else {
         return Ok(Visitor::Early);
     };
     let gateway = running.node.gateway();
+    // Monitoring goes on without a majority, as long as it needs no key.
+    if is_monitoring(head)
+        && gateway
+            .access_now()
+            .is_ok_and(|it| it.state != AccessState::Closed)
+    {
+        return Ok(Visitor::Anybody);
+    }
     let is_change = !is_read(&head.method);
     match gateway.access().await?.state {
         AccessState::Open => return Ok(Visitor::Anybody),
@@ -149,11 +183,16 @@ pub(crate) async fn admit<S: Store>(
         origin,
         services: &[SERVICE],
     };
-    let requester = identify(&running, knock).await?;
+    let requester = Box::new(identify(&running, knock).await?);
     let region = requester.region().cloned().unwrap_or_default();
     let demand = Demand::new(action, &resource, account.as_str(), &region);
-    running.gate.authorize_strictly(&requester, demand)?;
-    Ok(Visitor::Known(Box::new(requester)))
+    match running.gate.authorize_strictly(&requester, demand) {
+        Ok(()) => Ok(Visitor::Known(requester)),
+        Err(error) => Err(Refusal {
+            error,
+            requester: Some(requester),
+        }),
+    }
 }
 
 /// Scrapers of metrics cannot sign: they send key and secret as name and password.

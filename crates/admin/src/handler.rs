@@ -10,9 +10,9 @@ use squorum_http::{Connection, Handler, RequestBodyError, ResponseBody};
 use squorum_store::Store;
 use tower::ServiceExt;
 
-use crate::door::Visitor;
+use crate::audited::Visit;
+use crate::door::{self, Visitor};
 use crate::state::AdminState;
-use crate::{audited, door};
 
 /// Brings requests to axum's routes, if they may come in.
 #[derive(Clone, Debug)]
@@ -33,30 +33,36 @@ impl<S: Store> Handler for RouterHandler<S> {
                 let origin = connection.origin(&head.headers);
                 let is_refused = connection.refuses(&origin) && !door::is_health(&head);
                 let admitted = match is_refused {
-                    true => Err(AccessError::PlainHttp),
+                    true => Err(AccessError::PlainHttp.into()),
                     false => door::admit(&self.state, &head, &body.bytes, &origin).await,
                 };
-                if let Some(running) = self.state.running() {
-                    audited::tell(&running, (&head, &body.bytes, &origin), &admitted);
-                    let delay = audited::patience(&running, &origin, &admitted);
-                    if !delay.is_zero() {
-                        tokio::time::sleep(delay).await;
-                    }
-                }
-                let path = head.uri.path();
-                match admitted {
+                let mut visit = Visit {
+                    running: self.state.running(),
+                    head: &head,
+                    body: &body.bytes,
+                    origin: &origin,
+                    admitted: &admitted,
+                    status: None,
+                };
+                let response = match &admitted {
                     // The node may have come up meanwhile: the routes would ask nobody who he is.
-                    Ok(Visitor::Early) if !matches!(path, "/status" | "/metrics") => {
+                    Ok(Visitor::Early) if !door::is_monitoring(&head) => {
                         let reason = self.state.waits_for();
                         (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n")).into_response()
                     }
                     Ok(_) => {
-                        let request = Request::from_parts(head, Body::from(body.bytes));
+                        let body = Body::from(body.bytes.clone());
+                        let request = Request::from_parts(head.clone(), body);
                         let Ok(response) = self.router.clone().oneshot(request).await;
                         response
                     }
-                    Err(error) => refused(&error),
-                }
+                    Err(refusal) => {
+                        tokio::time::sleep(visit.patience(&refusal.error)).await;
+                        refused(&refusal.error)
+                    }
+                };
+                visit.answered(response.status());
+                response
             }
             Err(error) => {
                 let status = match error {

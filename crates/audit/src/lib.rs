@@ -32,3 +32,9 @@ pub use self::event::{Decision, Event, EventError, Resource};
 pub use self::failures::Failures;
 pub use self::log::{AuditLog, NodeLabel};
 pub use self::user_identity::UserIdentity;
+
+/// The error of a request that got no response.
+pub const ABANDONED: EventError<'static> = EventError {
+    code: "RequestAbandoned",
+    message: "The connection ended before the response. The request may have had its effect.",
+};

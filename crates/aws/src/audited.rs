@@ -4,7 +4,7 @@ use bytes::Bytes;
 use http::header::USER_AGENT;
 use http::request::Parts;
 use serde_json::Value;
-use squorum_audit::{AuditLog, Decision, Event, EventError, Resource, UserIdentity};
+use squorum_audit::{ABANDONED, AuditLog, Decision, Event, EventError, Resource, UserIdentity};
 use squorum_identities::Identities;
 use squorum_sigv4::read_claim;
 use squorum_types::{Caller, MessageId};
@@ -15,6 +15,32 @@ use crate::hex::uuid;
 use crate::iam_call::IamCall;
 use crate::protocol::Response;
 use crate::sqs::Action;
+
+/// A request under way. It gets its line also if its client hangs up: what it asks for may happen all the same.
+pub(crate) struct Visit<'a, I: Identities> {
+    pub(crate) log: &'a AuditLog,
+    pub(crate) identities: &'a I,
+    pub(crate) request: (&'a Parts, &'a From, &'a str),
+    pub(crate) seen: Seen,
+    pub(crate) is_answered: bool,
+}
+
+impl<I: Identities> Visit<'_, I> {
+    pub(crate) fn answered(&mut self, response: &Response) {
+        self.is_answered = true;
+        self.seen
+            .tell(self.log, self.identities, self.request, Some(response));
+    }
+}
+
+impl<I: Identities> Drop for Visit<'_, I> {
+    fn drop(&mut self) {
+        if !self.is_answered && !self.seen.action.is_empty() {
+            self.seen
+                .tell(self.log, self.identities, self.request, None);
+        }
+    }
+}
 
 /// What was found out of a request on its way.
 #[derive(Debug)]
@@ -83,14 +109,14 @@ impl Seen {
     }
 
     /// Writes what became of the request, if anybody wants to know.
-    pub(crate) fn tell(
+    fn tell(
         &self,
         log: &AuditLog,
         identities: &impl Identities,
         (head, from, request_id): (&Parts, &From, &str),
-        response: &Response,
+        response: Option<&Response>,
     ) {
-        let is_refusal = matches!(response.status, 401 | 403);
+        let is_refusal = response.is_some_and(|response| matches!(response.status, 401 | 403));
         if !log.is_on() || (self.is_data && !is_refusal) {
             return;
         }
@@ -105,7 +131,10 @@ impl Seen {
         let mut random = [0; 16];
         identities.entropy().fill(&mut random);
         let event_id = uuid(&MessageId::from_random(random).0);
-        let error = response.error.as_ref();
+        let error = response.map_or(Some(ABANDONED), |response| {
+            let (code, message) = response.error.as_ref()?;
+            Some(EventError { code, message })
+        });
         let denied = match &self.denial {
             Some(AccessError::Denied(denial)) => Some(denial),
             _ => None,
@@ -125,10 +154,10 @@ impl Seen {
                 .and_then(|agent| agent.to_str().ok()),
             identity,
             parameters: serde_json::from_slice(&self.parameters).ok(),
-            response: (!self.is_read_only && error.is_none())
-                .then(|| serde_json::from_slice::<Value>(&response.body).ok())
-                .flatten(),
-            error: error.map(|(code, message)| EventError { code, message }),
+            response: response
+                .filter(|_| !self.is_read_only && error.is_none())
+                .and_then(|response| serde_json::from_slice::<Value>(&response.body).ok()),
+            error,
             decided_by: denied.and_then(|denial| Decision::of(&denial.verdict)),
             resource: denied.map(|denial| Resource {
                 arn: &denial.resource,

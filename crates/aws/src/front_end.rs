@@ -18,7 +18,7 @@ use tracing::Instrument;
 
 use crate::access::{AccessError, Gate, Knock, Requester};
 use crate::asked::Asked;
-use crate::audited::Seen;
+use crate::audited::{Seen, Visit};
 use crate::credential;
 use crate::hex::uuid;
 use crate::iam_request::IamRequest;
@@ -82,11 +82,16 @@ impl<S: Backend> FrontEnd<S> {
         request_id: &str,
         open: &mut OpenRequest,
     ) -> Response {
-        let mut seen = Seen::default();
-        let response = self.answer(head, body, from, request_id, open, &mut seen);
+        let mut visit = Visit {
+            log: self.gate.audit(),
+            identities: &*self.service,
+            request: (head, from, request_id),
+            seen: Seen::default(),
+            is_answered: false,
+        };
+        let response = self.answer(head, body, from, request_id, open, &mut visit.seen);
         let response = response.await;
-        let request = (head, from, request_id);
-        seen.tell(self.gate.audit(), &*self.service, request, &response);
+        visit.answered(&response);
         response
     }
 

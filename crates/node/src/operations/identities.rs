@@ -155,7 +155,7 @@ impl<S: Store> Gateway<S> {
     }
 
     /// As this node knows it, however long ago that was.
-    pub(crate) fn access_now(&self) -> Result<Access, IdentityError> {
+    pub fn access_now(&self) -> Result<Access, IdentityError> {
         let cache = &self.meta.identities;
         let revision = cache.revision();
         let state = match cache.access() {
