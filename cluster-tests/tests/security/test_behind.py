@@ -6,9 +6,10 @@ import time
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.nodes.securing import secure
 from squorum_tests.size import LONG
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.access_keys import ANY, ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow, deny
 from squorum_tests.sqs.queue import code_of
@@ -72,3 +73,13 @@ def test_the_last_node_of_an_open_cluster_says_how_it_is(cluster):
     time.sleep(OPEN_STALE_SECONDS_MAX + 1)
     for path in ("/metrics", "/status"):
         assert Request("GET", f"{node.place.host}:{node.admin_port}", path).send().status == 200
+
+
+def test_a_node_that_misses_the_closing_lets_nobody_in(cluster):
+    client.sqs(cluster.nodes[2].endpoint).create_queue(QueueName="jobs")
+    cluster.isolate(2)
+    secure(cluster)
+    node = cluster.nodes[2]
+    assert Request("GET", f"{node.place.host}:{node.admin_port}", "/keys").send().status == 503
+    assert lists(cluster, 2, ANY) == UNAVAILABLE
+    cluster.heal()

@@ -15,7 +15,7 @@ from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ANY, OTHER_ACCOUNTS, ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import new_user
-from squorum_tests.sqs.policies import allow
+from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.signatures import Request, Signer
 
@@ -83,6 +83,22 @@ def test_no_stranger_is_there_first(own_node):
             Signer(stranger).sign(Request("GET", host, query=(("Action", "ListQueues"),))).send()
         )
         assert answer.status in (400, 403), answer
+
+
+def test_what_a_stranger_leaves_behind_is_named(own_node):
+    cluster = Cluster([own_node])
+    secure(cluster, "--prepare")
+    iam = client.of_service("iam", own_node.endpoint, ANY)
+    assert code_of(lambda: iam.create_user(UserName="mine")) == "InvalidClientTokenId"
+    home = {"IpAddress": {"aws:SourceIp": "192.0.2.7"}}
+    policy = document(
+        allow("sqs:*", Sid="All", Principal="*"),
+        allow("sqs:*", Sid="Mine", Principal="*", Condition=home),
+    )
+    client.sqs(own_node.endpoint).create_queue(QueueName="jobs", Attributes={"Policy": policy})
+    report = secure(cluster, "--check")
+    assert [found["statement"] for found in report["open_policies"]] == ["All"]
+    assert [found["statement"] for found in report["conditional_policies"]] == ["Mine"]
 
 
 def test_a_new_root_key_takes_the_place_of_the_older_of_two(own_node):

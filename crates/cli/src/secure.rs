@@ -183,9 +183,14 @@ fn checked(report: &AccessReport) -> String {
         text += "\nThese were served and would be refused:\n";
         text += &refusals(&report.refusals);
     }
-    if !report.open_policies.is_empty() {
-        text += "\nThese statements of queue policies let anybody in, also without a signature:\n";
-        for policy in &report.open_policies {
+    for (policies, who) in [
+        (&report.open_policies, ", also without a signature"),
+        (&report.conditional_policies, " who meets their conditions"),
+    ] {
+        if !policies.is_empty() {
+            text += &format!("\nThese statements of queue policies let anybody in{who}:\n");
+        }
+        for policy in policies {
             text += &format!("  {}: {}\n", policy.queue, policy.statement);
         }
     }

@@ -37,6 +37,8 @@ pub struct AccessReport {
     pub refusals: Vec<WouldRefuse>,
     /// Statements of queue policies that let anybody in.
     pub open_policies: Vec<OpenPolicy>,
+    /// Those that let anybody in who meets a condition, such as an address.
+    pub conditional_policies: Vec<OpenPolicy>,
     /// Members that did not say whom they have served.
     pub silent_nodes: Vec<String>,
 }

@@ -10,7 +10,7 @@ use squorum_identities::{
     AccessState, ChangeError, Identities, IdentityError, SecuringError, close, new_root_key,
     prepare,
 };
-use squorum_node::Gateway;
+use squorum_node::{Gateway, QueuesOverview};
 use squorum_store::Store;
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
@@ -124,24 +124,26 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         count: refusal.count,
         last_at_ms: refusal.last_at.0,
     });
-    let open_policies = overview.queues.iter().flat_map(|queue| {
-        let policy = queue.queue.attributes.policy.as_deref();
-        let policy = policy.map(Policy::parse_stored);
-        let statements = policy
-            .map(|policy| policy.lets_strangers_in())
-            .unwrap_or_default();
-        let arn = queue.queue.arn().to_string();
-        statements.into_iter().map(move |statement| OpenPolicy {
-            queue: arn.clone(),
-            statement,
-        })
-    });
     json(&AccessReport {
         access: name_of(access.state).to_owned(),
         refusals: refusals.collect(),
-        open_policies: open_policies.collect(),
+        open_policies: statements(&overview, Policy::lets_strangers_in),
+        conditional_policies: statements(&overview, Policy::lets_strangers_in_on_condition),
         silent_nodes: silent.iter().map(ToString::to_string).collect(),
     })
+}
+
+/// The statements that `pick` finds in the policies of all queues.
+fn statements(overview: &QueuesOverview, pick: fn(&Policy) -> Vec<String>) -> Vec<OpenPolicy> {
+    let picked = overview.queues.iter().flat_map(|queue| {
+        let policy = queue.queue.attributes.policy.iter();
+        let statements = policy.flat_map(move |text| pick(&Policy::parse_stored(text)));
+        statements.map(|statement| OpenPolicy {
+            queue: queue.queue.arn().to_string(),
+            statement,
+        })
+    });
+    picked.collect()
 }
 
 pub(crate) fn name_of(access: AccessState) -> &'static str {

@@ -29,6 +29,13 @@ const AGE_MAX: Duration = Duration::from_secs(1);
 const AGE_MAX_OPEN: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(20);
 
+fn age_max(state: AccessState) -> Duration {
+    match state {
+        AccessState::Open => AGE_MAX_OPEN,
+        AccessState::Prepared | AccessState::Closed => AGE_MAX,
+    }
+}
+
 impl<S: Store> Identities for Gateway<S> {
     async fn access(&self) -> Result<Access, IdentityError> {
         if *self.meta.feature_level.borrow() < LEVEL {
@@ -37,11 +44,7 @@ impl<S: Store> Identities for Gateway<S> {
                 revision: 0,
             });
         }
-        let known = self.access_now()?;
-        let age = match known.state {
-            AccessState::Open => AGE_MAX_OPEN,
-            AccessState::Prepared | AccessState::Closed => AGE_MAX,
-        };
+        let age = age_max(self.access_now()?.state);
         self.meta.knows_all_but(age).await.map_err(identity_error)?;
         // It may have changed while this waited.
         self.access_now()
@@ -91,11 +94,17 @@ impl<S: Store> Identities for Gateway<S> {
         if *self.meta.feature_level.borrow() < LEVEL {
             return Err(ChangeError::NotYet);
         }
+        // A member that misses the end of an open cluster takes anybody for longer.
+        let access = RecordKey::access();
+        let age = match change.puts.iter().any(|(key, _)| key == access.as_bytes()) {
+            true => age_max(self.access_now()?.state),
+            false => AGE_MAX,
+        };
         let command = Command::ChangeIdentities(Box::new(self.sealed(change)?));
         let outcome = self.meta.propose(&command).await.map_err(identity_error)?;
         match outcome {
             Outcome::Identities(IdentitiesOutcome::Changed { .. }) => {
-                self.every_member_knows().await;
+                self.every_member_knows(age).await;
                 Ok(())
             }
             Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Stale),
@@ -171,9 +180,9 @@ impl<S: Store> Gateway<S> {
     }
 
     /// Returns when the others have applied what this node has, or judge nobody by what they knew before.
-    async fn every_member_knows(&self) {
+    async fn every_member_knows(&self, age_max: Duration) {
         let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());
-        let deadline = Instant::now() + AGE_MAX;
+        let deadline = Instant::now() + age_max;
         let knows = |node| {
             let report = self.view.report(node);
             report.is_some_and(|report| {
