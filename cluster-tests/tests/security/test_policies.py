@@ -10,7 +10,7 @@ import pytest
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, AccessKey, root_of
 from squorum_tests.sqs.client import ACCOUNT, REGION
-from squorum_tests.sqs.identities import new_user, set_policy
+from squorum_tests.sqs.identities import new_user, session_of, set_policy
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import Queue, code_of, refused
 from squorum_tests.sqs.raw_http import Answer
@@ -180,8 +180,38 @@ def test_a_user_who_is_made_anew_is_somebody_else(iam, queue, used_by, unique):
     iam.delete_user(UserName=name)
     assert old_id in made.attributes("Policy")["Policy"]
     second = new_user(iam, name)
+    again = {"Policy": document(allow("sqs:PurgeQueue", arn_of(made), **named))}
+    with refused("QueueAlreadyExists"):
+        made.sqs.create_queue(QueueName=made.name, Attributes=again)
     assert code_of(used_by(made, second).send) == "AccessDenied"
     with refused("InvalidAttributeValue"):
         made.set(
             Policy=document(allow("sqs:SendMessage", arn_of(made), Principal={"AWS": f"{arn}x"}))
         )
+
+
+def test_a_mistyped_policy_is_refused(queue):
+    made = queue()
+    mistyped = {"Boool": {"aws:SecureTransport": "false"}}
+    with refused("InvalidAttributeValue"):
+        made.set(Policy=document(deny("sqs:*", Condition=mistyped, **STRANGERS)))
+
+
+def test_no_tag_hides_another_from_conditions(sqs, queue, unique):
+    made = queue()
+    for stage in ("test", "production"):
+        sqs.tag_queue(QueueUrl=made.url, Tags={"stage": stage})
+    with refused("InvalidParameterValue"):
+        sqs.tag_queue(QueueUrl=made.url, Tags={"STAGE": "test"})
+    with refused("InvalidParameterValue"):
+        sqs.create_queue(QueueName=unique(), tags={"Team": "a", "team": "b"})
+
+
+def test_sessions_of_a_user_can_be_ended(node, iam, queue, user, used_by, unique):
+    name, made = unique(), queue()
+    key = user(allow("sqs:*"), name=name)
+    session = session_of(client.of_service("sts", node.endpoint, key).get_session_token())
+    soon = datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=1)
+    older = {"DateLessThan": {"aws:TokenIssueTime": soon.isoformat()}}
+    set_policy(iam, name, allow("sqs:*"), deny("*", Condition=older))
+    assert [code_of(used_by(made, it).send) for it in (key, session)] == [None, "AccessDenied"]

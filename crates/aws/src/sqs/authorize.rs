@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{Authorized, ListQueues, Page, QueueInfo, ServiceError};
-use squorum_types::{QueueArn, RedrivePolicy};
+use squorum_types::{QueueArn, QueueTags, RedrivePolicy};
 
 use super::context::Context;
 use super::error::ApiError;
@@ -12,6 +12,8 @@ use super::generated::Action;
 use crate::access::{Demand, RequestTags};
 use crate::backend::Backend;
 use crate::shape::{Map, Text};
+
+const TAG_CASE: &str = "Tag keys of a queue must differ in more than their case.";
 
 impl<S: Backend> Context<'_, S> {
     /// Whether the caller may create a queue of this name, with these tags. The name need not be valid.
@@ -78,18 +80,43 @@ impl<S: Backend> Context<'_, S> {
         if let Some(destination) = destination {
             return self.authorize_target(destination).await;
         }
-        let page = Page {
-            after: None,
-            count_max: LIST_QUEUES_MAX,
-        };
         let (service, caller) = (self.service, self.caller);
-        let sources = service
-            .list_dead_letter_sources(caller, queue, page)
-            .await?;
-        for source in sources.queues {
-            self.authorize(Action::SendMessage.permission(), source)?;
+        let mut after = None;
+        loop {
+            let count_max = LIST_QUEUES_MAX;
+            let page = Page { after, count_max };
+            let sources = service
+                .list_dead_letter_sources(caller, queue, page)
+                .await?;
+            after = sources.queues.last().map(|source| source.name.clone());
+            for source in sources.queues {
+                self.authorize(Action::SendMessage.permission(), source)?;
+            }
+            if !sources.more || after.is_none() {
+                return Ok(());
+            }
         }
-        Ok(())
+    }
+
+    /// Conditions ignore the case of a tag's key: of two keys that differ in nothing else, one would hide the other.
+    pub(crate) fn check_tag_case(
+        &self,
+        tags: &QueueTags,
+        queue: Option<&QueueInfo>,
+    ) -> Result<(), ApiError> {
+        if !self.requester.is_judged() {
+            return Ok(());
+        }
+        let stored = queue.map(|queue| self.service.known_tags(queue));
+        let stored = stored.unwrap_or_default();
+        let hides_another = |key: &String| {
+            let mut others = tags.keys().chain(stored.keys());
+            others.any(|other| other != key && other.eq_ignore_ascii_case(key))
+        };
+        match tags.keys().any(hides_another) {
+            true => Err(ApiError::ParameterRefused(TAG_CASE)),
+            false => Ok(()),
+        }
     }
 
     async fn authorize_target(&self, target: &QueueArn) -> Result<(), ApiError> {

@@ -1,8 +1,10 @@
 //! Policies of queues, as far as they name users and roles.
 
-use squorum_identities::{Change, ChangeError, Identities};
-use squorum_identities::{Record, RecordKey};
+use squorum_iam::{Policy, PolicyKind};
+use squorum_identities::{Change, ChangeError, Identities, Record, RecordKey};
 use squorum_proto::identity::QueuePrincipals;
+use squorum_types::QueueName;
+use squorum_types::service::ServiceError;
 
 use super::context::Context;
 use super::error::ApiError;
@@ -15,6 +17,26 @@ use crate::named_principals;
 const TRIES_MAX: usize = 8;
 
 impl<S: Backend> Context<'_, S> {
+    /// Notes whom the policy of a new queue names. CreateQueue changes nothing of a queue that exists.
+    pub(crate) async fn note_principals_of_new(
+        &self,
+        name: &QueueName,
+        policy: Option<&str>,
+    ) -> Result<(), ApiError> {
+        if policy.is_none() || !self.requester.is_known_anywhere() {
+            return Ok(());
+        }
+        let caller = self.caller;
+        match self.service.find_queue(caller, &caller.account, name).await {
+            Ok(_) => Ok(()),
+            Err(ServiceError::QueueDoesNotExist) => {
+                let queue = self.resource(name.as_str());
+                self.note_principals(&queue, policy).await
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
     /// Notes whom a policy names before a queue gets it. In a cluster that takes anybody, nobody is known by name.
     pub(crate) async fn note_principals(
         &self,
@@ -24,6 +46,10 @@ impl<S: Backend> Context<'_, S> {
         let Some(policy) = policy.filter(|_| self.requester.is_known_anywhere()) else {
             return Ok(());
         };
+        // Stored, a statement that cannot be read would allow nothing, or deny everything.
+        if self.requester.is_judged() && Policy::parse(policy, PolicyKind::Resource).is_err() {
+            return Err(ApiError::AttributeValueInvalid { name: "Policy" });
+        }
         let key = RecordKey::queue_principals(queue);
         for _ in 0..TRIES_MAX {
             let named = named_principals::named_in(self.service, policy).map_err(refusal)?;

@@ -20,9 +20,8 @@ pub(super) async fn handle<S: Backend>(
         .authorize_redrive(create.attributes.redrive_policy.as_ref())
         .await?;
     let policy = create.attributes.policy.as_deref();
-    context
-        .note_principals(&context.resource(name), policy)
-        .await?;
+    context.check_tag_case(&create.tags, None)?;
+    context.note_principals_of_new(&create.name, policy).await?;
     let create = allowed.map(|()| create);
     let queue = context.service.create_queue(context.caller, create).await?;
     let queue_url = Some(context.queue_url(&queue).into());

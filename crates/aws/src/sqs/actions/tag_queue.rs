@@ -23,6 +23,7 @@ pub(super) async fn handle<S: Backend>(
         return Ok(Response::empty());
     };
     let tags = validation::check_tags(&queue.name, &tags)?;
+    context.check_tag_case(&tags, Some(&queue))?;
     let tagged = context.service.tag_queue(context.caller, &queue, tags);
     tagged.await?;
     Ok(Response::empty())
