@@ -1,6 +1,6 @@
 """A running cluster goes over from the first release node by node, under the load of users, while
 leaders are killed: nobody notices, nothing is lost, and the replicas stay the same. Under that load its
-messages get sealed, its nodes begin to speak TLS, and it gets its first access keys and closes."""
+messages get sealed, its nodes begin to speak TLS, and it gets its first access keys."""
 
 import contextlib
 import signal

@@ -11,8 +11,8 @@ from squorum_tests.size import LONG
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY, ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user, set_policy
-from squorum_tests.sqs.policies import allow, deny
-from squorum_tests.sqs.queue import code_of
+from squorum_tests.sqs.policies import allow, deny, document
+from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.signatures import Request
 
 # The promise: a node judges by nothing that is older.
@@ -64,6 +64,19 @@ def test_a_node_that_is_behind_lets_nobody_in(closed_cluster, change):
             assert time.monotonic() < deadline
         assert code == refusal
         cluster.wait_until_well()
+
+
+def test_a_node_that_is_behind_obeys_no_old_queue_policy(closed_cluster):
+    cluster = closed_cluster
+    sqs = client.of_service("sqs", cluster.nodes[0].endpoint, ROOT, attempts=10)
+    queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    behind = Queue(client.of_service("sqs", cluster.nodes[2].endpoint, ROOT), queue.url)
+    behind.send()
+    cluster.pause(2)
+    queue.set(Policy=document(deny("sqs:SendMessage", Principal="*")))
+    time.sleep(STALE_SECONDS_MAX)
+    cluster.resume(2)
+    assert code_of(behind.send) in ("AccessDenied", UNAVAILABLE)
 
 
 def test_the_last_node_of_an_open_cluster_says_how_it_is(cluster):

@@ -110,12 +110,15 @@ def test_nothing_can_be_read_on_the_wire(make_cluster, tmp_path):
     marker = secrets.token_hex(32)
     # It would be found if it were there.
     assert marker.encode() in send_marked(plain, marker, tmp_path / "plain")
+    # TLS hides it without sealing.
+    give_certificates(plain, tmp_path / "tls")
+    assert marker.encode() not in send_marked(plain, marker, tmp_path / "unsealed")
     for node in plain.nodes:
         assert node.stop() == 0
 
+    # Sealing hides it without TLS.
     cluster = make_cluster()
-    for index, node in enumerate(cluster.nodes):
-        keys.use_cluster_certificate(node, tmp_path / "tls", f"node{index}")
+    for node in cluster.nodes:
         keys.use_master_keys(node, "one")
         node.environment["SQUORUM_LOG"] = "trace"
     cluster.start()
@@ -162,11 +165,11 @@ def make_certificates(cluster: Cluster, directory: Path) -> None:
         keys.make_certificates(directory, f"node{index}", node.place.host, NAME)
 
 
-def restart_under_load(cluster: Cluster) -> None:
+def restart_under_load(cluster: Cluster, scheme: str) -> None:
     """One node after the other, beside a client with its own retries."""
     with one_name(cluster) as endpoint:
-        sqs = client.sqs_of_users(endpoint.replace("http:", "https:"))
-        queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+        sqs = client.sqs_of_users(endpoint.replace("http", scheme, 1))
+        queue = Queue(sqs, sqs.create_queue(QueueName=f"jobs-{scheme}")["QueueUrl"])
         sent, over = [], threading.Event()
 
         def send() -> None:
@@ -184,13 +187,16 @@ def restart_under_load(cluster: Cluster) -> None:
                 over.set()
             sending.result()
         assert sent
-        assert set(queue.all_bodies()) >= set(sent)
+        assert set(queue.all_bodies()) == set(sent)
 
 
-def test_keys_and_certificates_change_under_load(make_cluster, tmp_path, monkeypatch):
-    """Clients that trust the authority do not notice."""
+def test_keys_and_certificates_change_under_load(
+    make_cluster, released_program, tmp_path, monkeypatch
+):
+    """From the first release on. Clients that trust the authority do not notice."""
     directory = tmp_path / "tls"
-    cluster = make_cluster()
+    cluster = make_cluster(program=released_program)
+    cluster.start()
     make_certificates(cluster, directory)
     for index, node in enumerate(cluster.nodes):
         keys.use_master_keys(node, "one")
@@ -199,7 +205,11 @@ def test_keys_and_certificates_change_under_load(make_cluster, tmp_path, monkeyp
             "SQUORUM_TLS_KEY": str(directory / f"node{index}/node-key.pem"),
             "SQUORUM_CLUSTER_TLS_DIRECTORY": str(directory / f"node{index}"),
         }
-    cluster.start()
+        node.program = None
+    restart_under_load(cluster, "http")
+    cluster.wait_until_well()
+    finished = cluster.command(0, "upgrade", "finish")
+    assert finished.returncode == 0, finished.stderr
     keys.wait_until_sealed(cluster.nodes[0], "one")
     keys.wait_until_plain_connections_end(cluster)
     with loading("pipeline", cluster.nodes, ca=directory / "ca.pem", rate=200):
@@ -213,4 +223,4 @@ def test_keys_and_certificates_change_under_load(make_cluster, tmp_path, monkeyp
     for node in cluster.nodes:
         node.environment["SQUORUM_REQUIRE_TLS"] = "true"
     monkeypatch.setenv("AWS_CA_BUNDLE", str(directory / "ca.pem"))
-    restart_under_load(cluster)
+    restart_under_load(cluster, "https")

@@ -157,12 +157,23 @@ def test_sealed_messages_go_where_others_go(sealed_node):
     queue.send("poison", MessageAttributes={"a": {"DataType": "Number", "StringValue": "1"}})
     queue.receive_one(VisibilityTimeout=0)
     assert queue.bodies(wait=1) == []
-    # The queue that it came from is no longer needed to read it.
     status, text = sealed_node.admin_get(f"/queues/{client.ACCOUNT}/dead/messages", 30)
     assert (status, json.loads(text)["messages"][0]["Body"]) == (200, "poison")
     queue.sqs.start_message_move_task(SourceArn=policy["deadLetterTargetArn"])
-    moved = queue.receive_one(wait=10)
+    moved = queue.receive_one(wait=10, VisibilityTimeout=0)
     assert (moved["Body"], moved["MessageAttributes"]["a"]["StringValue"]) == ("poison", "1")
+    assert queue.bodies(wait=1) == []
+    queue.delete_queue()
+    assert dead.receive_one(wait=10)["Body"] == "poison"
+
+
+def test_sealed_messages_are_deduplicated(sealed_node):
+    queue = queue_at(sealed_node, "jobs.fifo", FifoQueue="true", ContentBasedDeduplication="true")
+    for body in "aab":
+        queue.sqs.send_message(QueueUrl=queue.url, MessageBody=body, MessageGroupId="g")
+    for body in "cd":
+        queue.send(body, group="g", id="same")
+    assert queue.all_bodies() == ["a", "b", "c"]
 
 
 @pytest.mark.parametrize(
