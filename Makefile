@@ -93,10 +93,11 @@ test-long: ## run every test, every campaign at its full size (hours)
 	$(TEST_CLUSTERS)
 
 .PHONY: test-clients
-test-clients: build ## run every client of docs/clients.md against nodes, those of `make test` too
+test-clients: build ## run every client of docs/clients.md against open nodes, and over TLS against closed ones
 	@scripts/install-test-tools
 	@scripts/install-clients --all
 	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client $(PYTEST_ARGS)
+	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client --squorum-secured --squorum-encrypted $(PYTEST_ARGS)
 
 .PHONY: reliability
 reliability: export SQUORUM_LONG := 1

@@ -12,7 +12,7 @@ import pytest
 
 from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback
-from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.node import Node, binary
 from squorum_tests.nodes.released import unpack_program
 from squorum_tests.sqs import access_keys, client, encryption
 from squorum_tests.sqs.queue import Queue
@@ -23,7 +23,7 @@ NODES: pytest.StashKey[list[Node]] = pytest.StashKey()
 
 def pytest_configure(config):
     if config.getoption("--squorum-encrypted"):
-        encryption.turn_on()
+        encryption.turn_on(binary("squorum", "SQUORUM_BINARY"))
     access_keys.is_secured = config.getoption("--squorum-secured")
     if access_keys.is_secured:
         # Commands of the binary sign with it.

@@ -11,10 +11,12 @@ NAMES = ("localhost", "squorum.test", "squorum")
 _authority: tempfile.TemporaryDirectory | None = None
 
 
-def turn_on() -> None:
+def turn_on(program: Path) -> None:
     """For all nodes that are made from now on. Clients of this process trust them."""
     global _authority
     _authority = tempfile.TemporaryDirectory()
+    # Clients read the authority also where a test has no node.
+    settings(program, "first", "127.0.0.1")
     os.environ.update(environment())
 
 

@@ -23,6 +23,19 @@ CURRENT_PYTHON = clients.python("celery-5.7")
 DRAIN_SECONDS_MAX = 90.0
 
 
+@pytest.fixture(autouse=True)
+def authority_in_botocore():
+    """Workers trust botocore's own file alone, so users append their authority to it."""
+    ca = encryption.environment().get("AWS_CA_BUNDLE")
+    files = clients.INSTALLED.glob("celery*/lib/*/site-packages/botocore/cacert.pem")
+    before = {file: file.read_bytes() for file in files if ca}
+    for file, trusted in before.items():
+        file.write_bytes(trusted + Path(ca).read_bytes())
+    yield
+    for file, trusted in before.items():
+        file.write_bytes(trusted)
+
+
 @pytest.fixture
 def variables(tmp_path):
     """What tasks.py reads of the environment."""

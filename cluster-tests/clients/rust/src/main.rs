@@ -16,6 +16,8 @@ use std::time::Duration;
 
 use aws_config::timeout::TimeoutConfig;
 use aws_sdk_sqs::Client;
+use aws_smithy_http_client::tls::Provider;
+use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
 
 type AnyError = Box<dyn Error + Send + Sync>;
 
@@ -37,9 +39,11 @@ async fn main() -> ExitCode {
     }
 }
 
-/// TLS is not built in, and a node that hangs is left after ten seconds; without these settings, never.
+/// A node that hangs is left after ten seconds; without these settings, never.
 async fn client() -> Client {
-    let http = aws_smithy_http_client::Builder::new().build_http();
+    let http = aws_smithy_http_client::Builder::new()
+        .tls_provider(Provider::Rustls(CryptoMode::Ring))
+        .build_https();
     let (connect, read) = (Duration::from_secs(2), Duration::from_secs(10));
     let patience = TimeoutConfig::builder()
         .connect_timeout(connect)
