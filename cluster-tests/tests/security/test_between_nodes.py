@@ -135,28 +135,33 @@ def test_nothing_can_be_read_on_the_wire(make_cluster, tmp_path):
 
 
 def test_a_node_with_an_empty_disk_gets_all_that_is_sealed(make_cluster, tmp_path):
-    cluster = make_cluster()
+    """By a snapshot, as the log is short."""
+    cluster = make_cluster(arguments=("--log-retention-mib", "1", "--checkpoint-mib", "1"))
     for index, node in enumerate(cluster.nodes):
         keys.use_cluster_certificate(node, tmp_path / "tls", f"node{index}")
         keys.use_master_keys(node, "one")
     cluster.start()
     keys.wait_until_sealed(cluster.nodes[0], "one")
-    keys.wait_until_plain_connections_end(cluster)
     queue = Queue(
         sqs := client.sqs_of_users(cluster.nodes[0].endpoint),
         sqs.create_queue(QueueName="jobs")["QueueUrl"],
     )
-    queue.send("a")
-    lost = cluster.nodes[2].status()["this_node"]
+    marker = secrets.token_hex(32)
+    bodies = [marker * 8_000] * 10
+    for body in bodies:
+        queue.send(body)
+    keys.wait_until_plain_connections_end(cluster)
+    node = cluster.nodes[2]
+    lost = node.status()["this_node"]
     cluster.kill_and_wipe(2)
     cluster.start_waiting(2, through=0)
     replaced = cluster.command(0, "node", "replace", lost)
     assert replaced.returncode == 0, replaced.stderr
-    cluster.nodes[2].wait_until_ready()
-    received = client.sqs_of_users(cluster.nodes[2].endpoint).receive_message(
-        QueueUrl=queue.url, WaitTimeSeconds=10
-    )
-    assert [message["Body"] for message in received["Messages"]] == ["a"]
+    node.wait_until_ready()
+    assert Queue(client.sqs_of_users(node.endpoint), queue.url).all_bodies() == bodies
+    assert "snapshot" in node.log_path.read_text()
+    assert node.stop() == 0
+    assert keys.files_with(node.data_dir, marker.encode()) == []
 
 
 def make_certificates(cluster: Cluster, directory: Path) -> None:

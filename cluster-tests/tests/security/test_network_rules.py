@@ -1,12 +1,15 @@
 """Where a request comes from, from a node's flags to a policy's verdict."""
 
 import http.client
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.signatures import Request, Signer
 
 PROXY, STRANGER = "127.0.0.9", "127.0.0.7"
 
@@ -58,3 +61,17 @@ def test_listeners_and_proxies_reach_conditions(make_node):
     assert send(balanced, PROXY, header.replace(".7", ".8")) == 403
     assert send(balanced, STRANGER, header) is None
     assert send(balanced, PROXY) is None
+
+
+def test_failing_signatures_wait_and_valid_ones_are_served(node):
+    """All come from one address, as behind a load balancer."""
+    request = Request("GET", f"127.0.0.1:{node.port}", query=(("Action", "ListQueues"),))
+    wrong = Signer(AccessKey(ROOT.id, "wrong")).sign(request)
+    began = time.monotonic()
+    with ThreadPoolExecutor(30) as pool:
+        failing = [pool.submit(wrong.send, PROXY) for _ in range(30)]
+        while not all(failure.done() for failure in failing):
+            assert Signer(ROOT).sign(request).send(PROXY).status == 200
+    assert {failure.result().status for failure in failing} == {403}
+    # Ten are told at once, and ten more each second.
+    assert time.monotonic() - began > 1.5
