@@ -39,6 +39,7 @@ WORKLOADS = {
     )
 }
 
+BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
 WITH_NATS = ("scripts/bench-peers/with-nats", "3")
 NATS_LOAD = os.environ.get("NATS_LOAD", "nats-load")
 
@@ -49,8 +50,18 @@ SYSTEMS = {
             "squorum",
             "Squorum x3",
             ("scripts/with-nodes", "3"),
-            (os.environ.get("SQUORUM_BINARY", "squorum"), "bench"),
+            BENCH,
             frozenset(WORKLOADS),
+        ),
+        *(
+            System(
+                f"squorum-{protection}",
+                f"Squorum x3, {protection}",
+                ("scripts/with-nodes", f"--{protection}", "3"),
+                BENCH,
+                frozenset(("pipeline-1", "pipeline-10")),
+            )
+            for protection in ("closed", "encrypted")
         ),
         System(
             "nats",
