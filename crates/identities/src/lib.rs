@@ -27,7 +27,6 @@ mod resolve;
 mod securing;
 mod service;
 mod session;
-#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
 pub use self::access_key::{AccessKeyKind, new_access_key_id, new_secret, new_unique_id};
