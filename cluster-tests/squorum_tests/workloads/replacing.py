@@ -27,6 +27,7 @@ from squorum_tests.workloads.scenarios import (
     note_exceptions,
     one_name,
     rounded,
+    wait_for_sends,
 )
 from squorum_tests.workloads.workload import judge
 
@@ -66,6 +67,7 @@ def survive_replacements(
                 wait_until_voters(node, ids)
             seconds.append(time.monotonic() - killed)
             gaps.append(longest_gap(found, Period(killed, time.monotonic())))
+            wait_for_sends(workloads)
         under_fault = Period(began, time.monotonic())
         sent = sum(acked_within(history, under_fault) for history in found)
         duration = under_fault.ended - under_fault.started
