@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::join_all;
-use squorum_types::limits::MESSAGE_BYTES_MAX;
 use squorum_types::service::{
     Authorized, MessageState, PeekPosition, PeekedMessage, QueueCounters, QueueInfo, Queues,
     SendEntry, ServiceError,
@@ -62,14 +61,10 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // The first fills its partition while it is under way, so that the second goes to another one.
-        let large = ["a", "b"].map(|letter| letter.repeat(MESSAGE_BYTES_MAX));
-        let sent = join_all(large.iter().map(|body| clients[0].send(&queue, "", body)));
-        assert!(sent.await.iter().all(Result::is_ok));
-        for number in 2..90 {
-            let client = &clients[number % NODES];
-            client.send(&queue, "", &number.to_string()).await.unwrap();
-        }
+        // So many at once fill the first partition, and the last ones go to another.
+        let all: Vec<_> = (0..1_050).map(|number| number.to_string()).collect();
+        let sends = all.iter().map(|body| clients[0].send(&queue, "", body));
+        join_all(sends).await.into_iter().for_each(Result::unwrap);
         let due = cluster.now().plus_ms(3_600_000);
         let later = SendEntry {
             deliver_at: Some(due),
@@ -88,7 +83,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
             let distinct: BTreeSet<_> = bodies(&visible).into_iter().collect();
             assert_eq!(
                 (visible.len(), distinct.len()),
-                (90 - held.len(), 90 - held.len())
+                (all.len() - held.len(), all.len() - held.len())
             );
             assert!(visible.iter().all(|one| one.receive_count == 0));
             assert!(visible.iter().all(|one| one.visible_at.is_none()));
