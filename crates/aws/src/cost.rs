@@ -141,8 +141,8 @@ impl Queues for Instantly {
         Err(NOTHING)
     }
 
-    fn known_tags(&self, _: &QueueInfo) -> QueueTags {
-        QueueTags::new()
+    fn known_tags(&self, _: &QueueInfo) -> Result<QueueTags, ServiceError> {
+        Ok(QueueTags::new())
     }
 
     async fn add_permission(

@@ -1,5 +1,5 @@
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use http::header::USER_AGENT;
@@ -11,7 +11,7 @@ use squorum_identities::{
     AccessState, Credential, CredentialError, Identities, Refusals, ScopedKey,
 };
 use squorum_sigv4::{Claim, SignatureError, is_normal_path, read_claim};
-use squorum_types::service::QueueInfo;
+use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{QueueTags, Region};
 use tokio::time::Instant;
 
@@ -224,7 +224,7 @@ impl Gate {
         action: &str,
         queue: Arc<QueueInfo>,
         tags: RequestTags<'_>,
-        resource_tags: &(dyn Fn() -> QueueTags + Sync),
+        known_tags: &(dyn Fn() -> Result<QueueTags, ServiceError> + Sync),
     ) -> Result<Authorized<Arc<QueueInfo>>, AccessError> {
         if !requester.is_known_anywhere() {
             return Ok(Authorized::unasked(queue));
@@ -232,6 +232,7 @@ impl Gate {
         let revision = requester.access.revision;
         let policy = self.queue_policies.of(identities, &queue, revision)?;
         let (arn, info) = (queue.arn().to_string(), Arc::clone(&queue));
+        let read = OnceLock::new();
         let demand = Demand {
             action,
             resource: &arn,
@@ -239,9 +240,15 @@ impl Gate {
             region: &info.region,
             policy: policy.as_deref(),
             tags,
-            resource_tags,
+            resource_tags: &|| read.get_or_init(known_tags).clone().unwrap_or_default(),
         };
-        self.authorize(requester, demand, queue)
+        let verdict = self.authorize(requester, demand, queue);
+        // A Deny may depend on a tag that could not be read.
+        if let Some(Err(error)) = read.get() {
+            tracing::error!(%error, queue = arn, "the tags that a policy asks for cannot be read");
+            return Err(AccessError::Internal);
+        }
+        verdict
     }
 
     /// Judges what somebody wants to do, also in a cluster that takes anybody.

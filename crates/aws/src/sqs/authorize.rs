@@ -108,7 +108,7 @@ impl<S: Backend> Context<'_, S> {
             return Ok(());
         }
         let stored = queue.map(|queue| self.service.known_tags(queue));
-        let stored = stored.unwrap_or_default();
+        let stored = stored.transpose()?.unwrap_or_default();
         let hides_another = |key: &String| {
             let mut others = tags.keys().chain(stored.keys());
             others.any(|other| other != key && other.eq_ignore_ascii_case(key))

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use squorum_identities::{Identities, close, new_root_key, prepare};
 use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
+use squorum_types::service::ServiceError;
 
 use crate::client::{Client, QUEUE, Reply, Running, eventually};
 
@@ -159,4 +160,27 @@ async fn who_waits_is_judged_again() {
         1,
         "the message goes back"
     );
+}
+
+#[tokio::test]
+async fn tags_that_cannot_be_read_lift_no_deny() {
+    let mut closed = Closed::start().await;
+    let policy = json!({"Version": "2012-10-17", "Statement": [{
+        "Effect": "Deny",
+        "Principal": "*",
+        "Action": "sqs:SendMessage",
+        "Resource": "*",
+        "Condition": {"StringEquals": {"aws:ResourceTag/state": "frozen"}},
+    }]});
+    let set = json!({"QueueUrl": QUEUE, "Attributes": {"Policy": policy.to_string()}});
+    let tag = json!({"QueueUrl": QUEUE, "Tags": {"state": "frozen"}});
+    let send = json!({"QueueUrl": QUEUE, "MessageBody": "a"});
+    assert_eq!(closed.signed("SetQueueAttributes", &set).await.status, 200);
+    assert_eq!(closed.signed("SendMessage", &send).await.status, 200);
+    assert_eq!(closed.signed("TagQueue", &tag).await.status, 200);
+    assert_eq!(closed.signed("SendMessage", &send).await.status, 403);
+
+    let reason = "the disk fails".to_owned();
+    closed.running.fake.state().tags_failure = Some(ServiceError::Internal { reason });
+    assert_eq!(closed.signed("SendMessage", &send).await.status, 500);
 }

@@ -51,6 +51,8 @@ pub(crate) struct State {
     pub(crate) changes: Vec<ChangeVisibilityEntry>,
     /// The next call fails with this.
     pub(crate) failure: Option<ServiceError>,
+    /// The next look of a policy at tags fails with this.
+    pub(crate) tags_failure: Option<ServiceError>,
     /// The next permission is refused so.
     pub(crate) permission_failure: Option<ServiceError>,
     /// Every message of the next call fails with this.
@@ -326,12 +328,12 @@ impl Queues for Fake {
         Ok(self.begin(caller)?.queue(queue)?.tags.clone())
     }
 
-    fn known_tags(&self, queue: &QueueInfo) -> QueueTags {
+    fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
         let mut state = self.state();
-        state
-            .queue(queue)
-            .map(|queue| queue.tags.clone())
-            .unwrap_or_default()
+        match state.tags_failure.take() {
+            Some(failure) => Err(failure),
+            None => Ok(state.queue(queue)?.tags.clone()),
+        }
     }
 
     async fn add_permission(

@@ -110,9 +110,8 @@ impl<S: Store> Queues for Gateway<S> {
         self.list_queue_tags(queue).await
     }
 
-    fn known_tags(&self, queue: &QueueInfo) -> QueueTags {
-        let tags = self.meta.tags(queue.id).ok().flatten();
-        tags.unwrap_or_default()
+    fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
+        Ok(self.meta.tags(queue.id)?.unwrap_or_default())
     }
 
     async fn add_permission(

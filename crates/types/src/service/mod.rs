@@ -130,7 +130,7 @@ pub trait Queues: Send + Sync + 'static {
     ) -> impl Future<Output = Result<QueueTags, ServiceError>> + Send;
 
     /// The tags as this node knows them, for policies that ask for them. Does not wait.
-    fn known_tags(&self, queue: &QueueInfo) -> QueueTags;
+    fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError>;
 
     /// Adds a statement to the queue's policy.
     fn add_permission(

@@ -93,7 +93,8 @@ async fn answer<S: Store>(
         _ => None,
     };
     let tags = queue.as_ref().map(|queue| gateway.known_tags(queue));
-    let keys = ImaginedKeys::new(question, gateway.now(), tags.unwrap_or_default());
+    let tags = tags.transpose()?.unwrap_or_default();
+    let keys = ImaginedKeys::new(question, gateway.now(), tags);
     let explanation = judged(question, &principal, queue.as_ref(), &keys);
     Ok(Explanation {
         access: name_of(access.state).to_owned(),
