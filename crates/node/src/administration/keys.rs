@@ -40,7 +40,7 @@ impl<S: Store> Node<S> {
         Ok(KeyOverview {
             nodes: self.node_keys(sealing.as_ref()),
             account_keys: self.account_keys(),
-            secrets: gateway.secrets_by_key(KEYS_MAX)?,
+            secrets: gateway.secrets_by_key()?,
             sealing: sealing.map(|it| (it.master_key, Timestamp(it.begun_at_ms))),
         })
     }

@@ -89,7 +89,7 @@ async fn open<S: Store>(
 fn is_in_use<S: Store>(gateway: &Gateway<S>, key: &ServiceKey) -> Result<bool, IdentityError> {
     let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
     let current = sealing.map(|sealing| sealing.value.master_key);
-    let secrets = gateway.secrets_by_key(usize::MAX)?;
+    let secrets = gateway.secrets_by_key()?;
     let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
     Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
 }

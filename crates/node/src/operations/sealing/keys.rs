@@ -24,6 +24,8 @@ const CACHED_MAX: usize = 4096;
 const VERSIONS_MAX: usize = 1024;
 /// Somebody else may make an account's first key at the same time; not so often.
 const TRIES_MAX: usize = 8;
+/// Secrets that are in memory at once while they are counted.
+const PAGE_ROWS: usize = 256;
 
 /// The keys of this node.
 #[derive(Debug)]
@@ -199,19 +201,21 @@ impl<S: Store> Gateway<S> {
         Ok(format!("{account}/{number}"))
     }
 
-    /// How many records with secrets each master key has sealed, of the first `count_max` of each kind.
-    pub(crate) fn secrets_by_key(
-        &self,
-        count_max: usize,
-    ) -> Result<Vec<(String, usize)>, IdentityError> {
+    /// How many records with secrets each master key has sealed.
+    pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, IdentityError> {
         let mut counts = BTreeMap::<String, usize>::new();
         for kind in RecordKind::SECRET {
             let all = RecordKey::all_of(kind);
-            let range = &all.as_bytes()[..]..&all.end()[..];
-            let rows = read::identities(&self.store, range, count_max).map_err(read_error)?;
-            for row in rows {
-                let name = sealed_by(&row.value).unwrap_or_default();
-                *counts.entry(name.to_owned()).or_default() += 1;
+            let (mut start, end) = (all.as_bytes().to_vec(), all.end());
+            loop {
+                let page = read::identities(&self.store, &start..&end, PAGE_ROWS);
+                let page = page.map_err(read_error)?;
+                let Some(last) = page.last() else { break };
+                start = [&last.key[..], &[0]].concat();
+                for row in page {
+                    let name = sealed_by(&row.value).unwrap_or_default();
+                    *counts.entry(name.to_owned()).or_default() += 1;
+                }
             }
         }
         Ok(counts.into_iter().collect())
