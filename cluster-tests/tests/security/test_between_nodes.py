@@ -1,6 +1,7 @@
 """TLS between nodes: turned on one by one, under load, until plain connections end."""
 
 import secrets
+import shutil
 import signal
 import socket
 import ssl
@@ -16,6 +17,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import CLUSTER_PORT, Cluster
 from squorum_tests.nodes.load import loading
 from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.workloads.scenarios import NAME, one_name
 
@@ -77,18 +79,27 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     assert node.metric("squorum_cluster_tls_certificate_expires_at_seconds") > time.time()
 
 
-def test_whoever_has_no_certificate_gets_an_alert(cluster, tmp_path):
-    give_certificates(cluster, tmp_path / "tls")
+def stranger() -> ssl.SSLContext:
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.set_alpn_protocols(["squorum"])
+    return context
+
+
+def alert_for(context: ssl.SSLContext, cluster: Cluster) -> str:
     place = cluster.nodes[0].place
     with (
         socket.create_connection((place.host, CLUSTER_PORT), timeout=10) as plain,
         context.wrap_socket(plain) as stream,
-        pytest.raises(ssl.SSLError, match=r"(?i)certificate.required"),
+        pytest.raises(ssl.SSLError) as caught,
     ):
         stream.recv(1)
+    return str(caught.value).lower().replace("_", " ")
+
+
+def test_whoever_has_no_certificate_gets_an_alert(cluster, tmp_path):
+    give_certificates(cluster, tmp_path / "tls")
+    assert "certificate required" in alert_for(stranger(), cluster)
 
 
 def send_marked(cluster: Cluster, marker: str, file: Path) -> bytes:
@@ -132,6 +143,60 @@ def test_nothing_can_be_read_on_the_wire(make_cluster, tmp_path):
         assert marker not in node.log_path.read_text()
         assert node.stop() == 0
         assert keys.files_with(node.data_dir, marker.encode()) == []
+
+
+def test_no_secret_can_be_read_on_the_wire(make_cluster, tmp_path):
+    """Nor on disks, in logs, or at the admin port."""
+    cluster = make_cluster()
+    for node in cluster.nodes:
+        node.found_closed()
+        keys.use_master_keys(node, "one")
+        node.environment["SQUORUM_LOG"] = "trace"
+    cluster.start()
+    first = cluster.nodes[0]
+    keys.wait_until_sealed(first, "one")
+    with wire.recorded(first.place, CLUSTER_PORT, tmp_path / "record"):
+        iam = client.of_service("iam", first.endpoint, ROOT)
+        iam.create_user(UserName="ana")
+        made = iam.create_access_key(UserName="ana")["AccessKey"]
+        ana = AccessKey(made["AccessKeyId"], made["SecretAccessKey"])
+        for node in cluster.nodes:
+            assert client.of_service("sts", node.endpoint, ana).get_caller_identity()
+    record = (tmp_path / "record").read_bytes()
+    # The id travels with the secret.
+    assert made["AccessKeyId"].encode() in record
+    assert ana.secret.encode() not in record
+    for node in cluster.nodes:
+        for path in ("/metrics", "/status", "/queues", "/keys"):
+            status, text = node.admin_get(path, 30)
+            assert status == 200
+            assert ana.secret not in text
+    for node in cluster.nodes:
+        assert node.stop() == 0
+        assert ana.secret not in node.log_path.read_text()
+        assert keys.files_with(node.data_dir, ana.secret.encode()) == []
+
+
+def test_the_authority_is_replaced_as_the_manual_says(cluster, tmp_path):
+    used, new = tmp_path / "tls", tmp_path / "new"
+    give_certificates(cluster, used)
+    keys.wait_until_plain_connections_end(cluster)
+    leaked = keys.make_certificates(used, "leaked")
+    names = [f"node{index}" for index in range(3)]
+    for name in names:
+        keys.make_certificates(new, name)
+        both = (used / "ca.pem").read_text() + (new / "ca.pem").read_text()
+        (used / name / "ca.pem").write_text(both)
+    for files in ((), ("node.pem", "node-key.pem"), ("ca.pem",)):
+        for name, node in zip(names, cluster.nodes, strict=True):
+            for file in files:
+                shutil.copy(new / name / file, used / name / file)
+            node.process.send_signal(signal.SIGHUP)
+    restart_under_load(cluster, "http")
+
+    context = stranger()
+    context.load_cert_chain(leaked / "node.pem", leaked / "node-key.pem")
+    assert "alert" in alert_for(context, cluster)
 
 
 def test_a_node_with_an_empty_disk_gets_all_that_is_sealed(make_cluster, tmp_path):
