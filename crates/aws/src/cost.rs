@@ -187,7 +187,9 @@ impl Messages for Instantly {
         request: ReceiveRequest,
     ) -> Result<Delivery, ServiceError> {
         let messages = vec![self.message.clone(); request.messages_max];
-        Ok(Delivery::new(messages, Box::new(|| {})))
+        let mut delivery = Delivery::empty();
+        delivery.messages = messages;
+        Ok(delivery)
     }
 
     async fn delete(

@@ -9,9 +9,9 @@ use std::time::Duration;
 use squorum_identities::testing::{HasIdentities, InMemory};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
-    Messages, MoveFailure, MoveStatus, MoveTask, MoveTasks, Page, QueueCounters, QueueDescription,
-    QueueInfo, QueueList, Queues, ReceiveRequest, ReceivedMessage, SendEntry, SentMessage,
-    ServiceError, StartMove,
+    Messages, MoveFailure, MoveStatus, MoveTask, MoveTasks, Page, PendingReceive, QueueCounters,
+    QueueDescription, QueueInfo, QueueList, Queues, ReceiveRequest, ReceivedMessage, SendEntry,
+    SentMessage, ServiceError, StartMove,
 };
 use squorum_types::{
     AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, PermissionRefusal,
@@ -148,19 +148,15 @@ impl Drop for Parked {
     }
 }
 
-/// Counts a delivery as confirmed if it is let go without being undone.
-struct Undo(Arc<Counts>);
+struct CountedReceive(Arc<Counts>);
 
-impl Undo {
-    fn undo(self) {
-        self.0.undone.fetch_add(1, Ordering::SeqCst);
-        std::mem::forget(self);
-    }
-}
-
-impl Drop for Undo {
-    fn drop(&mut self) {
+impl PendingReceive for CountedReceive {
+    fn confirm(self: Box<Self>) {
         self.0.confirmed.fetch_add(1, Ordering::SeqCst);
+    }
+
+    fn undo(self: Box<Self>) {
+        self.0.undone.fetch_add(1, Ordering::SeqCst);
     }
 }
 
@@ -456,8 +452,7 @@ impl Messages for Fake {
         if messages.is_empty() {
             return Ok(Delivery::empty());
         }
-        let undo = Undo(self.counts.clone());
-        Ok(Delivery::new(messages, Box::new(move || undo.undo())))
+        Ok(Delivery::new(messages, CountedReceive(self.counts.clone())))
     }
 
     async fn delete(

@@ -7,7 +7,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Outcome, Release};
 use squorum_queue::StoredMessage;
 use squorum_types::PartitionId;
-use squorum_types::service::ServiceError;
+use squorum_types::service::{PendingReceive, ServiceError};
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
 use super::numbers::{Numbers, OpenNumber};
@@ -60,18 +60,27 @@ pub(crate) struct PendingRelease {
 }
 
 impl OpenReceive {
-    /// The client has the messages.
-    pub(crate) fn confirm(mut self) {
+    fn release(&mut self) {
+        if let Some(number) = self.number.take() {
+            // Fails only when the node ends: then the visibility timeout runs.
+            let _ = self.releases.send(PendingRelease { number });
+        }
+    }
+}
+
+impl PendingReceive for OpenReceive {
+    fn confirm(mut self: Box<Self>) {
         self.number = None;
+    }
+
+    fn undo(mut self: Box<Self>) {
+        self.release();
     }
 }
 
 impl Drop for OpenReceive {
     fn drop(&mut self) {
-        if let Some(number) = self.number.take() {
-            // Fails only when the node ends: then the visibility timeout runs.
-            let _ = self.releases.send(PendingRelease { number });
-        }
+        self.release();
     }
 }
 

@@ -30,45 +30,49 @@ pub struct ReceivedMessage {
 /// back as if they had never been received: the client had gone, or got less than the whole answer.
 pub struct Delivery {
     pub messages: Vec<ReceivedMessage>,
-    undo: Option<Box<dyn FnOnce() + Send>>,
+    /// One for each partition that gave messages.
+    receives: Vec<Box<dyn PendingReceive>>,
+}
+
+/// A receive whose messages have not reached their client yet. Neither method may block.
+pub trait PendingReceive: Send {
+    /// The client has the messages.
+    fn confirm(self: Box<Self>);
+
+    /// Gives the messages back, with their receive counts and in their order.
+    fn undo(self: Box<Self>);
 }
 
 impl Delivery {
     pub fn empty() -> Delivery {
         Delivery {
             messages: Vec::new(),
-            undo: None,
+            receives: Vec::new(),
         }
     }
 
-    /// `undo` must not block: it runs in a destructor.
-    pub fn new(messages: Vec<ReceivedMessage>, undo: Box<dyn FnOnce() + Send>) -> Delivery {
+    pub fn new(messages: Vec<ReceivedMessage>, receive: impl PendingReceive + 'static) -> Delivery {
         Delivery {
             messages,
-            undo: Some(undo),
+            receives: vec![Box::new(receive)],
         }
     }
 
     /// Takes in what goes to the same consumer in the same answer.
     pub fn join(&mut self, mut other: Delivery) {
         self.messages.append(&mut other.messages);
-        let undos = [self.undo.take(), other.undo.take()];
-        self.undo = Some(Box::new(move || {
-            undos.into_iter().flatten().for_each(|undo| undo());
-        }));
+        self.receives.append(&mut other.receives);
     }
 
     /// The client has the whole answer, as far as this side can know.
     pub fn confirm(mut self) {
-        self.undo = None;
+        self.receives.drain(..).for_each(PendingReceive::confirm);
     }
 }
 
 impl Drop for Delivery {
     fn drop(&mut self) {
-        if let Some(undo) = self.undo.take() {
-            undo();
-        }
+        self.receives.drain(..).for_each(PendingReceive::undo);
     }
 }
 

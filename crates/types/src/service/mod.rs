@@ -9,7 +9,7 @@ mod peek;
 mod queue;
 mod request;
 
-pub use delivery::{Delivery, ReceivedMessage};
+pub use delivery::{Delivery, PendingReceive, ReceivedMessage};
 pub use error::{KeyRefusal, MessageError, ServiceError};
 pub use move_task::{MoveFailure, MoveStatus, MoveTask, StartMove};
 pub use peek::{MessageState, PeekPage, PeekPlace, PeekPosition, PeekedMessage};

@@ -13,7 +13,6 @@ use crate::operations::Gateway;
 use crate::operations::call::{Answered, internal, unexpected};
 use crate::operations::sealing::OpenError;
 use crate::operations::send::sequence_number;
-use crate::proposals::OpenReceive;
 
 impl<S: Store> Gateway<S> {
     /// What a partition has handed out, with the means to undo it; none if it was nothing.
@@ -68,34 +67,15 @@ impl<S: Store> Gateway<S> {
                 }
             }
         }
-        if let Some(error) = damaged.filter(|_| handed_out.is_empty()) {
-            drop(Receipt(receive));
-            return Err(internal(&error.to_string()));
-        }
-        if handed_out.is_empty() {
-            return Ok(None);
-        }
-        let mut receipt = Receipt(receive);
-        Ok(Some(Delivery::new(
-            handed_out,
-            Box::new(move || receipt.undo()),
-        )))
-    }
-}
-
-/// Undone when the delivery asks for it, confirmed when the delivery lets go of it.
-struct Receipt(Option<OpenReceive>);
-
-impl Receipt {
-    fn undo(&mut self) {
-        drop(self.0.take());
-    }
-}
-
-impl Drop for Receipt {
-    fn drop(&mut self) {
-        if let Some(receive) = self.0.take() {
-            receive.confirm();
+        let receive = receive.ok_or_else(|| internal("a receive has no number"))?;
+        let delivery = Delivery::new(handed_out, receive);
+        match damaged {
+            _ if !delivery.messages.is_empty() => Ok(Some(delivery)),
+            Some(error) => {
+                delivery.confirm();
+                Err(internal(&error.to_string()))
+            }
+            None => Ok(None),
         }
     }
 }
