@@ -6,9 +6,8 @@ use serde::Serialize;
 use squorum_tls::client_config;
 
 use crate::duration::parse_duration;
-use crate::endpoint::Endpoint;
 use crate::error::Error;
-use crate::signature::Credentials;
+use crate::sqs::{Credentials, Endpoint};
 use crate::tag::{GROUPS_MAX, TAG_BYTES};
 use crate::workload::Workload;
 

@@ -13,7 +13,7 @@ use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use crate::message_window::{Mark, MessageWindow};
-use crate::tag::{FILLER, GROUPS_MAX, TAG_BYTES, Tag};
+use crate::tag::{GROUPS_MAX, TAG_BYTES, Tag, is_filler};
 
 /// Runs whose backlog one drain accounts for; the messages of more are foreign.
 const RUNS_MAX: usize = 16;
@@ -110,7 +110,7 @@ impl Ledger {
         };
         let is_fifo = self.options.is_fifo;
         let size = own_run.map_or(body.len(), |_| self.options.size);
-        let is_whole = body.len() == size && body[TAG_BYTES..].iter().all(|byte| *byte == FILLER);
+        let is_whole = body.len() == size && is_filler(&body[TAG_BYTES..]);
         let Some(account) = self.account(tag.run) else {
             self.foreign += 1;
             return None;

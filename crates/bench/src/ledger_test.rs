@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
+use crate::tag::FILLER;
 
 const SIZE: usize = 64;
 const VISIBILITY: Duration = Duration::from_secs(30);

@@ -8,16 +8,12 @@
 //! [`run`] is the subcommand; [`measure`] gives the reports alone. One [`Shared`](run::Shared) per
 //! run is what its producers and consumers have in common.
 
-mod action;
-mod answer;
 mod arguments;
+mod backend;
 mod backlog;
-mod connection;
 mod consumer;
 mod cpu;
-mod delete_request;
 mod duration;
-mod endpoint;
 mod error;
 mod interrupt;
 mod lane;
@@ -25,37 +21,41 @@ mod latency;
 mod ledger;
 mod measurement;
 mod message_window;
-mod outcome;
 mod pacer;
 mod producer;
 mod progress;
-mod queue;
 mod report;
 mod run;
-mod scan;
 mod schedule;
-mod send_request;
-mod signature;
+mod sqs;
 mod table;
 mod tag;
 mod timeline;
-mod wire;
 mod workload;
 
 use std::io::{self, ErrorKind, Write};
 use std::process::ExitCode;
 
 pub use crate::arguments::{Arguments, Mode};
+pub use crate::backend::{Backend, Failure, Outcome, Receiver, Sender};
 pub use crate::error::Error;
 pub use crate::latency::Latency;
 pub use crate::report::Report;
+use crate::sqs::Sqs;
+pub use crate::tag::Tag;
 pub use crate::timeline::Timeline;
+pub use crate::workload::Workload;
 
 /// Measures, prints, and says by the exit code whether every message was accounted for: 1 when a
 /// message was lost, doubled, disordered or damaged, or when a call failed.
 pub fn run(arguments: Arguments) -> Result<ExitCode, Error> {
+    run_on::<Sqs>(arguments)
+}
+
+/// [`run`] on a system that does not speak SQS.
+pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
     let as_json = arguments.json;
-    let reports = measure(arguments)?;
+    let reports = measure_on::<B>(arguments)?;
     let lines = if as_json {
         let lines = reports.iter().map(serde_json::to_string);
         lines.collect::<Result<_, _>>().map_err(Error::Json)?
@@ -73,6 +73,10 @@ pub fn run(arguments: Arguments) -> Result<ExitCode, Error> {
 
 /// One report for each mode and batch size, in the order given.
 pub fn measure(arguments: Arguments) -> Result<Vec<Report>, Error> {
+    measure_on::<Sqs>(arguments)
+}
+
+fn measure_on<B: Backend>(arguments: Arguments) -> Result<Vec<Report>, Error> {
     let workloads = arguments.workloads()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -80,7 +84,7 @@ pub fn measure(arguments: Arguments) -> Result<Vec<Report>, Error> {
         .map_err(Error::Runtime)?;
     let mut reports = Vec::with_capacity(workloads.len());
     for workload in workloads {
-        let report = tokio::task::LocalSet::new().block_on(&runtime, run::run(workload))?;
+        let report = tokio::task::LocalSet::new().block_on(&runtime, run::run::<B>(workload))?;
         let interrupted = report.interrupted;
         reports.push(report);
         if interrupted {

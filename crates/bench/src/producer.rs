@@ -1,11 +1,9 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use crate::connection::Connection;
+use crate::backend::{Outcome, Sender};
 use crate::lane::Lane;
-use crate::outcome::Outcome;
 use crate::run::Shared;
-use crate::send_request::SendRequest;
 use crate::tag::Tag;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
@@ -14,11 +12,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// Sends until the lane is at its end or the run sends no more. What fails is sent again, unless it
 /// was refused for good.
-pub(crate) async fn produce(shared: Rc<Shared>, index: u64, mut lane: Lane) {
-    let workload = &shared.workload;
-    let (batch, size, is_fifo) = (workload.batch, workload.size, workload.is_fifo());
-    let mut connection = Connection::new(shared.client.clone(), index);
-    let mut request = SendRequest::new(&shared.queue.url, batch, size, is_fifo);
+pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lane: Lane) {
     let mut tags = Vec::new();
     loop {
         let due = match &shared.pacer {
@@ -28,7 +22,7 @@ pub(crate) async fn produce(shared: Rc<Shared>, index: u64, mut lane: Lane) {
                 due => due,
             },
         };
-        lane.next(batch, &mut tags);
+        lane.next(shared.workload.batch, &mut tags);
         if tags.is_empty() || !shared.backlog.reserve(tags.len() as u64).await {
             return;
         }
@@ -36,9 +30,7 @@ pub(crate) async fn produce(shared: Rc<Shared>, index: u64, mut lane: Lane) {
         let due_us = due.saturating_duration_since(shared.started).as_micros() as u64;
         tags.iter_mut().for_each(|tag| tag.due_us = due_us);
         while !tags.is_empty() {
-            let (action, body) = request.with_tags(&tags);
-            let answer = connection.call(action, body).await;
-            let outcome = Outcome::of(answer, "send");
+            let outcome = sender.send(&tags).await;
             if settle(&shared, outcome, due, &mut tags) {
                 continue;
             }

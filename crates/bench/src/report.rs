@@ -81,7 +81,7 @@ impl Report {
         let all_server_us: Option<u64> = server_us.iter().copied().sum();
         let all_server_us = all_server_us.filter(|_| !server_us.is_empty());
         let lost = lost(shared);
-        let foreign = if shared.queue.is_own {
+        let foreign = if workload.has_own_queue() {
             ledger.foreign
         } else {
             0
@@ -90,7 +90,7 @@ impl Report {
             lost.unwrap_or(0) + ledger.duplicates + ledger.disordered + ledger.damaged + foreign;
         Report {
             mode: workload.mode,
-            queue: shared.queue.name.clone(),
+            queue: shared.queue.clone(),
             producers: workload.producers,
             consumers: workload.consumers,
             batch: workload.batch,

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::{JoinHandle, spawn_local};
 
 use crate::arguments::Mode;
+use crate::backend::{Backend, Receiver, Sender};
 use crate::backlog::Backlog;
-use crate::connection::Client;
 use crate::consumer::consume;
 use crate::error::Error;
 use crate::interrupt::Interrupt;
@@ -18,9 +18,7 @@ use crate::measurement::{Errors, Measurement, Snapshot};
 use crate::pacer::Pacer;
 use crate::producer::produce;
 use crate::progress::Progress;
-use crate::queue::Queue;
 use crate::report::Report;
-use crate::signature::Signer;
 use crate::timeline::Timeline;
 use crate::workload::Workload;
 
@@ -32,8 +30,7 @@ const LAST_RECEIVES_MAX: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) workload: Workload,
-    pub(crate) client: Rc<Client>,
-    pub(crate) queue: Queue,
+    pub(crate) queue: String,
     pub(crate) started: Instant,
     pub(crate) ledger: RefCell<Ledger>,
     pub(crate) measurement: RefCell<Measurement>,
@@ -104,35 +101,36 @@ impl Shared {
 }
 
 /// Makes the queue, runs the load, reports, and deletes the queue if it was made.
-pub(crate) async fn run(workload: Workload) -> Result<Report, Error> {
+pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error> {
     let run_id = new_run_id();
-    let client = Rc::new(Client {
-        endpoints: workload.endpoints.clone(),
-        signer: workload.credentials.clone().map(Signer::new),
-        tls: workload.tls.clone(),
-    });
-    let queue = Queue::open(&client, &workload, run_id).await?;
-    let shared = Rc::new(share(workload, client, queue, run_id)?);
+    let queue = workload.queue_name(run_id);
+    let backend = B::open(&workload, &queue).await?;
+    let (mut senders, mut receivers) = (Vec::new(), Vec::new());
+    for number in 0..workload.producers {
+        senders.push(backend.sender(&workload, number).await?);
+    }
+    for number in 0..workload.consumers {
+        receivers.push(backend.receiver(&workload, number).await?);
+    }
+    let shared = Rc::new(share(workload, queue, run_id)?);
     let listener = spawn_local({
         let shared = shared.clone();
         async move { shared.interrupt.listen().await }
     });
     let progress = Progress::start(&shared);
-    let window = load(&shared, run_id).await;
+    let window = load(&shared, run_id, senders, receivers).await;
     progress.finish();
     listener.abort();
-    let closed = shared.queue.close(&shared.client).await;
+    let closed = match shared.workload.has_own_queue() {
+        true => backend.delete_queue().await,
+        false => Ok(()),
+    };
     let window = window?;
     closed?;
     Ok(Report::new(&shared, &window))
 }
 
-fn share(
-    workload: Workload,
-    client: Rc<Client>,
-    queue: Queue,
-    run_id: u32,
-) -> Result<Shared, Error> {
+fn share(workload: Workload, queue: String, run_id: u32) -> Result<Shared, Error> {
     let ledger = Ledger::new(LedgerOptions {
         own_run: (!workload.drains_what_others_sent()).then_some(run_id),
         sends_only: workload.consumers == 0,
@@ -146,7 +144,6 @@ fn share(
     };
     let now = Instant::now();
     Ok(Shared {
-        client,
         queue,
         started: now,
         ledger: RefCell::new(ledger),
@@ -164,16 +161,21 @@ fn share(
     })
 }
 
-async fn load(shared: &Rc<Shared>, run_id: u32) -> Result<Window, Error> {
+async fn load(
+    shared: &Rc<Shared>,
+    run_id: u32,
+    senders: Vec<impl Sender + 'static>,
+    receivers: Vec<impl Receiver + 'static>,
+) -> Result<Window, Error> {
     let start = shared.snapshot();
-    let producers = spawn_producers(shared, run_id);
+    let producers = spawn_producers(shared, run_id, senders);
     match shared.workload.mode {
         Mode::Drain => {
             join_unless_interrupted(shared, producers).await?;
-            drain(shared).await
+            drain(shared, receivers).await
         }
         _ if shared.workload.messages.is_some() => {
-            let consumers = spawn_consumers(shared);
+            let consumers = spawn_consumers(shared, receivers);
             join_unless_interrupted(shared, producers).await?;
             wait_until_consumed(shared).await;
             let window = shared.window_since(start);
@@ -181,7 +183,7 @@ async fn load(shared: &Rc<Shared>, run_id: u32) -> Result<Window, Error> {
             Ok(window)
         }
         _ => {
-            let consumers = spawn_consumers(shared);
+            let consumers = spawn_consumers(shared, receivers);
             let window = measure(shared).await;
             shared.end_producers();
             join(producers).await?;
@@ -192,7 +194,11 @@ async fn load(shared: &Rc<Shared>, run_id: u32) -> Result<Window, Error> {
     }
 }
 
-fn spawn_producers(shared: &Rc<Shared>, run_id: u32) -> Vec<JoinHandle<()>> {
+fn spawn_producers(
+    shared: &Rc<Shared>,
+    run_id: u32,
+    senders: Vec<impl Sender + 'static>,
+) -> Vec<JoinHandle<()>> {
     let workload = &shared.workload;
     let (producers, groups) = (workload.producers, workload.groups);
     let lane = |index| {
@@ -205,13 +211,18 @@ fn spawn_producers(shared: &Rc<Shared>, run_id: u32) -> Vec<JoinHandle<()>> {
         )
     };
     (0..producers)
-        .map(|index| spawn_local(produce(shared.clone(), index, lane(index))))
+        .zip(senders)
+        .map(|(index, sender)| spawn_local(produce(shared.clone(), sender, lane(index))))
         .collect()
 }
 
-fn spawn_consumers(shared: &Rc<Shared>) -> Vec<JoinHandle<()>> {
-    (0..shared.workload.consumers)
-        .map(|index| spawn_local(consume(shared.clone(), index)))
+fn spawn_consumers(
+    shared: &Rc<Shared>,
+    receivers: Vec<impl Receiver + 'static>,
+) -> Vec<JoinHandle<()>> {
+    receivers
+        .into_iter()
+        .map(|receiver| spawn_local(consume(shared.clone(), receiver)))
         .collect()
 }
 
@@ -241,10 +252,13 @@ async fn measure(shared: &Shared) -> Window {
 }
 
 /// Measures from the first receive to the last delete.
-async fn drain(shared: &Rc<Shared>) -> Result<Window, Error> {
+async fn drain(
+    shared: &Rc<Shared>,
+    receivers: Vec<impl Receiver + 'static>,
+) -> Result<Window, Error> {
     shared.measurement.replace(Measurement::new());
     let start = shared.snapshot();
-    let consumers = spawn_consumers(shared);
+    let consumers = spawn_consumers(shared, receivers);
     match shared
         .workload
         .messages

@@ -9,7 +9,7 @@ pub(crate) const FILLER: u8 = b'x';
 
 /// What a message's body begins with: `{run:08x} {group:08} {number:016} {due_us:016} `.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Tag {
+pub struct Tag {
     /// Tells this run's messages from those of another.
     pub(crate) run: u32,
     pub(crate) group: u64,
@@ -20,6 +20,13 @@ pub(crate) struct Tag {
 }
 
 impl Tag {
+    /// The message's whole body, of the workload's size.
+    pub fn body(&self, size: usize) -> Vec<u8> {
+        let mut body = vec![FILLER; size];
+        self.write(&mut body);
+        body
+    }
+
     pub(crate) fn write(&self, target: &mut [u8]) {
         write_hex(self.run, &mut target[0..8]);
         target[8] = b' ';
@@ -41,6 +48,11 @@ impl Tag {
             due_us: text.get(35..51)?.parse().ok()?,
         })
     }
+}
+
+/// Folded without an early end, so that it becomes vector code.
+pub(crate) fn is_filler(bytes: &[u8]) -> bool {
+    bytes.iter().fold(0, |wrong, byte| wrong | (byte ^ FILLER)) == 0
 }
 
 /// Right-aligned digits over the whole target.

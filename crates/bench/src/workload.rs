@@ -4,12 +4,11 @@ use std::time::Duration;
 use tokio_rustls::rustls::ClientConfig;
 
 use crate::arguments::Mode;
-use crate::endpoint::Endpoint;
-use crate::signature::Credentials;
+use crate::sqs::{Credentials, Endpoint};
 
 /// One run, with everything that is derived or defaulted filled in.
 #[derive(Clone, Debug)]
-pub(crate) struct Workload {
+pub struct Workload {
     pub(crate) mode: Mode,
     pub(crate) endpoints: Vec<Endpoint>,
     /// Whom to trust; `None` if no endpoint is encrypted.
@@ -19,9 +18,9 @@ pub(crate) struct Workload {
     /// `None` for a queue that is made for the run.
     pub(crate) queue: Option<String>,
     pub(crate) producers: u64,
-    pub(crate) consumers: u64,
-    pub(crate) batch: u64,
-    pub(crate) size: usize,
+    pub consumers: u64,
+    pub batch: u64,
+    pub size: usize,
     /// Messages per second.
     pub(crate) rate: Option<f64>,
     pub(crate) duration: Duration,
@@ -31,7 +30,7 @@ pub(crate) struct Workload {
     pub(crate) groups: u64,
     pub(crate) high_throughput: bool,
     pub(crate) backlog_max: u64,
-    pub(crate) visibility_timeout: Duration,
+    pub visibility_timeout: Duration,
     pub(crate) idle: Option<Duration>,
     pub(crate) linger: Duration,
     pub(crate) server_pids: Vec<u32>,
@@ -49,6 +48,17 @@ const IDLE_OF_UNKNOWN_BACKLOG: Duration = Duration::from_secs(3);
 impl Workload {
     pub(crate) fn is_fifo(&self) -> bool {
         self.groups > 0
+    }
+
+    /// Everything in a queue that was made for the run is the run's, and the queue goes with it.
+    pub(crate) fn has_own_queue(&self) -> bool {
+        self.queue.is_none()
+    }
+
+    pub(crate) fn queue_name(&self, run_id: u32) -> String {
+        let suffix = if self.is_fifo() { ".fifo" } else { "" };
+        let own = || format!("squorum-bench-{run_id:08x}{suffix}");
+        self.queue.clone().unwrap_or_else(own)
     }
 
     /// A named queue is drained of what others sent; else the run sends its own backlog first.

@@ -11,7 +11,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::endpoint::Endpoint;
+use super::endpoint::Endpoint;
 
 #[derive(Debug)]
 pub(crate) enum Wire {

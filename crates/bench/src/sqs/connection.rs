@@ -13,11 +13,11 @@ use std::time::{Duration, SystemTime};
 use bytes::{Bytes, BytesMut};
 use tokio_rustls::rustls::ClientConfig;
 
-use crate::action::Action;
-use crate::answer::{Answer, AnswerError, Head};
-use crate::endpoint::Endpoint;
-use crate::signature::{CONTENT_TYPE, Signer};
-use crate::wire::Wire;
+use super::action::Action;
+use super::answer::{Answer, AnswerError, Head};
+use super::endpoint::Endpoint;
+use super::signature::{CONTENT_TYPE, Signer};
+use super::wire::Wire;
 
 /// Above every server's hold time and the wait of a long poll.
 const CALL_DEADLINE: Duration = Duration::from_secs(30);

@@ -2,7 +2,7 @@ use std::io::Write as _;
 
 use serde_json::json;
 
-use crate::action::Action;
+use super::action::Action;
 use crate::tag::{FILLER, TAG_BYTES, Tag, write_decimal, write_hex};
 
 const GROUP_ID_BYTES: usize = 8;

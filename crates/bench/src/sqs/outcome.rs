@@ -1,35 +1,11 @@
+//! What an answer says of a send or a delete.
+
 use serde::Deserialize;
 
-use crate::answer::Answer;
-use crate::connection::CallError;
-use crate::scan::for_each_member;
-
-/// What became of a send or delete of one message or a batch.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    Done,
-    /// Positions in the batch of the entries that failed; the others are done.
-    Partial {
-        failed: Vec<Failure>,
-        reason: String,
-    },
-    /// Nothing was done.
-    Refused {
-        is_final: bool,
-        reason: String,
-    },
-    /// There was no answer, or one that says nothing about what was done.
-    Unknown {
-        reason: String,
-    },
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Failure {
-    pub(crate) position: usize,
-    /// Trying again is of no use.
-    pub(crate) is_final: bool,
-}
+use super::answer::Answer;
+use super::connection::CallError;
+use super::scan::for_each_member;
+use crate::backend::{Failure, Outcome};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]

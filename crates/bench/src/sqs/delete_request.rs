@@ -3,7 +3,7 @@ use std::io::Write as _;
 use bytes::Bytes;
 use serde_json::json;
 
-use crate::action::Action;
+use super::action::Action;
 
 /// Bodies of deletes. Handles are written as they stood in the receive's answer, so they need no
 /// escaping.

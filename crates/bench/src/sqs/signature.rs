@@ -9,8 +9,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use squorum_sigv4::{AmzDate, SigningKey, sha256_hex};
 
-use crate::action::Action;
-use crate::endpoint::Endpoint;
+use super::action::Action;
+use super::endpoint::Endpoint;
 
 pub(crate) const CONTENT_TYPE: &str = "application/x-amz-json-1.0";
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";

@@ -1,23 +1,13 @@
 //! The queue that a run uses: found, or made, or made for the run and deleted after it.
 
-use std::rc::Rc;
-
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::action::Action;
-use crate::connection::{Client, Connection};
+use super::action::Action;
+use super::connection::Connection;
+use super::outcome::{chain, refusal};
 use crate::error::Error;
-use crate::outcome::{chain, refusal};
 use crate::workload::Workload;
-
-#[derive(Debug)]
-pub(crate) struct Queue {
-    pub(crate) name: String,
-    pub(crate) url: String,
-    /// Made for the run: everything in it is the run's, and it goes with the run.
-    pub(crate) is_own: bool,
-}
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -25,51 +15,31 @@ struct UrlAnswer {
     queue_url: String,
 }
 
-impl Queue {
-    pub(crate) async fn open(
-        client: &Rc<Client>,
-        workload: &Workload,
-        run_id: u32,
-    ) -> Result<Queue, Error> {
-        let mut connection = Connection::new(client.clone(), 0);
-        let Some(name) = workload.queue.clone() else {
-            let suffix = if workload.is_fifo() { ".fifo" } else { "" };
-            let name = format!("squorum-bench-{run_id:08x}{suffix}");
-            let url = create(&mut connection, workload, &name).await?;
-            let is_own = true;
-            return Ok(Queue { name, url, is_own });
-        };
-        // A queue that is there may have attributes that a creation would contradict.
-        let found = call(
-            &mut connection,
-            Action::GetQueueUrl,
-            json!({ "QueueName": name }),
-        )
-        .await?;
-        let url = match found {
-            Ok(body) => parse_url(Action::GetQueueUrl, &body)?,
-            Err(reason)
-                if reason.contains("NonExistentQueue") || reason.contains("DoesNotExist") =>
-            {
-                create(&mut connection, workload, &name).await?
-            }
-            Err(reason) => return Err(failed(Action::GetQueueUrl, reason)),
-        };
-        let is_own = false;
-        Ok(Queue { name, url, is_own })
+/// The queue's URL.
+pub(super) async fn open(
+    connection: &mut Connection,
+    workload: &Workload,
+    name: &str,
+) -> Result<String, Error> {
+    if workload.has_own_queue() {
+        return create(connection, workload, name).await;
     }
-
-    pub(crate) async fn close(&self, client: &Rc<Client>) -> Result<(), Error> {
-        if !self.is_own {
-            return Ok(());
+    // A queue that is there may have attributes that a creation would contradict.
+    let body = json!({ "QueueName": name });
+    match call(connection, Action::GetQueueUrl, body).await? {
+        Ok(body) => parse_url(Action::GetQueueUrl, &body),
+        Err(reason) if reason.contains("NonExistentQueue") || reason.contains("DoesNotExist") => {
+            create(connection, workload, name).await
         }
-        let mut connection = Connection::new(client.clone(), 0);
-        let body = json!({ "QueueUrl": self.url });
-        let answer = call(&mut connection, Action::DeleteQueue, body).await?;
-        answer
-            .map(|_| ())
-            .map_err(|reason| failed(Action::DeleteQueue, reason))
+        Err(reason) => Err(failed(Action::GetQueueUrl, reason)),
     }
+}
+
+pub(super) async fn delete(connection: &mut Connection, url: &str) -> Result<(), Error> {
+    let answer = call(connection, Action::DeleteQueue, json!({ "QueueUrl": url })).await?;
+    answer
+        .map(drop)
+        .map_err(|reason| failed(Action::DeleteQueue, reason))
 }
 
 async fn create(

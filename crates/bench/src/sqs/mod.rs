@@ -1,0 +1,76 @@
+//! The back end for SQS: AWS JSON 1.0 over HTTP/1.1, signed.
+
+mod action;
+mod answer;
+mod connection;
+mod delete_request;
+mod endpoint;
+mod outcome;
+mod queue;
+mod receiver;
+mod scan;
+mod send_request;
+mod signature;
+mod wire;
+
+use std::rc::Rc;
+
+use self::connection::{Client, Connection};
+pub(crate) use self::endpoint::Endpoint;
+use self::receiver::SqsReceiver;
+use self::send_request::SendRequest;
+pub(crate) use self::signature::Credentials;
+use self::signature::Signer;
+use crate::backend::{Backend, Outcome, Sender};
+use crate::error::Error;
+use crate::tag::Tag;
+use crate::workload::Workload;
+
+pub(crate) struct Sqs {
+    client: Rc<Client>,
+    url: String,
+}
+
+impl Backend for Sqs {
+    type Sender = SqsSender;
+    type Receiver = SqsReceiver;
+
+    async fn open(workload: &Workload, queue: &str) -> Result<Sqs, Error> {
+        let client = Rc::new(Client {
+            endpoints: workload.endpoints.clone(),
+            signer: workload.credentials.clone().map(Signer::new),
+            tls: workload.tls.clone(),
+        });
+        let mut connection = Connection::new(client.clone(), 0);
+        let url = queue::open(&mut connection, workload, queue).await?;
+        Ok(Sqs { client, url })
+    }
+
+    async fn sender(&self, workload: &Workload, number: u64) -> Result<SqsSender, Error> {
+        Ok(SqsSender {
+            connection: Connection::new(self.client.clone(), number),
+            request: SendRequest::new(&self.url, workload.batch, workload.size, workload.is_fifo()),
+        })
+    }
+
+    async fn receiver(&self, workload: &Workload, number: u64) -> Result<SqsReceiver, Error> {
+        let connection = Connection::new(self.client.clone(), number);
+        Ok(SqsReceiver::new(connection, &self.url, workload))
+    }
+
+    async fn delete_queue(self) -> Result<(), Error> {
+        queue::delete(&mut Connection::new(self.client, 0), &self.url).await
+    }
+}
+
+pub(crate) struct SqsSender {
+    connection: Connection,
+    request: SendRequest,
+}
+
+impl Sender for SqsSender {
+    async fn send(&mut self, tags: &[Tag]) -> Outcome {
+        let (action, body) = self.request.with_tags(tags);
+        Outcome::of(self.connection.call(action, body).await, "send")
+    }
+}

@@ -1,0 +1,64 @@
+use bytes::Bytes;
+use serde_json::json;
+
+use super::action::Action;
+use super::connection::Connection;
+use super::delete_request::DeleteRequest;
+use super::outcome::{chain, refusal};
+use super::scan::for_each_member;
+use crate::backend::{Outcome, Receiver};
+use crate::workload::Workload;
+
+const WAIT_SECONDS: u64 = 1;
+
+pub(crate) struct SqsReceiver {
+    connection: Connection,
+    receive_body: String,
+    delete_request: DeleteRequest,
+}
+
+impl SqsReceiver {
+    pub(super) fn new(connection: Connection, url: &str, workload: &Workload) -> SqsReceiver {
+        let receive_body = json!({
+            "QueueUrl": url,
+            "MaxNumberOfMessages": workload.batch,
+            "WaitTimeSeconds": WAIT_SECONDS,
+            "VisibilityTimeout": workload.visibility_timeout.as_secs(),
+        });
+        SqsReceiver {
+            connection,
+            receive_body: receive_body.to_string(),
+            delete_request: DeleteRequest::new(url),
+        }
+    }
+}
+
+impl Receiver for SqsReceiver {
+    /// As it stood in the answer, escapes included.
+    type Handle = Bytes;
+
+    async fn receive(&mut self, mut each: impl FnMut(Bytes, &[u8])) -> Result<(), String> {
+        let request = self.receive_body.as_bytes();
+        let answer = match self.connection.call(Action::ReceiveMessage, request).await {
+            Ok(answer) if answer.status == 200 => answer.body,
+            Ok(answer) => return Err(refusal("receive", &answer)),
+            Err(error) => return Err(format!("receive: {}", chain(&error))),
+        };
+        let (mut handles, mut bodies) = (Vec::new(), Vec::new());
+        for_each_member(&answer, |key, value| match (key, value) {
+            (b"ReceiptHandle", Some(handle)) => handles.push(answer.slice_ref(handle)),
+            (b"Body", Some(body)) => bodies.push(answer.slice_ref(body)),
+            _ => (),
+        });
+        // The n-th handle and the n-th body are the n-th message's, whatever the order of members.
+        for (handle, body) in handles.into_iter().zip(bodies) {
+            each(handle, &body);
+        }
+        Ok(())
+    }
+
+    async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a Bytes>) -> Outcome {
+        let (action, body) = self.delete_request.with_handles(handles);
+        Outcome::of(self.connection.call(action, body).await, "delete")
+    }
+}
