@@ -8,11 +8,13 @@ from pathlib import Path
 
 from comparison import machine, table
 from comparison.measurement import Measurement, MeasurementError, measure
-from comparison.systems import SYSTEMS, WORKLOADS
+from comparison.systems import SYSTEMS, WITH_RABBITMQ, WORKLOADS
 
 
 def main() -> int:
     arguments = parse_arguments()
+    if "rabbitmq" in arguments.systems and "PEER_ADDRESSES" not in os.environ:
+        os.execv(WITH_RABBITMQ[0], (*WITH_RABBITMQ, *sys.orig_argv))
     try:
         measurements = measure_rounds(arguments)
     except MeasurementError as error:

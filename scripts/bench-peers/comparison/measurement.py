@@ -24,7 +24,7 @@ class Measurement:
     round: int
     workload: Workload
     system: System
-    # As `squorum bench --json` prints it; `nats-load` has the same members.
+    # As `squorum bench --json` prints it.
     report: dict
     busy_cores: float
     flushes_per_second: float | None

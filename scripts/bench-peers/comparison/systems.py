@@ -8,7 +8,7 @@ from dataclasses import dataclass
 class Workload:
     name: str
     title: str
-    # Arguments that `squorum bench` and `nats-load` both understand.
+    # Arguments that `squorum bench` and `peer-load` both understand.
     arguments: tuple[str, ...]
     has_rate: bool = False
 
@@ -36,12 +36,24 @@ WORKLOADS = {
             ("pipeline", "--batch", "1", "--rate", "500", "--connections", "32"),
             has_rate=True,
         ),
+        # What waits is bounded by bytes here: about 64 MB.
+        Workload("64-kib", "pipeline, 64 KiB", ("--size", "65536", "--backlog-max", "1000")),
+        Workload("1-mb", "pipeline, 1 MB", ("--size", "1000000", "--backlog-max", "64")),
+        Workload("fifo-10", "FIFO, batch 10", ("fifo", "--batch", "10")),
+        Workload(
+            "fifo-high-10",
+            "FIFO with high throughput, batch 10",
+            ("fifo", "--batch", "10", "--high-throughput"),
+        ),
     )
 }
+# The peers have no message groups.
+OF_PEERS = frozenset(name for name in WORKLOADS if not name.startswith("fifo"))
 
 BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
 WITH_NATS = ("scripts/bench-peers/with-nats", "3")
-NATS_LOAD = os.environ.get("NATS_LOAD", "nats-load")
+WITH_RABBITMQ = ("scripts/bench-peers/with-rabbitmq", "3")
+PEER_LOAD = os.environ.get("PEER_LOAD", "peer-load")
 
 SYSTEMS = {
     system.name: system
@@ -67,8 +79,8 @@ SYSTEMS = {
             "nats",
             "NATS R3 always, work queue",
             WITH_NATS,
-            (NATS_LOAD, "--retention", "workqueue"),
-            frozenset(WORKLOADS),
+            (PEER_LOAD, "nats"),
+            OF_PEERS,
         ),
         # Keeps what was acknowledged: less work than a queue has, and NATS at its quickest. Without
         # consumers there is no difference.
@@ -76,8 +88,10 @@ SYSTEMS = {
             "nats-limits",
             "NATS R3 always, keeps all",
             WITH_NATS,
-            (NATS_LOAD, "--retention", "limits"),
-            frozenset(name for name in WORKLOADS if not name.startswith("send")),
+            (PEER_LOAD, "nats-limits"),
+            frozenset(name for name in OF_PEERS if not name.startswith("send")),
         ),
+        # It takes longer to start than to measure, so the whole comparison runs beside one cluster.
+        System("rabbitmq", "RabbitMQ quorum queue x3", (), (PEER_LOAD, "rabbitmq"), OF_PEERS),
     )
 }

@@ -1,0 +1,96 @@
+use async_nats::{Client, StatusCode, Subject, Subscriber};
+use bytes::Bytes;
+use futures::StreamExt;
+use futures::future::join_all;
+use serde_json::json;
+use squorum_bench::{Error, Outcome, Receiver, Sender, Tag};
+use tokio::time::{Instant, timeout_at};
+
+use crate::servers::{TIMEOUT, WAIT, in_time};
+
+pub(crate) struct Publisher {
+    pub(super) client: Client,
+    pub(super) subject: Subject,
+    pub(super) size: usize,
+}
+
+impl Sender for Publisher {
+    /// A batch is so many publishes, all awaited.
+    async fn send(&mut self, tags: &[Tag]) -> Outcome {
+        let bodies = tags.iter().map(|tag| tag.body(self.size).into());
+        let publishes = bodies.map(|body| self.client.request(self.subject.clone(), body));
+        for answer in join_all(publishes).await {
+            match answer.map(|answer| answer.payload) {
+                // An acknowledgement is `{"stream":…, "seq":…}`, a refusal `{"error":…}`.
+                Ok(payload) if payload.starts_with(b"{\"stream\"") => {}
+                failure => {
+                    let reason = format!("publish: {failure:?}");
+                    return Outcome::Unknown { reason };
+                }
+            }
+        }
+        Outcome::Done
+    }
+}
+
+pub(crate) struct Fetcher {
+    client: Client,
+    /// One subscription for all fetches: nothing is subscribed and unsubscribed in between.
+    inbox: Subscriber,
+    inbox_subject: Subject,
+    subject: Subject,
+    request: Bytes,
+    batch: u64,
+}
+
+impl Fetcher {
+    pub(super) async fn new(client: Client, subject: Subject, batch: u64) -> Result<Self, Error> {
+        let inbox_subject = Subject::from(client.new_inbox());
+        // With both, the server answers with what is there, and waits only when nothing is: what
+        // WaitTimeSeconds does in SQS.
+        let request = json!({"batch": batch, "no_wait": true, "expires": WAIT.as_nanos() as u64});
+        Ok(Fetcher {
+            inbox: in_time("subscribe", client.subscribe(inbox_subject.clone())).await?,
+            request: request.to_string().into(),
+            inbox_subject,
+            subject,
+            batch,
+            client,
+        })
+    }
+}
+
+impl Receiver for Fetcher {
+    /// Where the message is acknowledged.
+    type Handle = Subject;
+
+    async fn receive(&mut self, mut each: impl FnMut(Subject, &[u8])) -> Result<(), String> {
+        let (subject, inbox) = (self.subject.clone(), self.inbox_subject.clone());
+        let asked = self
+            .client
+            .publish_with_reply(subject, inbox, self.request.clone());
+        asked.await.map_err(|error| format!("fetch: {error}"))?;
+        let deadline = Instant::now() + TIMEOUT;
+        for _ in 0..self.batch {
+            let message = timeout_at(deadline, self.inbox.next()).await;
+            let message = message.ok().flatten().ok_or("fetch: no answer")?;
+            match (message.status, message.reply) {
+                (None, Some(reply)) => each(reply, &message.payload),
+                (Some(StatusCode::TIMEOUT | StatusCode::NOT_FOUND), _) => break,
+                (status, _) => return Err(format!("fetch: {status:?} {:?}", message.description)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Awaits the server's answer to each acknowledgement.
+    async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a Subject>) -> Outcome {
+        let requests = handles.map(|reply| self.client.request(reply.clone(), "+ACK".into()));
+        match join_all(requests).await.into_iter().find_map(Result::err) {
+            None => Outcome::Done,
+            Some(error) => Outcome::Unknown {
+                reason: format!("acknowledge: {error}"),
+            },
+        }
+    }
+}

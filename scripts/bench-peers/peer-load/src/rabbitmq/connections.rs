@@ -1,0 +1,142 @@
+use amqprs::channel::{
+    BasicAckArguments, BasicConsumeArguments, BasicPublishArguments, BasicQosArguments, Channel,
+    ConfirmSelectArguments, ConsumerMessage,
+};
+use amqprs::connection::{Connection, OpenConnectionArguments};
+use amqprs::{Ack, BasicProperties};
+use squorum_bench::{Error, Outcome, Receiver, Sender, Tag, Workload};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::confirms::Confirms;
+use crate::servers::{Servers, WAIT, in_time};
+
+/// A connection with one channel.
+pub(super) struct Link {
+    pub(super) channel: Channel,
+    _connection: Connection,
+}
+
+impl Link {
+    pub(super) async fn open(servers: &Servers, number: u64) -> Result<Link, Error> {
+        let (host, port) = servers.of_connection(number);
+        // The user that a fresh server has for its own machine.
+        let arguments = OpenConnectionArguments::new(host, *port, "guest", "guest");
+        let connection = in_time("connect", Connection::open(&arguments)).await?;
+        Ok(Link {
+            channel: in_time("connect", connection.open_channel(None)).await?,
+            _connection: connection,
+        })
+    }
+}
+
+pub(crate) struct Publisher {
+    link: Link,
+    confirms: mpsc::Receiver<Result<Ack, String>>,
+    arguments: BasicPublishArguments,
+    size: usize,
+    /// The server numbers a channel's publishes from 1.
+    published: u64,
+}
+
+impl Publisher {
+    pub(super) async fn new(link: Link, queue: &str, workload: &Workload) -> Result<Self, Error> {
+        let (sender, confirms) = mpsc::channel(workload.batch as usize);
+        in_time("confirm", link.channel.register_callback(Confirms(sender))).await?;
+        let select = ConfirmSelectArguments::default();
+        in_time("confirm", link.channel.confirm_select(select)).await?;
+        Ok(Publisher {
+            link,
+            confirms,
+            arguments: BasicPublishArguments::new("", queue),
+            size: workload.size,
+            published: 0,
+        })
+    }
+
+    async fn publish(&mut self, tags: &[Tag]) -> Result<(), String> {
+        let mut unconfirmed = Vec::with_capacity(tags.len());
+        for tag in tags {
+            let properties = BasicProperties::default().with_persistence(true).finish();
+            let (body, arguments) = (tag.body(self.size), self.arguments.clone());
+            let publish = self.link.channel.basic_publish(properties, body, arguments);
+            publish.await.map_err(|error| error.to_string())?;
+            self.published += 1;
+            unconfirmed.push(self.published);
+        }
+        while !unconfirmed.is_empty() {
+            let ack = self
+                .confirms
+                .recv()
+                .await
+                .ok_or("the channel is closed")??;
+            let first = if ack.mutiple() { 0 } else { ack.delivery_tag() };
+            unconfirmed.retain(|number| !(first..=ack.delivery_tag()).contains(number));
+        }
+        Ok(())
+    }
+}
+
+impl Sender for Publisher {
+    /// A batch is so many publishes, all confirmed.
+    async fn send(&mut self, tags: &[Tag]) -> Outcome {
+        outcome(in_time("publish", self.publish(tags)).await)
+    }
+}
+
+pub(crate) struct Consumer {
+    link: Link,
+    /// The server pushes no more than a batch before it has acknowledgements.
+    deliveries: mpsc::UnboundedReceiver<ConsumerMessage>,
+    batch: usize,
+}
+
+impl Consumer {
+    pub(super) async fn new(link: Link, queue: &str, workload: &Workload) -> Result<Self, Error> {
+        let prefetch = BasicQosArguments::new(0, workload.batch as u16, false);
+        in_time("prefetch", link.channel.basic_qos(prefetch)).await?;
+        let consume = BasicConsumeArguments::new(queue, "");
+        let (_, deliveries) = in_time("consume", link.channel.basic_consume_rx(consume)).await?;
+        Ok(Consumer {
+            link,
+            deliveries,
+            batch: workload.batch as usize,
+        })
+    }
+}
+
+impl Receiver for Consumer {
+    /// The delivery tag.
+    type Handle = u64;
+
+    async fn receive(&mut self, mut each: impl FnMut(u64, &[u8])) -> Result<(), String> {
+        let mut messages = Vec::new();
+        if timeout(WAIT, self.deliveries.recv_many(&mut messages, self.batch)).await == Ok(0) {
+            return Err("consume: the channel is closed".to_owned());
+        }
+        for message in messages {
+            let whole = message.deliver.zip(message.content);
+            let (deliver, body) = whole.ok_or("consume: a delivery is incomplete")?;
+            each(deliver.delivery_tag(), &body);
+        }
+        Ok(())
+    }
+
+    /// One acknowledgement covers all. AMQP has no answer to it.
+    async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a u64>) -> Outcome {
+        let Some(last) = handles.last() else {
+            return Outcome::Done;
+        };
+        let all = BasicAckArguments::new(*last, true);
+        outcome(in_time("acknowledge", self.link.channel.basic_ack(all)).await)
+    }
+}
+
+fn outcome(result: Result<(), Error>) -> Outcome {
+    match result {
+        Ok(()) => Outcome::Done,
+        Err(error) => Outcome::Unknown {
+            reason: error.to_string(),
+        },
+    }
+}
