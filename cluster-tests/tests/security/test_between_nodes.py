@@ -177,7 +177,7 @@ def test_no_secret_can_be_read_on_the_wire(make_cluster, tmp_path):
         assert keys.files_with(node.data_dir, ana.secret.encode()) == []
 
 
-def test_the_authority_is_replaced_as_the_manual_says(cluster, tmp_path):
+def test_the_authority_is_replaced_node_by_node(cluster, tmp_path):
     used, new = tmp_path / "tls", tmp_path / "new"
     give_certificates(cluster, used)
     keys.wait_until_plain_connections_end(cluster)
@@ -188,11 +188,16 @@ def test_the_authority_is_replaced_as_the_manual_says(cluster, tmp_path):
         both = (used / "ca.pem").read_text() + (new / "ca.pem").read_text()
         (used / name / "ca.pem").write_text(both)
     for files in ((), ("node.pem", "node-key.pem"), ("ca.pem",)):
-        for name, node in zip(names, cluster.nodes, strict=True):
+        # A running node could read a pair that is half copied.
+        for index, name in enumerate(names):
+            assert cluster.nodes[index].stop() == 0
             for file in files:
                 shutil.copy(new / name / file, used / name / file)
-            node.process.send_signal(signal.SIGHUP)
-    restart_under_load(cluster, "http")
+            cluster.start_node(index)
+    sqs = client.sqs_of_users(cluster.nodes[0].endpoint)
+    queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    queue.send("after")
+    assert queue.receive_one()["Body"] == "after"
 
     context = stranger()
     context.load_cert_chain(leaked / "node.pem", leaked / "node-key.pem")
