@@ -18,7 +18,7 @@ SELECTION := --release --locked --workspace
 PYTHON := $(SQUORUM_VENV)/bin/python
 PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme crates/aws/codegen $(wildcard crates/*/mutants/run crates/*/tests/mutants/run)
 RUST_CLIENT := cluster-tests/clients/rust/Cargo.toml
-PEER_LOAD := scripts/bench-peers/peer-load/Cargo.toml
+PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
 # Arguments of `squorum serve` for `make run`, of `squorum bench` for `make bench`.
 ARGS ?=
 # How many nodes `make bench` measures.
@@ -85,7 +85,7 @@ test-long: ## run every test, every campaign at its full size (hours)
 	@scripts/install-build-tools
 	@scripts/install-test-tools
 	@scripts/install-clients
-	cargo clippy --release --locked --manifest-path $(PEER_LOAD) -- -D warnings
+	cargo clippy --release --locked --manifest-path $(PEER_LOAD_MANIFEST) -- -D warnings
 	cargo nextest run $(SELECTION) --profile long
 	@scripts/simulate
 	$(PYTHON) crates/log/mutants/run
@@ -148,7 +148,7 @@ verify: ## check format, lints, types, dependencies and licences; changes no fil
 	@scripts/install-verify-tools
 	cargo fmt --all --check
 	cargo fmt --manifest-path $(RUST_CLIENT) --check
-	cargo fmt --manifest-path $(PEER_LOAD) --check
+	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST) --check
 	cargo clippy $(SELECTION) --all-targets -- -D warnings
 	cargo deny --locked check bans licenses sources
 	$(SQUORUM_VENV)/bin/ruff format --check $(PYTHON_SOURCES)
@@ -162,6 +162,6 @@ fix: ## write what `make verify` would complain about, as far as tools can
 	cargo clippy $(SELECTION) --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 	cargo fmt --manifest-path $(RUST_CLIENT)
-	cargo fmt --manifest-path $(PEER_LOAD)
+	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST)
 	$(SQUORUM_VENV)/bin/ruff check --fix $(PYTHON_SOURCES)
 	$(SQUORUM_VENV)/bin/ruff format $(PYTHON_SOURCES)
