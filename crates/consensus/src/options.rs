@@ -24,8 +24,6 @@ pub struct GroupOptions {
     /// are a little behind, unless a mark gives them up. A follower that is further behind gets a
     /// snapshot.
     pub log_bytes_kept: u64,
-    /// Memory for the rows that the group wrote last.
-    pub recent_rows_bytes: usize,
     /// Ends the leases of a leader whose machine slept. `None`: the machine never sleeps.
     pub sleep: Option<SleepWatch>,
 }
@@ -102,7 +100,6 @@ impl GroupOptions {
             entry_bytes_max: 8 << 20,
             apply_on: ApplyOn::OwnThread,
             log_bytes_kept: 0,
-            recent_rows_bytes: 2 << 20,
             sleep: None,
         }
     }

@@ -106,7 +106,7 @@ impl<'v, V: View> Context<'v, V> {
     /// Nobody waits for this work any more.
     pub(crate) fn end_work(&mut self, item: &WorkItem) {
         let WorkItem { queue, kind, .. } = *item;
-        squorum_store::Txn::delete(&mut self.txn, &keys::work(queue, kind));
+        squorum_store::Txn::delete(&mut self.txn, keys::work(queue, kind));
         self.applied.ended_work.push((queue, kind, item.number));
     }
 

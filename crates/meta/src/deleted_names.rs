@@ -21,7 +21,7 @@ pub(crate) fn remember<V: View>(
 ) -> Result<(), StoreError> {
     let key = QueueKey::of(&record.info);
     if let Some(before) = rows::get_deleted_name(&context.txn, &key)? {
-        context.txn.delete(&keys::deleted_time(before.at, &key));
+        context.txn.delete(keys::deleted_time(before.at, &key));
     }
     let at = context.state.clock;
     let row = proto::DeletedNameRow {

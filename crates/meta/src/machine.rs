@@ -12,7 +12,7 @@
 //!    a client makes it.
 
 use squorum_proto::meta as proto;
-use squorum_store::{Overlay, Txn, View, Write, chain_digest};
+use squorum_store::{Overlay, Txn, View, chain_digest};
 use squorum_types::{Timestamp, log_clock_after};
 
 use crate::context::{Context, State};
@@ -104,10 +104,7 @@ impl Meta {
             ..
         } = context;
         for write in writes.into_batch() {
-            match write {
-                Write::Put { key, value } => txn.put_bytes(key, value),
-                Write::Delete { key } => txn.delete_bytes(key),
-            }
+            txn.write(write);
         }
         *self = after;
         Ok(applied)

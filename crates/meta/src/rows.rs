@@ -137,13 +137,13 @@ pub(crate) fn put_move_tasks<T: Txn>(txn: &mut T, queue: QueueId, tasks: &[MoveT
     if tasks.iter().any(|task| task.status.is_active()) {
         put(txn, keys::active_move(queue), &proto::ActiveMoveRow {});
     } else {
-        txn.delete(&keys::active_move(queue));
+        txn.delete(keys::active_move(queue));
     }
 }
 
 pub(crate) fn delete_move_tasks<T: Txn>(txn: &mut T, queue: QueueId) {
-    txn.delete(&keys::move_tasks(queue));
-    txn.delete(&keys::active_move(queue));
+    txn.delete(keys::move_tasks(queue));
+    txn.delete(keys::active_move(queue));
 }
 
 pub(crate) fn get_tags<V: View>(view: &V, queue: QueueId) -> Result<QueueTags, StoreError> {

@@ -43,8 +43,6 @@ pub struct NodeOptions {
     pub apply_on: ApplyOn,
     pub limits: Limits,
     pub checkpoint: CheckpointOptions,
-    /// Memory of each group for the rows that it wrote last.
-    pub recent_rows_bytes: usize,
     /// Speed limit of the snapshots that this node sends, all groups together.
     pub snapshot_bytes_per_second: u64,
     /// Bytes of messages on their way to the log, over all shards. Sends beyond are refused.
@@ -117,7 +115,6 @@ impl NodeOptions {
             snapshot_bytes_per_second: 16 << 20,
             send_bytes_max: 64 << 20,
             receives_max: 16 * 1024,
-            recent_rows_bytes: 2 << 20,
             immediate_recreate_and_purge: false,
             founding_keys: None,
             master_keys: None,

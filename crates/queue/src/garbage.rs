@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
 use squorum_proto::queue::GarbageRow;
-use squorum_store::{Cursor, StoreError, Txn, View};
+use squorum_store::{Cursor, Key, StoreError, Txn, View};
 use squorum_types::{PartitionId, QueueId};
 
 use crate::keys::{GENERATION_TABLES, ShardKeys, Table};
@@ -59,7 +58,7 @@ impl Garbage {
         };
         let row_key = shard.garbage(partition, generation);
         let row: Option<GarbageRow> = rows::get(txn, &row_key)?;
-        let mut position = row.ok_or_else(|| corrupt("garbage row"))?.position;
+        let mut position = Key::from(row.ok_or_else(|| corrupt("garbage row"))?.position);
         let keys = shard.generation(partition, generation);
         let mut left = budget;
         for table in GENERATION_TABLES {
@@ -71,15 +70,16 @@ impl Garbage {
             left -= doomed.len();
             for key in doomed {
                 position = key.clone();
-                txn.delete_bytes(key);
+                txn.delete(key);
             }
             if left == 0 {
+                let position = position.into();
                 rows::put(txn, row_key, &GarbageRow { position });
                 return Ok(());
             }
             position = range.end;
         }
-        txn.delete_bytes(row_key);
+        txn.delete(row_key);
         self.generations.remove(&(partition, generation));
         Ok(())
     }
@@ -90,14 +90,14 @@ fn keys_of<V: View>(
     start: &[u8],
     end: &[u8],
     count: usize,
-) -> Result<Vec<Bytes>, StoreError> {
+) -> Result<Vec<Key>, StoreError> {
     let mut cursor = view.scan(start..end)?;
     let mut keys = Vec::new();
     while keys.len() < count {
         let Some((key, _)) = cursor.next()? else {
             break;
         };
-        keys.push(Bytes::copy_from_slice(key));
+        keys.push(key.into());
     }
     Ok(keys)
 }

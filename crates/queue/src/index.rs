@@ -13,8 +13,8 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use bytes::{BufMut, Bytes, BytesMut};
-use squorum_store::{Cursor, StoreError, Txn, View};
+use bytes::Bytes;
+use squorum_store::{Cursor, Key, StoreError, Txn, View};
 
 use crate::keys::{GenerationKeys, Table};
 use crate::rows::corrupt;
@@ -24,7 +24,7 @@ pub(crate) trait IndexKey: Copy + Ord {
     /// The lowest key of an order.
     fn lowest(order: u64) -> Self;
     fn order(self) -> u64;
-    fn put(self, key: &mut BytesMut);
+    fn behind(self, prefix: Key) -> Key;
     fn decode(suffix: &[u8]) -> Option<Self>;
 }
 
@@ -38,9 +38,8 @@ impl IndexKey for (u64, u64) {
         self.0
     }
 
-    fn put(self, key: &mut BytesMut) {
-        key.put_u64(self.0);
-        key.put_u64(self.1);
+    fn behind(self, prefix: Key) -> Key {
+        prefix.with(self.0.to_be_bytes()).with(self.1.to_be_bytes())
     }
 
     fn decode(suffix: &[u8]) -> Option<Self> {
@@ -62,9 +61,8 @@ impl IndexKey for (u64, [u8; 16]) {
         self.0
     }
 
-    fn put(self, key: &mut BytesMut) {
-        key.put_u64(self.0);
-        key.put_slice(&self.1);
+    fn behind(self, prefix: Key) -> Key {
+        prefix.with(self.0.to_be_bytes()).with(self.1)
     }
 
     fn decode(suffix: &[u8]) -> Option<Self> {
@@ -121,21 +119,24 @@ impl<K: IndexKey> Index<K> {
         key: K,
         value: Bytes,
     ) {
-        txn.put_bytes(self.disk_key(keys, key), value.clone());
         *floor = (*floor).min(key.order());
         let covered = match self.covered {
             Covered::All => true,
             Covered::Through(last) => key <= last,
             Covered::Nothing => false,
         };
+        let is_new = covered && self.window.insert(key, value.clone()).is_none();
+        match is_new {
+            true => txn.insert(self.disk_key(keys, key), value),
+            false => txn.put_bytes(self.disk_key(keys, key), value),
+        }
         if covered {
-            self.window.insert(key, value);
             self.shrink();
         }
     }
 
     pub(crate) fn remove<T: Txn>(&mut self, txn: &mut T, keys: GenerationKeys, key: K) {
-        txn.delete_bytes(self.disk_key(keys, key));
+        txn.delete(self.disk_key(keys, key));
         self.window.remove(&key);
     }
 
@@ -156,7 +157,10 @@ impl<K: IndexKey> Index<K> {
         keys: GenerationKeys,
         floor: &mut u64,
     ) -> Result<Option<(K, Bytes)>, StoreError> {
-        Ok(self.first_many(view, keys, floor, 1)?.pop())
+        self.fill(view, keys, *floor, 1)?;
+        let first = self.window.first_key_value();
+        *floor = first.map_or(u64::MAX, |(key, _)| key.order());
+        Ok(first.map(|(key, value)| (*key, value.clone())))
     }
 
     /// The `count` lowest keys, fewer if there are not so many. Moves the floor as `first` does.
@@ -233,9 +237,7 @@ impl<K: IndexKey> Index<K> {
         }
     }
 
-    fn disk_key(&self, keys: GenerationKeys, key: K) -> Bytes {
-        let mut disk_key = keys.start(self.table);
-        key.put(&mut disk_key);
-        disk_key.freeze()
+    fn disk_key(&self, keys: GenerationKeys, key: K) -> Key {
+        key.behind(keys.start(self.table))
     }
 }

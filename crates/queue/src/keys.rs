@@ -14,7 +14,8 @@
 
 use std::ops::Range;
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::Bytes;
+use squorum_store::Key;
 use squorum_types::{GroupId, PartitionId, QueueId, ShardId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -108,12 +109,13 @@ pub fn shard_range(shard: ShardId) -> Range<Bytes> {
 
 /// The rows of a partition that hold its messages.
 pub fn messages_range(shard: ShardId, partition: PartitionId) -> Range<Bytes> {
-    let mut start = ShardKeys::new(shard).start(Table::Message);
-    start.put_u64(partition.queue.0);
-    start.put_u16(partition.index);
+    let start = ShardKeys::new(shard)
+        .start(Table::Message)
+        .with(partition.queue.0.to_be_bytes())
+        .with(partition.index.to_be_bytes());
     // Above every generation that there will be.
-    let end = [&start[..], &[u8::MAX; 4]].concat();
-    start.freeze()..end.into()
+    let end = start.clone().with([u8::MAX; 4]);
+    start.into()..end.into()
 }
 
 /// Makes the keys of one shard.
@@ -129,60 +131,46 @@ impl ShardKeys {
         }
     }
 
-    fn start(&self, table: Table) -> BytesMut {
-        let mut key = BytesMut::with_capacity(64);
-        key.put_u32(self.group);
-        key.put_u8(table as u8);
-        key
+    fn start(&self, table: Table) -> Key {
+        Key::from(self.group.to_be_bytes()).with([table as u8])
     }
 
-    pub(crate) fn shard(&self) -> Bytes {
-        self.start(Table::Shard).freeze()
+    pub(crate) fn shard(&self) -> Key {
+        self.start(Table::Shard)
     }
 
-    pub(crate) fn session(&self, session: u64) -> Bytes {
-        let mut key = self.start(Table::Session);
-        key.put_u64(session);
-        key.freeze()
+    pub(crate) fn session(&self, session: u64) -> Key {
+        self.start(Table::Session).with(session.to_be_bytes())
     }
 
-    pub(crate) fn outcomes(&self, session: u64, first_number: u64) -> Bytes {
-        let mut key = self.start(Table::Outcomes);
-        key.put_u64(session);
-        key.put_u64(first_number);
-        key.freeze()
+    pub(crate) fn outcomes(&self, session: u64, first_number: u64) -> Key {
+        self.start(Table::Outcomes)
+            .with(session.to_be_bytes())
+            .with(first_number.to_be_bytes())
     }
 
-    pub(crate) fn queue(&self, queue: QueueId) -> Bytes {
-        let mut key = self.start(Table::Queue);
-        key.put_u64(queue.0);
-        key.freeze()
+    pub(crate) fn queue(&self, queue: QueueId) -> Key {
+        self.start(Table::Queue).with(queue.0.to_be_bytes())
     }
 
-    pub(crate) fn partition(&self, partition: PartitionId) -> Bytes {
-        let mut key = self.start(Table::Partition);
-        key.put_u64(partition.queue.0);
-        key.put_u16(partition.index);
-        key.freeze()
+    pub(crate) fn partition(&self, partition: PartitionId) -> Key {
+        self.start(Table::Partition)
+            .with(partition.queue.0.to_be_bytes())
+            .with(partition.index.to_be_bytes())
     }
 
-    pub(crate) fn outbox(&self, target: ShardId, number: u64) -> Bytes {
-        let mut key = self.start(Table::Outbox);
-        key.put_u16(target.0);
-        key.put_u64(number);
-        key.freeze()
+    pub(crate) fn outbox(&self, target: ShardId, number: u64) -> Key {
+        self.start(Table::Outbox)
+            .with(target.0.to_be_bytes())
+            .with(number.to_be_bytes())
     }
 
-    pub(crate) fn outbox_head(&self, target: ShardId) -> Bytes {
-        let mut key = self.start(Table::OutboxHead);
-        key.put_u16(target.0);
-        key.freeze()
+    pub(crate) fn outbox_head(&self, target: ShardId) -> Key {
+        self.start(Table::OutboxHead).with(target.0.to_be_bytes())
     }
 
-    pub(crate) fn inbox(&self, source: ShardId) -> Bytes {
-        let mut key = self.start(Table::Inbox);
-        key.put_u16(source.0);
-        key.freeze()
+    pub(crate) fn inbox(&self, source: ShardId) -> Key {
+        self.start(Table::Inbox).with(source.0.to_be_bytes())
     }
 
     /// The partition that a key of [`Table::Partition`] names.
@@ -197,22 +185,19 @@ impl ShardKeys {
     }
 
     /// The partition rows of a queue.
-    pub(crate) fn partitions(&self, queue: QueueId) -> Range<Bytes> {
-        let mut key = self.start(Table::Partition);
-        key.put_u64(queue.0);
-        prefix_range(key)
+    pub(crate) fn partitions(&self, queue: QueueId) -> Range<Key> {
+        prefix_range(self.start(Table::Partition).with(queue.0.to_be_bytes()))
     }
 
-    pub(crate) fn garbage(&self, partition: PartitionId, generation: u32) -> Bytes {
-        let mut key = self.start(Table::Garbage);
-        key.put_u64(partition.queue.0);
-        key.put_u16(partition.index);
-        key.put_u32(generation);
-        key.freeze()
+    pub(crate) fn garbage(&self, partition: PartitionId, generation: u32) -> Key {
+        self.start(Table::Garbage)
+            .with(partition.queue.0.to_be_bytes())
+            .with(partition.index.to_be_bytes())
+            .with(generation.to_be_bytes())
     }
 
     /// Every row of a table.
-    pub(crate) fn table(&self, table: Table) -> Range<Bytes> {
+    pub(crate) fn table(&self, table: Table) -> Range<Key> {
         prefix_range(self.start(table))
     }
 
@@ -240,82 +225,71 @@ impl GenerationKeys {
     /// Bytes before the part that the table defines.
     pub(crate) const PREFIX_BYTES: usize = ShardKeys::TABLE_PREFIX_BYTES + 8 + 2 + 4;
 
-    pub(crate) fn start(&self, table: Table) -> BytesMut {
-        let mut key = self.shard.start(table);
-        key.put_u64(self.partition.queue.0);
-        key.put_u16(self.partition.index);
-        key.put_u32(self.generation);
-        key
+    pub(crate) fn start(&self, table: Table) -> Key {
+        self.shard
+            .start(table)
+            .with(self.partition.queue.0.to_be_bytes())
+            .with(self.partition.index.to_be_bytes())
+            .with(self.generation.to_be_bytes())
     }
 
     /// Every row of this generation in a table.
-    pub(crate) fn table(&self, table: Table) -> Range<Bytes> {
+    pub(crate) fn table(&self, table: Table) -> Range<Key> {
         prefix_range(self.start(table))
     }
 
-    pub(crate) fn message(&self, lane: u32, seq: u64) -> Bytes {
-        let mut key = self.start(Table::Message);
-        key.put_u8(ORDINARY_PRIORITY);
-        key.put_u32(lane);
-        key.put_u64(seq);
-        key.freeze()
+    pub(crate) fn message(&self, lane: u32, seq: u64) -> Key {
+        self.start(Table::Message)
+            .with([ORDINARY_PRIORITY])
+            .with(lane.to_be_bytes())
+            .with(seq.to_be_bytes())
     }
 
     /// The messages of the ordinary lane from `seq` on.
-    pub(crate) fn messages_from(&self, seq: u64) -> Range<Bytes> {
+    pub(crate) fn messages_from(&self, seq: u64) -> Range<Key> {
         self.message(ORDINARY_LANE, seq)..self.message(ORDINARY_LANE, u64::MAX)
     }
 
-    pub(crate) fn tenant(&self, tenant: u32) -> Bytes {
-        let mut key = self.start(Table::Tenant);
-        key.put_u32(tenant);
-        key.freeze()
+    pub(crate) fn tenant(&self, tenant: u32) -> Key {
+        self.start(Table::Tenant).with(tenant.to_be_bytes())
     }
 
-    pub(crate) fn tenant_message(&self, tenant: u32, (order, seq): (u64, u64)) -> Bytes {
-        let mut key = self.start(Table::TenantMessage);
-        key.put_u32(tenant);
-        key.put_u64(order);
-        key.put_u64(seq);
-        key.freeze()
+    pub(crate) fn tenant_message(&self, tenant: u32, (order, seq): (u64, u64)) -> Key {
+        self.start(Table::TenantMessage)
+            .with(tenant.to_be_bytes())
+            .with(order.to_be_bytes())
+            .with(seq.to_be_bytes())
     }
 
     /// The messages of a tenant that come after the one at `key`.
-    pub(crate) fn tenant_messages_behind(&self, tenant: u32, key: (u64, u64)) -> Range<Bytes> {
+    pub(crate) fn tenant_messages_behind(&self, tenant: u32, key: (u64, u64)) -> Range<Key> {
         let last = (u64::MAX, u64::MAX);
         self.tenant_message(tenant, (key.0, key.1 + 1))..self.tenant_message(tenant, last)
     }
 
-    pub(crate) fn delivery(&self, seq: u64) -> Bytes {
-        let mut key = self.start(Table::Delivery);
-        key.put_u64(seq);
-        key.freeze()
+    pub(crate) fn delivery(&self, seq: u64) -> Key {
+        self.start(Table::Delivery).with(seq.to_be_bytes())
     }
 
     /// A row of [`Table::Deduplication`] or [`Table::Attempt`].
-    pub(crate) fn hashed(&self, table: Table, hash: [u8; 16]) -> Bytes {
-        let mut key = self.start(table);
-        key.put_slice(&hash);
-        key.freeze()
+    pub(crate) fn hashed(&self, table: Table, hash: [u8; 16]) -> Key {
+        self.start(table).with(hash)
     }
 
-    pub(crate) fn message_group(&self, group_id: &str) -> Bytes {
-        let mut key = self.start(Table::Group);
-        key.put_slice(group_id.as_bytes());
-        key.freeze()
+    pub(crate) fn message_group(&self, group_id: &str) -> Key {
+        self.start(Table::Group).with(group_id)
     }
 
-    pub(crate) fn group_message(&self, group_id: &str, seq: u64) -> Bytes {
-        let mut key = self.start(Table::GroupMessage);
-        key.put_slice(group_id.as_bytes());
+    pub(crate) fn group_message(&self, group_id: &str, seq: u64) -> Key {
         // Group ids have no NUL, so no group's rows lie among another's.
-        key.put_u8(0);
-        key.put_u64(seq);
-        key.freeze()
+        self.start(Table::GroupMessage)
+            .with(group_id)
+            .with([0])
+            .with(seq.to_be_bytes())
     }
 
     /// The messages of a group from `seq` on.
-    pub(crate) fn group_messages_from(&self, group_id: &str, seq: u64) -> Range<Bytes> {
+    pub(crate) fn group_messages_from(&self, group_id: &str, seq: u64) -> Range<Key> {
         self.group_message(group_id, seq)..self.group_message(group_id, u64::MAX)
     }
 }
@@ -326,8 +300,7 @@ pub(crate) fn trailing_seq(key: &[u8]) -> Option<u64> {
         .map(|bytes| u64::from_be_bytes(*bytes))
 }
 
-fn prefix_range(prefix: BytesMut) -> Range<Bytes> {
-    let start = prefix.freeze();
+fn prefix_range(start: Key) -> Range<Key> {
     let mut end = start.to_vec();
     for position in (0..end.len()).rev() {
         if end[position] < u8::MAX {
@@ -351,7 +324,7 @@ mod tests {
             index: 3,
         };
         let generation = keys.generation(partition, 4);
-        let hex = |key: Bytes| {
+        let hex = |key: Key| {
             key.iter()
                 .map(|byte| format!("{byte:02x}"))
                 .collect::<String>()
@@ -366,8 +339,8 @@ mod tests {
              00000000000000000000000005"
         );
         let messages = messages_range(ShardId(2), partition);
-        assert!(messages.contains(&generation.message(ORDINARY_LANE, 5)));
-        assert!(!messages.contains(&generation.group_message("g1", 5)));
+        assert!(messages.contains(&Bytes::from(generation.message(ORDINARY_LANE, 5))));
+        assert!(!messages.contains(&Bytes::from(generation.group_message("g1", 5))));
         assert_eq!(
             hex(generation.group_message("g1", 5)),
             "00000003140000000000000102000300000004673100\

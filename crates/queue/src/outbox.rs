@@ -83,7 +83,7 @@ impl Outbox {
         for number in numbers {
             let key = self.shard.outbox(shard, number);
             let row = rows::get(txn, &key)?.ok_or_else(|| corrupt("outbox row"))?;
-            txn.delete_bytes(key);
+            txn.delete(key);
             taken.push((number, row));
         }
         head.first_number += taken.len() as u64;

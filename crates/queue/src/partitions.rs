@@ -117,7 +117,7 @@ impl Partitions {
         for id in self.of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
             garbage.add(txn, self.shard, id, old.generation);
-            txn.delete_bytes(self.shard.partition(id));
+            txn.delete(self.shard.partition(id));
             self.forget(id);
             self.touched.insert(id);
         }

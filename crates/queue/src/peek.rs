@@ -6,12 +6,13 @@
 
 use std::ops::Range;
 
-use bytes::{BufMut, Bytes};
+use bytes::Bytes;
 use squorum_proto::queue::{DeliveryRow, PartitionRow, QueueSettings, ShardRow};
-use squorum_store::{Cursor, StoreError, View};
+use squorum_store::{Cursor, Key, StoreError, View};
 use squorum_types::service::{MessageState, PeekPlace};
 use squorum_types::{PartitionId, ShardId, Timestamp};
 
+use crate::index::IndexKey;
 use crate::keys::{GenerationKeys, INDEXED_LANE, ORDINARY_LANE, ShardKeys, Table};
 use crate::partition::appointment_of;
 use crate::rows::{self, corrupt};
@@ -118,7 +119,7 @@ impl<V: View> Walk<'_, V> {
 
     /// The parts of the message table where messages of the state can be, in order. No message lies
     /// below the head in any lane; the scans of the two lanes that every partition has begin there.
-    fn ranges(&self) -> [Range<Bytes>; 3] {
+    fn ranges(&self) -> [Range<Key>; 3] {
         let (head, end) = (self.row.head_seq, u64::MAX);
         let mature = self.row.mature_seq.max(head);
         let ordinary = match (self.settings.fifo, self.state) {
@@ -182,18 +183,16 @@ impl<V: View> Walk<'_, V> {
         if head.due <= head.sent_at {
             return Ok(false);
         }
-        let mut key = self.keys.start(Table::Delay);
-        key.put_u64(head.due.0);
-        key.put_u64(place.seq);
+        let key = (head.due.0, place.seq).behind(self.keys.start(Table::Delay));
         self.view.contains(&key)
     }
 
-    fn key(&self, place: PeekPlace) -> Bytes {
-        let mut key = self.keys.start(Table::Message);
-        key.put_u8(place.priority);
-        key.put_u32(place.lane);
-        key.put_u64(place.seq);
-        key.freeze()
+    fn key(&self, place: PeekPlace) -> Key {
+        self.keys
+            .start(Table::Message)
+            .with([place.priority])
+            .with(place.lane.to_be_bytes())
+            .with(place.seq.to_be_bytes())
     }
 
     fn place_of(&self, key: &[u8]) -> Result<PeekPlace, StoreError> {

@@ -1,7 +1,7 @@
 //! Typed rows over raw ones.
 
 use squorum_store::StoreError;
-pub(crate) use squorum_store::typed::{decode, get, put};
+pub(crate) use squorum_store::typed::{decode, get, insert, put};
 
 pub(crate) fn corrupt(what: &str) -> StoreError {
     StoreError::Corruption(what.to_owned())

@@ -213,7 +213,7 @@ impl Session {
             *kept -= 1;
             if *kept == 0 {
                 self.kept_in_row.remove(&first);
-                txn.delete_bytes(shard.outcomes(self.id, first));
+                txn.delete(shard.outcomes(self.id, first));
             }
         }
     }
@@ -225,7 +225,7 @@ impl Session {
             self.row_of
                 .extend(outcomes.iter().map(|outcome| (outcome.number, first)));
             self.kept_in_row.insert(first, outcomes.len());
-            rows::put(
+            rows::insert(
                 txn,
                 shard.outcomes(self.id, first),
                 &OutcomesRow { outcomes },
@@ -246,9 +246,9 @@ impl Session {
     /// Removes every row of the session.
     pub(crate) fn forget<T: Txn>(self, txn: &mut T, shard: ShardKeys) {
         for first in self.kept_in_row.keys() {
-            txn.delete_bytes(shard.outcomes(self.id, *first));
+            txn.delete(shard.outcomes(self.id, *first));
         }
-        txn.delete_bytes(shard.session(self.id));
+        txn.delete(shard.session(self.id));
     }
 
     fn is_acknowledged(&self, number: u64) -> bool {

@@ -4,12 +4,12 @@ use std::path::Path;
 
 use sd_notify::NotifyState;
 use squorum_node::{Expulsion, Node};
-use squorum_store_rocksdb::RocksStore;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
 
 use crate::greeting::tell_systemd;
+use crate::opening::StateStore;
 use crate::output;
 
 /// True from the first SIGTERM or SIGINT on.
@@ -41,7 +41,7 @@ pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
 /// Waits for a signal or an expulsion. After a signal, gives what this node leads to others while it
 /// still serves, so that nobody notices. The receiver is told whether the node was expelled.
 pub(crate) fn hand_over(
-    node: Node<RocksStore>,
+    node: Node<StateStore>,
     stop: watch::Receiver<bool>,
     raft: &Runtime,
 ) -> (

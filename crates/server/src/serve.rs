@@ -12,7 +12,6 @@ use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
 use squorum_aws::{Gate, LIMITS, Server};
 use squorum_log::Log;
 use squorum_node::{CheckpointOptions, FileSystemDisk, Node, NodeOptions, NodeParts};
-use squorum_store_rocksdb::RocksStore;
 use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
@@ -26,11 +25,10 @@ use crate::entropy::SystemEntropy;
 use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::greeting::Greeting;
 use crate::links::Links;
+use crate::opening::StateStore;
 use crate::root_keys::{read_founding_keys, warn_if_ignored};
 use crate::{audit, master_keys, opening, output, tls};
 
-/// Each group remembers rows in so small a part of what all memtables take.
-const RECENT_ROWS_PART: usize = 64;
 /// How long to wait for tasks that still run at the end: they are dropped, not finished.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for the last lines of the audit log.
@@ -152,7 +150,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 }
 
 /// Removes what was put away, once the node has taken the place of its former self in the cluster.
-async fn forget_replaced(node: Node<RocksStore>, lost: NodeId, directory: DataDirectory) {
+async fn forget_replaced(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
     match directory.forget_replaced() {
         Ok(()) => tracing::info!("this node is a member again; what was put away is removed"),
@@ -165,12 +163,12 @@ async fn start(
     configuration: Configuration,
     entropy: Arc<dyn Entropy>,
     progress: watch::Sender<Option<String>>,
-) -> anyhow::Result<(Node<RocksStore>, Log, RocksStore)> {
+) -> anyhow::Result<(Node<StateStore>, Log, StateStore)> {
     let links = Links::open(&configuration)?;
     let opened = opening::open(&configuration, &entropy, &links.dialer, &progress).await?;
     links.obey(&opened.store)?;
     let (log, store) = (opened.log.clone(), opened.store.clone());
-    let damage = DamageWatch::new(&store, &configuration.data_dir);
+    let damage = DamageWatch::new(store.base(), &configuration.data_dir);
     if configuration.names_others() {
         tokio::spawn(damage.clone().run());
     }
@@ -198,7 +196,6 @@ async fn start(
         shard_count: configuration.shards,
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),
         checkpoint,
-        recent_rows_bytes: configuration.memtable_bytes / RECENT_ROWS_PART,
         snapshot_bytes_per_second: configuration.snapshot_bytes_per_second,
         immediate_recreate_and_purge: configuration.immediate_recreate_and_purge,
         ..defaults

@@ -53,7 +53,7 @@ fn commits(path: &Path) {
     measure("overlay: 10 puts, digest, commit", 30_000, |_| {
         let mut overlay = Overlay::new(&store);
         for _ in 0..10 {
-            overlay.put_bytes(key(number).into(), value(&mut random).into());
+            overlay.put_bytes(key(number), value(&mut random).into());
             number += 1;
         }
         assert_ne!(overlay.take_entry_digest(), 0);
@@ -63,7 +63,7 @@ fn commits(path: &Path) {
     measure("overlay: 10 puts of shared values, digest", 100_000, |_| {
         let mut overlay = Overlay::new(&store);
         for row in 0..10 {
-            overlay.put_bytes(key(row).into(), shared.clone());
+            overlay.put_bytes(key(row), shared.clone());
         }
         assert_ne!(overlay.take_entry_digest(), 0);
         std::hint::black_box(overlay.into_batch());

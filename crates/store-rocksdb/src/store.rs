@@ -156,10 +156,10 @@ impl Store for RocksStore {
     fn commit(&self, batch: WriteBatch) -> Result<(), StoreError> {
         let bytes = BATCH_HEADER_BYTES + batch.bytes() + WRITE_OVERHEAD_BYTES * batch.len();
         let mut encoded = rocksdb::WriteBatch::with_capacity_bytes(bytes);
-        for write in batch.writes() {
-            match write {
-                Write::Put { key, value } => encoded.put(key, value),
-                Write::Delete { key } => encoded.delete(key),
+        for Write { key, change } in batch.writes() {
+            match change.value() {
+                Some(value) => encoded.put(&key[..], value),
+                None => encoded.delete(&key[..]),
             }
         }
         self.db

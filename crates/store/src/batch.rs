@@ -1,25 +1,49 @@
 use bytes::Bytes;
 
+use crate::Key;
+
+/// What happens to a row.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Change {
+    Put(Bytes),
+    /// A put of a row that is not there. A later delete cancels it, and nothing is written at all.
+    Insert(Bytes),
+    Delete,
+}
+
+impl Change {
+    /// The row's value afterwards.
+    #[inline]
+    pub fn value(&self) -> Option<&Bytes> {
+        match self {
+            Self::Put(value) | Self::Insert(value) => Some(value),
+            Self::Delete => None,
+        }
+    }
+
+    /// Bytes of the value.
+    #[inline]
+    pub fn bytes(&self) -> usize {
+        self.value().map_or(0, Bytes::len)
+    }
+}
+
 /// One change to an ordered map.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Write {
-    Put { key: Bytes, value: Bytes },
-    Delete { key: Bytes },
+pub struct Write {
+    pub key: Key,
+    pub change: Change,
 }
 
 impl Write {
-    pub fn key(&self) -> &Bytes {
-        match self {
-            Self::Put { key, .. } | Self::Delete { key } => key,
-        }
+    pub fn new(key: impl Into<Key>, change: Change) -> Write {
+        let key = key.into();
+        Write { key, change }
     }
 
     /// Bytes of key and value.
     pub fn bytes(&self) -> usize {
-        match self {
-            Self::Put { key, value } => key.len() + value.len(),
-            Self::Delete { key } => key.len(),
-        }
+        self.key.len() + self.change.bytes()
     }
 }
 
@@ -43,15 +67,12 @@ impl WriteBatch {
         }
     }
 
-    pub fn put(&mut self, key: impl Into<Bytes>, value: impl Into<Bytes>) {
-        self.push(Write::Put {
-            key: key.into(),
-            value: value.into(),
-        });
+    pub fn put(&mut self, key: impl Into<Key>, value: impl Into<Bytes>) {
+        self.push(Write::new(key, Change::Put(value.into())));
     }
 
-    pub fn delete(&mut self, key: impl Into<Bytes>) {
-        self.push(Write::Delete { key: key.into() });
+    pub fn delete(&mut self, key: impl Into<Key>) {
+        self.push(Write::new(key, Change::Delete));
     }
 
     pub fn push(&mut self, write: Write) {

@@ -10,28 +10,33 @@
 //!
 //! State machines see only [`View`] and [`Txn`]; they are generic over both, so that the in-memory
 //! twin ([`memory`]) and RocksDB run the same code. [`conformance`] is the test suite of both.
+//! [`Buffered`] stands in front of either and keeps short-lived rows from reaching it.
 
 mod batch;
+mod buffered;
 pub mod conformance;
 mod digest;
 mod disk_needs;
 mod error;
+mod key;
+mod layer;
 pub mod memory;
 mod overlay;
 mod random;
-mod recent;
 mod replacement;
 mod rows;
 pub mod typed;
 mod view;
 
-pub use batch::{Write, WriteBatch};
+pub use batch::{Change, Write, WriteBatch};
+pub use buffered::{Buffered, BufferedSnapshot};
 pub use digest::{chain_digest, digest_range};
 pub use disk_needs::DiskNeeds;
 pub use error::StoreError;
-pub use overlay::{Overlay, OverlayCursor};
+pub use key::Key;
+pub use layer::{Layer, LayerCursor};
+pub use overlay::Overlay;
 pub use random::Random;
-pub use recent::RecentRows;
 pub use replacement::Replacement;
 pub use rows::CheckedRows;
 pub use view::{Cursor, Row, Txn, View};

@@ -28,7 +28,7 @@ pub use self::cursor::MemoryCursor;
 pub use self::fault::{Fault, Operation};
 use self::gate::Gate;
 use self::state::{Rows, State};
-use crate::{CheckedRows, Replacement, Store, StoreError, View, Write, WriteBatch};
+use crate::{Change, CheckedRows, Replacement, Store, StoreError, View, Write, WriteBatch};
 
 /// Unflushed bytes that a twin keeps unless told otherwise.
 const MEMTABLE_BYTES: usize = 8 << 20;
@@ -150,7 +150,7 @@ impl Store for MemoryStore {
         _scratch: &Path,
     ) -> Result<Replacement, StoreError> {
         let puts = CheckedRows::new(range.clone(), rows)?
-            .map(|row| row.map(|(key, value)| Write::Put { key, value }))
+            .map(|row| row.map(|(key, value)| Write::new(key, Change::Put(value))))
             .collect::<Result<Vec<_>, _>>()?;
         self.preparing.pass();
         let state = Arc::clone(&self.state);

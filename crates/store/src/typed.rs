@@ -3,15 +3,20 @@
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{StoreError, Txn, View};
+use crate::{Key, StoreError, Txn, View};
 
 /// Reads and decodes the row at `key`.
 pub fn get<R: Message + Default, V: View>(view: &V, key: &[u8]) -> Result<Option<R>, StoreError> {
     view.get(key)?.map(decode).transpose()
 }
 
-pub fn put<R: Message, T: Txn>(txn: &mut T, key: impl Into<Bytes>, row: &R) {
-    txn.put_bytes(key.into(), row.encode_to_vec().into());
+pub fn put<R: Message, T: Txn>(txn: &mut T, key: impl Into<Key>, row: &R) {
+    txn.put_bytes(key, row.encode_to_vec().into());
+}
+
+/// [`put`] of a row that is certainly not there.
+pub fn insert<R: Message, T: Txn>(txn: &mut T, key: impl Into<Key>, row: &R) {
+    txn.insert(key, row.encode_to_vec().into());
 }
 
 /// A row that does not decode was not written by this program: the store is corrupt.

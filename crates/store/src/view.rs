@@ -2,7 +2,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use crate::StoreError;
+use crate::{Change, Key, StoreError, Write};
 
 /// A key and its value, lent by a cursor.
 pub type Row<'a> = (&'a [u8], &'a [u8]);
@@ -61,18 +61,24 @@ pub trait Cursor {
 
 /// A view that also takes writes, which later reads of the same transaction see.
 pub trait Txn: View {
-    fn put(&mut self, key: &[u8], value: &[u8]);
+    fn write(&mut self, write: Write);
 
-    fn delete(&mut self, key: &[u8]);
-
-    /// [`put`](Self::put) for what is already in shared buffers: a value that is a slice of the
-    /// entry costs no copy.
-    fn put_bytes(&mut self, key: Bytes, value: Bytes) {
-        self.put(&key, &value);
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.put_bytes(key, Bytes::copy_from_slice(value));
     }
 
-    /// [`delete`](Self::delete) for a key that is already in a shared buffer.
-    fn delete_bytes(&mut self, key: Bytes) {
-        self.delete(&key);
+    /// [`put`](Self::put) without a copy of the value. The store may keep its buffer for long: a small
+    /// part of a large buffer is better copied.
+    fn put_bytes(&mut self, key: impl Into<Key>, value: Bytes) {
+        self.write(Write::new(key, Change::Put(value)));
+    }
+
+    /// [`put_bytes`](Self::put_bytes) of a row that is certainly not there: see [`Change::Insert`].
+    fn insert(&mut self, key: impl Into<Key>, value: Bytes) {
+        self.write(Write::new(key, Change::Insert(value)));
+    }
+
+    fn delete(&mut self, key: impl Into<Key>) {
+        self.write(Write::new(key, Change::Delete));
     }
 }

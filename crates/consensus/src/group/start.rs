@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use openraft::Raft;
 use parking_lot::Mutex;
-use squorum_store::{RecentRows, Store};
+use squorum_store::Store;
 use squorum_types::GroupId;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
@@ -168,7 +168,6 @@ impl Parts {
             state,
             publication: Arc::clone(&publication),
             snapshots: Arc::clone(&snapshots),
-            recent: RecentRows::new(options.recent_rows_bytes),
         };
         let (ended, applier_ended) = oneshot::channel();
         let jobs = match options.apply_on {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use openraft::EntryPayload;
 use openraft::storage::ApplyResponder;
-use squorum_store::{Overlay, RecentRows, Store, StoreError, Txn};
+use squorum_store::{Overlay, Store, StoreError, Txn};
 use squorum_types::GroupId;
 
 use super::{Committed, Job, Publication, ReplicatedState, Worker};
@@ -28,8 +28,6 @@ pub(crate) struct Applier<S, R> {
     pub(crate) state: R,
     pub(crate) publication: Arc<Publication>,
     pub(crate) snapshots: Arc<dyn SnapshotStore>,
-    /// Of the group's rows, which nobody else writes.
-    pub(crate) recent: RecentRows,
 }
 
 impl<S: Store, R: ReplicatedState<S>> Worker for Applier<S, R> {
@@ -62,7 +60,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
             log_id: Some(last),
             ..self.publication.applied()
         };
-        let mut txn = Overlay::with_recent(&self.store, &self.recent);
+        let mut txn = Overlay::new(&self.store);
         let mut answers: Vec<(ApplyResponder<TypeConfig>, Reply)> = Vec::with_capacity(batch.len());
         for (entry, responder) in batch {
             let reply = match entry.payload {
@@ -87,9 +85,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
             }
         }
         txn.put_bytes(applied_key(self.group), codec::encode_applied(&applied));
-        let batch = txn.into_batch();
-        self.recent.note(&batch);
-        self.store.commit(batch)?;
+        self.store.commit(txn.into_batch())?;
         self.state.committed(last.index());
         self.publication.publish(applied);
         for (responder, reply) in answers {
@@ -102,7 +98,6 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
     fn install(&mut self, snapshot: SnapshotData) -> Result<(), SnapshotError> {
         let (header, rows) = self.snapshots.prepare(snapshot)?;
         rows.replace()?;
-        self.recent.forget();
         self.state.reload(&self.store)?;
         if let Some(id) = &header.applied.log_id {
             self.state.committed(id.index());

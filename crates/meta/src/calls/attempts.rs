@@ -124,7 +124,7 @@ pub(super) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreEr
 fn forget_oldest<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     let (call, row) = oldest(context)?;
     if row.is_some() {
-        context.txn.delete(&keys::attempt(call));
+        context.txn.delete(keys::attempt(call));
     }
     let number = keys::attempt_number(context.state.first_attempt);
     context.txn.delete(&number);

@@ -139,6 +139,6 @@ fn oldest<V: View>(context: &Context<'_, V>) -> Result<(RequestId, Timestamp), S
 fn forget_oldest<V: View>(context: &mut Context<'_, V>, call: RequestId) {
     let number = keys::call_number(context.state.first_call);
     context.txn.delete(&number);
-    context.txn.delete(&keys::call(call));
+    context.txn.delete(keys::call(call));
     context.state.first_call += 1;
 }

@@ -113,7 +113,7 @@ impl ChangeIdentities {
             rows::put(&mut context.txn, keys::identity(&key), &row);
         }
         for key in &self.deletes {
-            context.txn.delete(&keys::identity(key));
+            context.txn.delete(keys::identity(key));
         }
         context.applied.identities_changed = true;
         Ok(IdentitiesOutcome::Changed { revision })

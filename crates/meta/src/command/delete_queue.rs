@@ -57,7 +57,7 @@ impl DeleteQueue {
             record.dropping = true;
             context.put_queue(&record);
             let key = QueueKey::of(&record.info);
-            context.txn.delete(&keys::name_of(&key));
+            context.txn.delete(keys::name_of(&key));
             let policy = record.info.attributes.redrive_policy.as_ref();
             if !rows::get_move_tasks(&context.txn, self.queue)?.is_empty() {
                 rows::delete_move_tasks(&mut context.txn, self.queue);

@@ -87,7 +87,7 @@ impl WorkDone {
             let record = rows::get_queue(&context.txn, self.queue)?;
             let record = record.expect("a queue's row stays until it is dropped everywhere");
             assert!(record.dropping, "only a deleted queue is dropped");
-            context.txn.delete(&keys::queue(self.queue));
+            context.txn.delete(keys::queue(self.queue));
             context.changed(&record);
         }
         Ok(WorkDoneOutcome::Ended)

@@ -22,7 +22,6 @@ pub(crate) struct GroupParts<S> {
     pub(crate) timings: Timings,
     pub(crate) apply_on: ApplyOn,
     pub(crate) log_bytes_kept: u64,
-    pub(crate) recent_rows_bytes: usize,
     pub(crate) clocks: MembersClock,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) on_fatal: FatalHook,
@@ -42,7 +41,6 @@ impl<S: Store> GroupParts<S> {
             timings: self.timings,
             apply_on: self.apply_on,
             log_bytes_kept: self.log_bytes_kept,
-            recent_rows_bytes: self.recent_rows_bytes,
             sleep: Some(self.clocks.sleep_watch()),
             ..GroupOptions::new(group, self.node, self.scratch.join(group.to_string()))
         };

@@ -101,7 +101,6 @@ impl<S: Store> Starting<S> {
             timings: options.timings,
             apply_on: options.apply_on,
             log_bytes_kept: options.checkpoint.log_bytes_kept_by_group(&joined.record),
-            recent_rows_bytes: options.recent_rows_bytes,
             clocks: joined.clocks.clone(),
             entropy: Arc::clone(&self.entropy),
             on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),

@@ -86,7 +86,7 @@ fn send_one<T: Txn>(
         group_id,
         tenant,
     };
-    step.txn.put_bytes(
+    step.txn.insert(
         partition.keys.message(lane, seq),
         head.encode(&message.envelope),
     );

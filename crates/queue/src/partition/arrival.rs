@@ -73,7 +73,7 @@ impl Partition {
             INDEXED_LANE
         };
         let key = self.keys.message(lane, seq);
-        step.txn.put_bytes(key, head.encode(envelope));
+        step.txn.insert(key, head.encode(envelope));
         if fifo {
             return self.join_group(step, &message.group_id, seq);
         }
@@ -104,7 +104,7 @@ impl Partition {
             tenant,
         };
         let key = self.keys.message(lane, seq);
-        step.txn.put_bytes(key, head.encode(envelope));
+        step.txn.insert(key, head.encode(envelope));
         let delivery = DeliveryRow {
             receive_count: message.receive_count,
             first_received_at_ms: step.counted_ms(message.first_received_at_ms),

@@ -114,7 +114,7 @@ impl Partition {
         if let Some(old) = rows::get::<AttemptRow, _>(step.txn, &key)? {
             self.attempt_expiries
                 .remove(step.txn, self.keys, (old.expires_at_ms, hash));
-            step.txn.delete_bytes(key);
+            step.txn.delete(key);
         }
         Ok(())
     }

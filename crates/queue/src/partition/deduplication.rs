@@ -73,7 +73,7 @@ impl Partition {
             self.deduplication_expiries
                 .remove(step.txn, self.keys, expiry);
             step.txn
-                .delete_bytes(self.keys.hashed(Table::Deduplication, hash));
+                .delete(self.keys.hashed(Table::Deduplication, hash));
         }
         Ok(())
     }

@@ -65,7 +65,7 @@ impl Partition {
             };
             step.messages.extend(message);
         }
-        let now = step.now.0;
+        let (now, has_row) = (step.now.0, delivery.is_some());
         let mut delivery = delivery.unwrap_or(DeliveryRow {
             first_received_at_ms: now,
             lane,
@@ -94,7 +94,11 @@ impl Partition {
             self.put_visible(step, seq, delivery)?;
         } else {
             let deadline_ms = now.saturating_add(visibility_timeout_ms);
-            self.put_in_flight(step, seq, delivery, deadline_ms)?;
+            self.begin_flight(step, seq, &mut delivery, deadline_ms)?;
+            match has_row {
+                true => self.put_delivery(step, seq, &delivery),
+                false => rows::insert(step.txn, self.keys.delivery(seq), &delivery),
+            }
         }
         Ok(delivered)
     }
@@ -107,6 +111,19 @@ impl Partition {
         mut delivery: DeliveryRow,
         deadline_ms: u64,
     ) -> Result<(), StoreError> {
+        self.begin_flight(step, seq, &mut delivery, deadline_ms)?;
+        self.put_delivery(step, seq, &delivery);
+        Ok(())
+    }
+
+    /// The same, for a caller who writes the delivery row.
+    fn begin_flight<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        seq: u64,
+        delivery: &mut DeliveryRow,
+        deadline_ms: u64,
+    ) -> Result<(), StoreError> {
         assert!(deadline_ms > 0, "a deadline lies after the epoch");
         delivery.deadline_ms = deadline_ms;
         delivery.ready_order = 0;
@@ -114,9 +131,7 @@ impl Partition {
         let key = (deadline_ms, seq);
         self.deadlines
             .insert(step.txn, self.keys, floor, key, bytes::Bytes::new());
-        self.change_flight(step, delivery.tenant, 1)?;
-        self.put_delivery(step, seq, &delivery);
-        Ok(())
+        self.change_flight(step, delivery.tenant, 1)
     }
 
     /// Makes a message visible again. No counter includes the message before the call.
@@ -203,7 +218,7 @@ impl Partition {
             return self.end_flight(step, seq, delivery, GroupOrder::OfHead);
         }
         self.take_from_flight(step, seq, &mut delivery)?;
-        step.txn.delete_bytes(self.keys.delivery(seq));
+        step.txn.delete(self.keys.delivery(seq));
         self.row.visible += 1;
         if step.settings.fifo {
             return self.head_appears(step, &delivery.group_id, seq, GroupOrder::OfHead);

@@ -155,7 +155,7 @@ impl Partition {
             self.make_available(step, group_id, &mut group, seq);
         }
         step.txn
-            .put_bytes(self.keys.group_message(group_id, seq), Bytes::new());
+            .insert(self.keys.group_message(group_id, seq), Bytes::new());
         rows::put(step.txn, row_key, &group);
         Ok(())
     }
@@ -167,8 +167,7 @@ impl Partition {
         group_id: &str,
         seq: u64,
     ) -> Result<(), StoreError> {
-        step.txn
-            .delete_bytes(self.keys.group_message(group_id, seq));
+        step.txn.delete(self.keys.group_message(group_id, seq));
         let row_key = self.keys.message_group(group_id);
         let mut group = self.group(step, group_id)?;
         group.count -= 1;
@@ -178,7 +177,7 @@ impl Partition {
             self.make_unavailable(step, &mut group);
             if group.count == 0 {
                 self.successors.emptied(group_id);
-                step.txn.delete_bytes(row_key);
+                step.txn.delete(row_key);
                 return Ok(());
             }
             group.head_seq = match known_next {

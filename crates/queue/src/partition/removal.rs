@@ -52,7 +52,7 @@ impl Partition {
             let expiry = (delivery.sent_at_ms, seq);
             self.expiries.remove(step.txn, self.keys, expiry);
         }
-        step.txn.delete_bytes(self.keys.delivery(seq));
+        step.txn.delete(self.keys.delivery(seq));
     }
 
     /// Removes a message that was never received (or whose only receive was undone).
@@ -115,7 +115,7 @@ impl Partition {
         seq: u64,
         group_id: &str,
     ) -> Result<(), StoreError> {
-        step.txn.delete_bytes(self.keys.message(lane, seq));
+        step.txn.delete(self.keys.message(lane, seq));
         if seq == self.row.head_seq {
             self.head_sent_at_ms = None;
         }

@@ -64,7 +64,7 @@ impl Tenants {
             match saved {
                 Some(saved) if has_messages && saved == row => {}
                 _ if has_messages => rows::put(txn, keys.tenant(tenant), &row),
-                Some(_) => txn.delete_bytes(keys.tenant(tenant)),
+                Some(_) => txn.delete(keys.tenant(tenant)),
                 None => {}
             }
         }
@@ -126,8 +126,7 @@ impl Partition {
         let row = self.tenants.get(step.txn, self.keys, tenant)?;
         row.visible -= 1;
         if place != (row.head_order, row.head_seq) {
-            step.txn
-                .delete_bytes(self.keys.tenant_message(tenant, place));
+            step.txn.delete(self.keys.tenant_message(tenant, place));
             return Ok(());
         }
         self.turns.remove(step.txn, self.keys, place);
@@ -139,8 +138,7 @@ impl Partition {
         let next = first_place(step.txn, &range.start, &range.end)?;
         let next = next.ok_or_else(|| corrupt("a tenant's count of visible messages"))?;
         (row.head_order, row.head_seq) = next;
-        step.txn
-            .delete_bytes(self.keys.tenant_message(tenant, next));
+        step.txn.delete(self.keys.tenant_message(tenant, next));
         self.give_turn(step, tenant, next);
         Ok(())
     }

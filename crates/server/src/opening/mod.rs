@@ -15,7 +15,7 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 
 use self::fault::{Fault, Next, next, pause};
-pub(crate) use self::parts::Opened;
+pub(crate) use self::parts::{Opened, StateStore};
 use crate::configuration::Configuration;
 use crate::data_directory::DataDirectory;
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use squorum_log::{Log, RealFileSystem};
 use squorum_peer::Start;
+use squorum_store::Buffered;
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::{Entropy, NodeId};
 
@@ -14,10 +15,17 @@ use crate::data_directory::DataDirectory;
 use crate::failure::fatal;
 use crate::start_count::count_start;
 
+/// The buffer of the state store spills when it holds so small a part of what all memtables take,
+const SPILL_PART: usize = 16;
+/// or so many bytes: the group that fills it applies nothing during the spill.
+const SPILL_BYTES_MAX: usize = 8 << 20;
+
+pub(crate) type StateStore = Buffered<RocksStore>;
+
 /// What the node keeps on disk, and who it is.
 pub(crate) struct Opened {
     pub(crate) log: Log,
-    pub(crate) store: RocksStore,
+    pub(crate) store: StateStore,
     pub(crate) scratch: PathBuf,
     pub(crate) node: NodeId,
     /// Who the node was before it lost what it had promised to keep.
@@ -49,9 +57,10 @@ pub(super) fn open(
         }
         (opened, _) => opened?,
     };
+    let spill_bytes = (configuration.memtable_bytes / SPILL_PART).min(SPILL_BYTES_MAX);
     Ok(Opened {
         log,
-        store,
+        store: Buffered::new(store, spill_bytes),
         scratch: directory.clean_scratch()?,
         node: directory.node_id(entropy)?,
         replaces,

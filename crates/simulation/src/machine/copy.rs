@@ -1,6 +1,6 @@
 use squorum_types::GroupId;
 
-use super::{Death, Inner, Machine, Random, SimClock, SlowSyncs};
+use super::{Death, Inner, Machine, Random, SimClock, SlowSyncs, buffered};
 
 impl Machine {
     /// Another machine, with what is on the disks of this one now: as a backup of its volumes has it.
@@ -16,7 +16,7 @@ impl Machine {
             replaces: inner.replaces,
             starts: inner.starts,
             disk,
-            store: inner.store.fork(seed),
+            store: buffered(inner.store.base().fork(seed), self.number),
             is_store_doomed: false,
             failures: Vec::new(),
         };

@@ -20,8 +20,8 @@ use parking_lot::Mutex;
 use squorum_log::sim::SimDisk;
 use squorum_log::{Log, OpenError, Options, Stepper};
 use squorum_peer::Start;
-use squorum_store::Random;
 use squorum_store::memory::MemoryStore;
+use squorum_store::{Buffered, Random};
 use squorum_types::NodeId;
 
 pub use self::disk::SlowSyncs;
@@ -60,11 +60,18 @@ struct Inner {
     /// How often a process was started from the disk.
     starts: u64,
     disk: SimDisk,
-    store: MemoryStore,
+    store: SimStore,
     /// The power goes when a fault strikes the store.
     is_store_doomed: bool,
     /// Failures that a process told of before it ended.
     failures: Vec<Violation>,
+}
+
+pub type SimStore = Buffered<MemoryStore>;
+
+/// Machines spill always, often and seldom. Their replicas must have the same rows all the same.
+fn buffered(base: MemoryStore, machine: usize) -> SimStore {
+    Buffered::new(base, [0, 8 << 10, 1 << 20][machine % 3])
 }
 
 /// What a process on a machine has from its start to its end.
@@ -72,7 +79,7 @@ pub struct Process {
     pub log: Log,
     pub stepper: Stepper,
     pub slow_syncs: SlowSyncs,
-    pub store: MemoryStore,
+    pub store: SimStore,
     pub entropy: Arc<SimEntropy>,
     pub random: Random,
 }
@@ -84,7 +91,7 @@ impl Machine {
         let node = NodeId(random.next_u64());
         let inner = Inner {
             disk: SimDisk::new(random.next_u64()),
-            store: MemoryStore::new(),
+            store: buffered(MemoryStore::new(), number),
             is_store_doomed: false,
             failures: Vec::new(),
             node,
@@ -130,7 +137,7 @@ impl Machine {
         let mut inner = self.inner.lock();
         let seed = inner.random.next_u64();
         inner.disk = SimDisk::new(seed);
-        inner.store = MemoryStore::new();
+        inner.store = buffered(MemoryStore::new(), self.number);
         inner.replaces = Some(inner.node);
         let node = NodeId(inner.random.next_u64());
         inner.node = node;
@@ -164,12 +171,12 @@ impl Machine {
             Death::PowerCut => inner.disk.power_cut(),
         }
         let seed = inner.random.next_u64();
-        inner.store = inner.store.crash(seed);
+        inner.store = buffered(inner.store.base().crash(seed), self.number);
         inner.is_store_doomed = false;
     }
 
     /// The state of the process that runs, or that the next one will find.
-    pub fn store(&self) -> MemoryStore {
+    pub fn store(&self) -> SimStore {
         self.inner.lock().store.clone()
     }
 
@@ -261,7 +268,7 @@ mod tests {
         process.store.commit(batch).unwrap();
         process.store.flush().unwrap();
         machine.end(Death::Kill);
-        assert!(process.store.get(b"key").is_err());
+        assert!(process.store.flush().is_err());
         let next = machine.boot().unwrap();
         assert_eq!(
             next.store.get(b"key").unwrap().unwrap(),

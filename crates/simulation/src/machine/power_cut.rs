@@ -27,7 +27,7 @@ impl Machine {
                 after,
                 takes_effect,
             } => {
-                inner.store.inject(StoreFault {
+                inner.store.base().inject(StoreFault {
                     operation,
                     after,
                     takes_effect,
@@ -41,14 +41,14 @@ impl Machine {
     pub fn keep_power(&self) {
         let mut inner = self.inner.lock();
         inner.disk.clear_faults();
-        inner.store.clear_fault();
+        inner.store.base().clear_fault();
         inner.is_store_doomed = false;
     }
 
     /// False without a process, and when the power has gone under one.
     pub fn is_powered(&self) -> bool {
         let inner = self.inner.lock();
-        let has_struck = inner.is_store_doomed && !inner.store.has_fault();
+        let has_struck = inner.is_store_doomed && !inner.store.base().has_fault();
         inner.disk.is_powered() && !has_struck
     }
 }

@@ -3,7 +3,6 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use squorum_node::{Gateway, Node, UpgradeError};
-use squorum_store::memory::MemoryStore;
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, MessageError, Messages, MoveTasks, Queues,
     ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
@@ -13,6 +12,7 @@ use tokio::sync::oneshot;
 
 use super::plan::QueuePlan;
 use crate::door::answer;
+use crate::machine::SimStore;
 
 pub(super) type To<T> = oneshot::Sender<Result<T, ServiceError>>;
 pub(super) type PerMessage<T> = Vec<Result<T, MessageError>>;
@@ -63,7 +63,7 @@ pub(super) enum Call {
 
 /// Works on a call until it is answered or its client has gone.
 #[allow(clippy::too_many_lines, reason = "a few lines for each call")]
-pub(super) async fn serve(node: Node<MemoryStore>, call: Call) {
+pub(super) async fn serve(node: Node<SimStore>, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
         Call::Create { queue, answer: to } => {
@@ -170,7 +170,7 @@ pub(super) async fn serve(node: Node<MemoryStore>, call: Call) {
 }
 
 async fn receive(
-    gateway: &Gateway<MemoryStore>,
+    gateway: &Gateway<SimStore>,
     caller: &Caller,
     queue: &QueueName,
     request: ReceiveRequest,

@@ -7,12 +7,11 @@ use futures::StreamExt;
 use squorum_consensus::ApplyOn;
 use squorum_node::{CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts};
 use squorum_store::Random;
-use squorum_store::memory::MemoryStore;
 use squorum_types::FEATURE_LEVEL;
 use tokio::sync::watch;
 
 use super::{SHARDS, Shared, call};
-use crate::machine::{Machine, write_log};
+use crate::machine::{Machine, SimStore, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
@@ -51,7 +50,7 @@ async fn start(
     machine: &Machine,
     shared: &Shared,
     feature_level: u32,
-) -> Result<Node<MemoryStore>, Box<dyn Error>> {
+) -> Result<Node<SimStore>, Box<dyn Error>> {
     let mut process = machine.boot()?;
     let writer_random = Random::new(process.random.next_u64());
     tokio::spawn(write_log(

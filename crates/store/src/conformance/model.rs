@@ -74,7 +74,10 @@ impl<S: Subject> Run<S> {
                 model.remove(&key);
             } else {
                 let value = random_value(&mut self.random);
-                overlay.put_bytes(key.clone(), value.clone());
+                match model.contains_key(&key) || self.random.once_in(3) {
+                    true => overlay.put_bytes(&key, value.clone()),
+                    false => overlay.insert(&key, value.clone()),
+                }
                 model.insert(key, value);
             }
             if self.random.once_in(3) {

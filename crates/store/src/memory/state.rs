@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::{Fault, Operation};
-use crate::{Random, StoreError, Write, WriteBatch};
+use crate::{Change, Random, StoreError, Write, WriteBatch};
 
 pub(super) type Rows = BTreeMap<Bytes, Bytes>;
 
@@ -101,7 +101,7 @@ impl State {
         batch.extend(
             self.live
                 .range(range)
-                .map(|(key, _)| Write::Delete { key: key.clone() }),
+                .map(|(key, _)| Write::new(key, Change::Delete)),
         );
         batch.extend(puts);
         self.commit(batch);
@@ -134,19 +134,21 @@ impl State {
     }
 }
 
-fn row_bytes(key: &Bytes, value: &Bytes) -> u64 {
+fn row_bytes(key: &[u8], value: &Bytes) -> u64 {
     (key.len() + value.len()) as u64
 }
 
 /// Applies one write and answers by how much it changed the bytes of `rows`.
 fn apply(rows: &mut Rows, write: &Write) -> i64 {
-    let (added, old) = match write {
-        Write::Put { key, value } => (
-            row_bytes(key, value),
-            rows.insert(key.clone(), value.clone()),
-        ),
-        Write::Delete { key } => (0, rows.remove(key)),
+    let Write { key, change } = write;
+    let old = match change.value() {
+        Some(value) => rows.insert(key.clone().into(), value.clone()),
+        None => rows.remove(&key[..]),
     };
-    let removed = old.map_or(0, |old| row_bytes(write.key(), &old));
+    if let Change::Insert(_) = change {
+        assert!(old.is_none(), "{key:?} is inserted twice");
+    }
+    let added = change.value().map_or(0, |value| row_bytes(key, value));
+    let removed = old.map_or(0, |old| row_bytes(key, &old));
     added as i64 - removed as i64
 }

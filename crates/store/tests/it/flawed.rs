@@ -93,7 +93,7 @@ impl Store for Flawed {
                 puts.extend(
                     batch
                         .into_iter()
-                        .filter(|write| write.bytes() > write.key().len()),
+                        .filter(|write| write.bytes() > write.key.len()),
                 );
                 self.inner.commit(puts)
             }

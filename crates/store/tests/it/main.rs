@@ -1,6 +1,7 @@
 //! The conformance suite on the twin, and on twins with a flaw each, which it must find.
 #![allow(clippy::unwrap_used)]
 
+mod buffered;
 mod flawed;
 mod overlay;
 mod twin;

@@ -1,6 +1,6 @@
 use bytes::Bytes;
 use squorum_store::memory::MemoryStore;
-use squorum_store::{Overlay, Store, Txn, View, Write, digest_range};
+use squorum_store::{Overlay, Store, Txn, View, digest_range};
 
 /// Entries on one overlay and entries on an overlay each: the same digests, the same state.
 #[test]
@@ -56,8 +56,6 @@ fn shared_values_are_not_copied() {
     assert_eq!((overlay.len(), overlay.is_empty()), (1, false));
     let batch = overlay.into_batch();
     assert_eq!(batch.bytes(), 103);
-    let Write::Put { value, .. } = &batch.writes()[0] else {
-        panic!("a put is a put")
-    };
+    let value = batch.writes()[0].change.value().unwrap();
     assert_eq!(value.as_ptr(), entry[100..].as_ptr());
 }

@@ -1,0 +1,135 @@
+use std::path::Path;
+use std::thread;
+
+use bytes::Bytes;
+use squorum_store::conformance::{self, Subject};
+use squorum_store::memory::{Fault, MemoryStore, Operation};
+use squorum_store::{Buffered, Change, Cursor, Key, Store, View, Write, WriteBatch};
+
+struct BufferedTwin {
+    store: Buffered<MemoryStore>,
+    spill_bytes: usize,
+}
+
+impl Subject for BufferedTwin {
+    type Store = Buffered<MemoryStore>;
+
+    fn store(&self) -> &Self::Store {
+        &self.store
+    }
+
+    fn scratch(&self) -> &Path {
+        Path::new("unused")
+    }
+
+    fn crash(&mut self, seed: u64) {
+        self.store = Buffered::new(self.store.base().crash(seed), self.spill_bytes);
+    }
+}
+
+fn buffered(spill_bytes: usize) -> Buffered<MemoryStore> {
+    Buffered::new(MemoryStore::new(), spill_bytes)
+}
+
+fn key(group: u32, number: u32) -> Key {
+    Key::from(group.to_be_bytes()).with(number.to_be_bytes())
+}
+
+fn batch<const COUNT: usize>(changes: [(Key, Change); COUNT]) -> WriteBatch {
+    let mut batch = WriteBatch::new();
+    batch.extend(changes.map(|(key, change)| Write { key, change }));
+    batch
+}
+
+fn insert(key: Key) -> (Key, Change) {
+    (key, Change::Insert(Bytes::from_static(b"value")))
+}
+
+fn count(view: &impl View) -> usize {
+    let mut cursor = view.scan(&[]..&[0xff]).unwrap();
+    std::iter::from_fn(|| cursor.advance().unwrap().then_some(())).count()
+}
+
+#[test]
+fn conforms() {
+    for seed in crate::seed()..crate::seed() + crate::size(2, 200) as u64 {
+        println!("SQUORUM_SEED={seed}");
+        for spill_bytes in [0, 4_000, 1 << 20] {
+            let make = || BufferedTwin {
+                store: buffered(spill_bytes),
+                spill_bytes,
+            };
+            conformance::matches_the_model(make(), seed, 4_000);
+            conformance::test_all(make, seed, 100);
+        }
+    }
+}
+
+#[test]
+fn rows_that_come_and_go_leave_nothing() {
+    let store = buffered(1_000);
+    for number in 0..1_000 {
+        let changed = Change::Put(Bytes::from_static(b"another value"));
+        store.commit(batch([insert(key(1, number))])).unwrap();
+        store.commit(batch([(key(1, number), changed)])).unwrap();
+        store
+            .commit(batch([(key(1, number), Change::Delete)]))
+            .unwrap();
+    }
+    assert_eq!(store.memory_bytes(), 0);
+}
+
+#[test]
+fn rows_that_stay_go_to_the_base() {
+    let store = buffered(10_000);
+    let base = store.base().clone();
+    for number in 0..1_000 {
+        store
+            .commit(batch([insert(key(number % 3, number))]))
+            .unwrap();
+        assert!(store.memory_bytes() - base.memory_bytes() < 21_000);
+    }
+    drop(store);
+    assert_eq!(count(&base), 1_000);
+}
+
+#[test]
+fn nothing_follows_a_spill_that_failed() {
+    let store = buffered(0);
+    store.base().inject(Fault {
+        operation: Operation::Commit,
+        after: 0,
+        takes_effect: false,
+    });
+    assert!(store.commit(batch([insert(key(1, 1))])).is_err());
+    assert!(store.commit(batch([insert(key(2, 1))])).is_err());
+    assert!(store.flush().is_err() && store.failure().is_some());
+    assert_eq!(count(store.base()), 0);
+}
+
+/// Each batch replaces its group's only row by one of another key.
+#[test]
+fn readers_see_one_moment_while_groups_commit_and_spill() {
+    let (store, groups) = (&buffered(900), [0, 1, 1_000]);
+    let first = groups.map(|group| insert(key(group, 0)));
+    store.commit(batch(first)).unwrap();
+    store.flush().unwrap();
+    thread::scope(|scope| {
+        let write = |group| {
+            for number in 0..20_000 {
+                let delete = (key(group, number), Change::Delete);
+                store
+                    .commit(batch([delete, insert(key(group, number + 1))]))
+                    .unwrap();
+                if number % 7 == 0 {
+                    store.flush().unwrap();
+                }
+            }
+        };
+        let writers = groups.map(|group| scope.spawn(move || write(group)));
+        while !writers.iter().all(|writer| writer.is_finished()) {
+            let counts = [count(store), count(&store.snapshot()), count(store.base())];
+            assert_eq!(counts, [groups.len(); 3]);
+        }
+    });
+}
