@@ -56,8 +56,8 @@ impl Draft {
         self.admitted.is_empty()
     }
 
-    pub(crate) fn batches(&self) -> usize {
-        self.admitted.len()
+    pub(crate) fn commands(&self) -> usize {
+        self.builder.commands()
     }
 
     /// Whether it is better proposed now than after an entry that is under way.

@@ -15,6 +15,7 @@ use squorum_consensus::{Group, ProposeError};
 use squorum_queue::CommandOutcome;
 use squorum_types::Timestamp;
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use super::draft::{Admitted, Draft, is_large};
@@ -86,6 +87,7 @@ impl TermTime {
 struct EntryUnderWay {
     admitted: Vec<Admitted>,
     at: TermTime,
+    proposed_at: Instant,
 }
 
 impl Proposer {
@@ -116,7 +118,7 @@ impl Proposer {
         }
         let mut under_way = FuturesUnordered::new();
         let mut draft = Draft::default();
-        let mut gathering = Gathering::new();
+        let mut gathering = Gathering::of_proposer();
         loop {
             let waits = under_way.is_empty() && !draft.is_empty();
             tokio::select! {
@@ -124,7 +126,7 @@ impl Proposer {
                 Some((entry, result)) = under_way.next() => {
                     let entry: EntryUnderWay = entry;
                     let commands = entry.admitted.iter().map(|batch| batch.answers.len());
-                    gathering.answered(entry.admitted.len(), commands.sum());
+                    gathering.answered(commands.sum(), draft.commands(), entry.proposed_at);
                     self.finish(entry, result);
                 }
                 submission = self.submissions.recv(), if self.has_room(&draft) => {
@@ -139,10 +141,11 @@ impl Proposer {
             {
                 self.take(submission, &mut draft);
             }
-            let is_gathered = |draft: &Draft, under_way: &FuturesUnordered<_>| {
-                !under_way.is_empty() || gathering.is_over(draft.batches())
-            };
-            while draft.may_go_beside(under_way.len()) && is_gathered(&draft, &under_way) {
+            let may_wait = under_way.is_empty() && draft.has_room();
+            if may_wait && gathering.awaited(draft.commands()).is_some() {
+                continue;
+            }
+            while draft.may_go_beside(under_way.len()) {
                 under_way.push(self.propose(std::mem::take(&mut draft)));
                 while draft.has_room()
                     && let Some(submission) = self.bulk.pop_front()
@@ -177,7 +180,11 @@ impl Proposer {
             at: stamp.now,
         };
         let (entry, admitted) = draft.encode(stamp, self.last.may_jump_to(at));
-        let proposed = EntryUnderWay { admitted, at };
+        let proposed = EntryUnderWay {
+            admitted,
+            at,
+            proposed_at: Instant::now(),
+        };
         self.figures.entries_proposed.increment();
         let outcomes = self.group.propose(entry);
         async move { (proposed, outcomes.await) }

@@ -20,6 +20,7 @@ use crate::proposals::route::GaveUp;
 pub(super) struct SubmittedBatch {
     pub(super) numbered: NumberedBatch,
     pub(super) acknowledgement: Acknowledgement,
+    pub(super) submitted_at: Instant,
     pub(super) result: Result<(Vec<Submitted>, bool), GaveUp>,
 }
 
@@ -30,6 +31,7 @@ impl Session {
             numbered,
             acknowledgement,
             result,
+            ..
         } = proposed;
         match result {
             Ok((answers, only_try)) => {

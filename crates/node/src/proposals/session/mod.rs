@@ -5,6 +5,7 @@
 //! the hold time is over: so each operation runs once, whatever happens to leaders.
 
 mod answers;
+mod bell;
 mod lines;
 mod numbering;
 
@@ -18,11 +19,14 @@ use squorum_proto::queue::command::Operation;
 use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, PartitionId};
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 use self::answers::SubmittedBatch;
+use self::bell::Bell;
 use self::lines::{Line, Lines, lines};
 use self::numbering::{NumberedBatch, session_id};
 use super::batch::{Batch, FreshReceive};
+use super::gathering::Gathering;
 use super::numbers::Numbers;
 use super::request::{Admission, PendingRelease, Reply, Request};
 use super::route::Route;
@@ -37,6 +41,7 @@ const ORDINARY_IN_FLIGHT_MAX: usize = 1;
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
     requests: Lines<mpsc::Sender<Request>>,
+    bell: Arc<Bell>,
 }
 
 impl SessionHandle {
@@ -78,6 +83,7 @@ impl SessionHandle {
             reason: "node is stopping",
         };
         line.send(request).await.map_err(|_| stopped.clone())?;
+        self.bell.joined(line.max_capacity() - line.capacity());
         answer.await.unwrap_or(Err(stopped))
     }
 }
@@ -87,6 +93,8 @@ pub(crate) struct Session {
     route: Route,
     entropy: Arc<dyn Entropy>,
     requests: Lines<mpsc::Receiver<Request>>,
+    gathering: Gathering,
+    bell: Arc<Bell>,
     /// Batches under way.
     under_way: Lines<usize>,
     releases: mpsc::UnboundedReceiver<PendingRelease>,
@@ -106,27 +114,30 @@ impl Session {
             route,
             entropy,
             requests,
+            gathering: Gathering::of_session(),
+            bell: Arc::default(),
             under_way: Lines::default(),
             releases,
             release_sender,
             numbers,
             is_open: false,
         };
-        let requests = line_ends;
-        (session, SessionHandle { requests })
+        let (requests, bell) = (line_ends, Arc::clone(&session.bell));
+        (session, SessionHandle { requests, bell })
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         let mut under_way = FuturesUnordered::new();
         loop {
             let is_free = self.is_open || under_way.is_empty();
-            let ordinary = is_free && self.under_way.ordinary < ORDINARY_IN_FLIGHT_MAX;
+            let gathers = self.gathers();
+            let ordinary = is_free && !gathers && self.under_way.ordinary < ORDINARY_IN_FLIGHT_MAX;
             let bulk = is_free && self.under_way.bulk < BULK_IN_FLIGHT_MAX;
             let numbered = tokio::select! {
                 biased;
                 Some(submitted) = under_way.next() => {
                     let submitted: SubmittedBatch = submitted;
-                    *self.under_way.of(submitted.numbered.line) -= 1;
+                    self.returned(&submitted);
                     for again in self.finish(submitted) {
                         *self.under_way.of(again.line) += 1;
                         under_way.push(self.submit(again));
@@ -144,10 +155,30 @@ impl Session {
                 Some(request) = self.requests.bulk.recv(), if bulk => {
                     self.gather_with(Line::Bulk, request)
                 }
+                () = self.bell.rung(), if gathers => continue,
+                () = self.gathering.over(), if gathers => continue,
                 () = stopped(&mut shutdown) => return,
             };
             *self.under_way.of(numbered.line) += 1;
             under_way.push(self.submit(numbered));
+        }
+    }
+
+    /// Whether the ordinary line waits for more requests.
+    fn gathers(&mut self) -> bool {
+        let line = &self.requests.ordinary;
+        self.bell.set(self.gathering.awaited(line.len()));
+        // A request may have joined before the bell was set.
+        self.gathering.awaited(line.len()).is_some()
+    }
+
+    fn returned(&mut self, submitted: &SubmittedBatch) {
+        let NumberedBatch { line, commands, .. } = &submitted.numbered;
+        *self.under_way.of(*line) -= 1;
+        if *line == Line::Ordinary {
+            let waiting = self.requests.ordinary.len();
+            self.gathering
+                .answered(commands.len(), waiting, submitted.submitted_at);
         }
     }
 
@@ -179,12 +210,13 @@ impl Session {
                 .map(|command| command.command.clone())
                 .collect(),
         };
-        let route = self.route.clone();
+        let (route, submitted_at) = (self.route.clone(), Instant::now());
         async move {
             let result = route.submit(batch, numbered.deadline).await;
             SubmittedBatch {
                 numbered,
                 acknowledgement,
+                submitted_at,
                 result,
             }
         }
