@@ -99,6 +99,8 @@ class Node:
         self.arguments = arguments
         # Another one than that under test, from the next start on.
         self.program = program
+        # A command that runs the program, from the next start on.
+        self.under: tuple[str, ...] = ()
         # Beside that of the tests, from the next start on.
         self.environment: dict[str, str] = {}
         # Of admin requests: whether they prove that the node is the tests' own.
@@ -141,6 +143,7 @@ class Node:
     def command(self) -> list[str]:
         return [
             *self.place.enter,
+            *self.under,
             str(self.program or binary("squorum", "SQUORUM_BINARY")),
             "serve",
             *("--data-dir", str(self.data_dir)),

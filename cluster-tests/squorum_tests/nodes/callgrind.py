@@ -1,0 +1,41 @@
+"""Counts the instructions of a node, by Valgrind's callgrind.
+
+Only what requests cause is counted, so that the figures do not depend on how fast the machine is:
+timers, heartbeats and the kernel are left out.
+"""
+
+import re
+import subprocess
+from collections import Counter
+
+from squorum_tests.nodes.node import Node
+
+DEADLINE_SECONDS = 180
+# Each part is a function with all that it calls. The parts run on different threads.
+PARTS = {
+    "request": "Dispatcher<D,Bs,I,T>::poll_catch",
+    "apply": "state_machine::job::Worker>::work",
+}
+
+
+def start(node: Node) -> None:
+    node.under = (
+        *("valgrind", "--quiet", "--tool=callgrind", "--separate-threads=yes"),
+        *("--compress-strings=no", "--callgrind-out-file=callgrind"),
+        *(f"--toggle-collect=*{function}" for function in PARTS.values()),
+    )
+    node.start(DEADLINE_SECONDS)
+
+
+def take_counts(node: Node) -> Counter[str]:
+    """The instructions of each part since the last call."""
+    dump = ("vgdb", f"--pid={node.pid}", "--max-invoke-ms=0", "dump")
+    subprocess.run(dump, check=True, capture_output=True, timeout=DEADLINE_SECONDS)
+    counts: Counter[str] = Counter()
+    for thread in node.directory.glob("callgrind.*"):
+        text = thread.read_text()
+        thread.unlink()
+        for part, function in PARTS.items():
+            if function in text:
+                counts[part] += sum(map(int, re.findall(r"^totals: (\d+)", text, re.MULTILINE)))
+    return counts
