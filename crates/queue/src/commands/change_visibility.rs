@@ -27,7 +27,7 @@ fn change_one<T: Txn>(
     change: &VisibilityChange,
 ) -> Result<EntryResult, StoreError> {
     let reference = change.delivery.unwrap_or_default();
-    let Some(mut delivery) = partition.delivery_row(step.txn, reference.seq)? else {
+    let Some(delivery) = partition.delivery_row(step.txn, reference.seq)? else {
         return Ok(EntryResult::NotAvailable);
     };
     let in_flight = delivery.deadline_ms > step.now.0;
@@ -41,17 +41,11 @@ fn change_one<T: Txn>(
     if deadline > limit {
         return Ok(EntryResult::BeyondLimit);
     }
-    let hide = change.visibility_timeout_ms > 0;
-    match (delivery.deadline_ms > 0, hide) {
-        (true, true) => {
-            partition.take_from_flight(step, reference.seq, &mut delivery)?;
-            partition.put_in_flight(step, reference.seq, delivery, deadline.0)?;
-        }
-        (true, false) => partition.return_from_flight(step, reference.seq, delivery)?,
-        // The timeout is over, but nobody else has the message yet (standard queues only): hide it
-        // again.
-        (false, true) => partition.hide_again(step, reference.seq, delivery, deadline.0)?,
-        (false, false) => {}
+    if change.visibility_timeout_ms > 0 {
+        // Also if the timeout is over, but nobody else has the message yet (standard queues only).
+        partition.hide_until(step, reference.seq, delivery, deadline.0)?;
+    } else if delivery.deadline_ms > 0 {
+        partition.return_from_flight(step, reference.seq, delivery)?;
     }
     Ok(EntryResult::Ok)
 }

@@ -5,7 +5,7 @@ use squorum_types::Timestamp;
 
 use super::refused;
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
-use crate::partition::{Partition, appointment};
+use crate::partition::{Partition, State, appointment};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
@@ -94,7 +94,8 @@ fn send_one<T: Txn>(
         partition.remember_deduplication(step, hash, record, seq, message.id.clone());
         partition.join_group(step, &head.group_id, seq)?;
     } else if is_delayed {
-        partition.insert_delayed(step, due.0, seq, tenant);
+        let due_ms = due.0;
+        partition.change_state(step, seq, State::Absent, State::Delayed { tenant, due_ms })?;
     } else {
         partition.show_new(step, seq, tenant)?;
     }

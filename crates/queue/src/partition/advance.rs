@@ -2,9 +2,9 @@
 
 use squorum_store::{StoreError, Txn};
 
-use super::Partition;
 use super::fair::lane_of;
 use super::fifo::GroupOrder;
+use super::{Partition, State};
 use crate::keys::INDEXED_LANE;
 use crate::step::Step;
 use crate::stored_message::MessageHead;
@@ -55,17 +55,17 @@ impl Partition {
             if due_ms > step.now.0 {
                 return Ok(());
             }
-            self.delays.remove(step.txn, self.keys, (due_ms, seq));
-            self.end_delay(step, seq, &tenant)?;
+            self.end_delay(step, seq, due_ms, &tenant)?;
         }
         Ok(())
     }
 
-    /// Shows a message that was taken from an index of delayed ones, with the tenant that it has there.
+    /// Shows a message of an index of delayed ones, with the tenant that it has there.
     pub(super) fn end_delay<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
+        due_ms: u64,
         tenant: &[u8],
     ) -> Result<(), StoreError> {
         let tenant = if tenant.is_empty() {
@@ -73,10 +73,8 @@ impl Partition {
         } else {
             lane_of(tenant)?
         };
-        self.row.delayed -= 1;
-        self.show(step, tenant, (seq, seq), INDEXED_LANE)?;
-        self.row.visible += 1;
-        Ok(())
+        let ready = State::ready(tenant, seq, INDEXED_LANE);
+        self.change_state(step, seq, State::Delayed { tenant, due_ms }, ready)
     }
 
     /// FIFO: moves the maturity line over messages whose delay has ended. The delay is the queue's
@@ -96,8 +94,7 @@ impl Partition {
                 return Ok(());
             }
             self.row.mature_seq = seq + 1;
-            self.row.delayed -= 1;
-            self.row.visible += 1;
+            self.change_state(step, seq, State::Immature, State::Visible)?;
             self.head_appears(step, &head.group_id, seq, GroupOrder::OfHead)?;
         }
         Ok(())

@@ -37,8 +37,7 @@ impl Partition {
             if appointment_of(due) > Some(now.shown(now.at)) {
                 return Ok(());
             }
-            self.appointments.remove(step.txn, self.keys, (due.0, seq));
-            self.end_delay(step, seq, &tenant)?;
+            self.end_delay(step, seq, due.0, &tenant)?;
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ use squorum_proto::queue::{DeliveryRow, Partition as PartitionName, TransferredM
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::Timestamp;
 
-use super::Partition;
+use super::{Partition, State};
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
@@ -127,7 +127,7 @@ impl Partition {
         let expiry = (sent_at.0, seq);
         self.expiries
             .insert(step.txn, self.keys, floor, expiry, Bytes::new());
-        self.put_visible(step, seq, delivery)
+        self.put_visible(step, seq, State::Absent, delivery)
     }
 
     /// Removes messages of the expiry index whose retention is over. True if the budget ended it.

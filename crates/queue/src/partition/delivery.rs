@@ -3,8 +3,8 @@
 use squorum_proto::queue::{DeliveredMessage, DeliveryRow};
 use squorum_store::{StoreError, Txn};
 
-use super::Partition;
 use super::fifo::GroupOrder;
+use super::{Partition, State};
 use crate::rows;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
@@ -39,6 +39,11 @@ impl Candidate {
             group_id: String::new(),
             message: None,
         }
+    }
+
+    /// Its state at this order of an index.
+    pub(super) fn ready(&self, order: u64) -> State {
+        State::ready(self.tenant, order, self.lane)
     }
 }
 
@@ -88,13 +93,17 @@ impl Partition {
             first_received_at_ms: step.shown_ms(delivery.first_received_at_ms),
             lane,
         };
-        self.row.visible -= 1;
         if visibility_timeout_ms == 0 {
             // The message stays visible: only its receive count shows the delivery.
-            self.put_visible(step, seq, delivery)?;
+            self.put_visible(step, seq, State::Visible, delivery)?;
         } else {
             let deadline_ms = now.saturating_add(visibility_timeout_ms);
-            self.begin_flight(step, seq, &mut delivery, deadline_ms)?;
+            self.change_state(
+                step,
+                seq,
+                State::Visible,
+                in_flight(&mut delivery, deadline_ms),
+            )?;
             match has_row {
                 true => self.put_delivery(step, seq, &delivery),
                 false => rows::insert(step.txn, self.keys.delivery(seq), &delivery),
@@ -103,52 +112,34 @@ impl Partition {
         Ok(delivered)
     }
 
-    /// Hides a message until `deadline_ms`. No counter includes the message before the call.
-    pub(crate) fn put_in_flight<T: Txn>(
+    /// Hides a message that was received, and is in flight or visible again, until `deadline_ms`.
+    pub(crate) fn hide_until<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
         mut delivery: DeliveryRow,
         deadline_ms: u64,
     ) -> Result<(), StoreError> {
-        self.begin_flight(step, seq, &mut delivery, deadline_ms)?;
+        let from = self.state_of(step, seq, &delivery);
+        self.change_state(step, seq, from, in_flight(&mut delivery, deadline_ms))?;
         self.put_delivery(step, seq, &delivery);
         Ok(())
     }
 
-    /// The same, for a caller who writes the delivery row.
-    fn begin_flight<T: Txn>(
-        &mut self,
-        step: &mut Step<'_, T>,
-        seq: u64,
-        delivery: &mut DeliveryRow,
-        deadline_ms: u64,
-    ) -> Result<(), StoreError> {
-        assert!(deadline_ms > 0, "a deadline lies after the epoch");
-        delivery.deadline_ms = deadline_ms;
-        delivery.ready_order = 0;
-        let floor = &mut self.row.deadline_floor;
-        let key = (deadline_ms, seq);
-        self.deadlines
-            .insert(step.txn, self.keys, floor, key, bytes::Bytes::new());
-        self.change_flight(step, delivery.tenant, 1)
-    }
-
-    /// Makes a message visible again. No counter includes the message before the call.
+    /// Makes a message visible again.
     pub(super) fn put_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
+        from: State,
         mut delivery: DeliveryRow,
     ) -> Result<(), StoreError> {
         delivery.deadline_ms = 0;
         if !step.settings.fifo {
             let back = delivery.receive_count >= BACK_OF_QUEUE_RECEIVE_COUNT;
             delivery.ready_order = if back { self.take_back_place() } else { seq };
-            let place = (delivery.ready_order, seq);
-            self.show(step, delivery.tenant, place, delivery.lane)?;
         }
-        self.row.visible += 1;
+        self.change_state(step, seq, from, self.state_of(step, seq, &delivery))?;
         self.put_delivery(step, seq, &delivery);
         Ok(())
     }
@@ -160,20 +151,6 @@ impl Partition {
         delivery: &DeliveryRow,
     ) {
         rows::put(step.txn, self.keys.delivery(seq), delivery);
-    }
-
-    /// Takes a message out of flight. No counter includes the message after the call.
-    pub(crate) fn take_from_flight<T: Txn>(
-        &mut self,
-        step: &mut Step<'_, T>,
-        seq: u64,
-        delivery: &mut DeliveryRow,
-    ) -> Result<(), StoreError> {
-        assert!(delivery.deadline_ms > 0, "the message is in flight");
-        self.deadlines
-            .remove(step.txn, self.keys, (delivery.deadline_ms, seq));
-        delivery.deadline_ms = 0;
-        self.change_flight(step, delivery.tenant, -1)
     }
 
     /// Ends a delivery: the message in flight becomes visible.
@@ -190,12 +167,12 @@ impl Partition {
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
-        mut delivery: DeliveryRow,
+        delivery: DeliveryRow,
         order: GroupOrder,
     ) -> Result<(), StoreError> {
-        self.take_from_flight(step, seq, &mut delivery)?;
+        assert!(delivery.deadline_ms > 0, "the message is in flight");
         let group_id = delivery.group_id.clone();
-        self.put_visible(step, seq, delivery)?;
+        self.put_visible(step, seq, self.state_of(step, seq, &delivery), delivery)?;
         if step.settings.fifo {
             self.head_appears(step, &group_id, seq, order)?;
         }
@@ -217,27 +194,16 @@ impl Partition {
         if delivery.receive_count > 0 {
             return self.end_flight(step, seq, delivery, GroupOrder::OfHead);
         }
-        self.take_from_flight(step, seq, &mut delivery)?;
+        assert!(delivery.deadline_ms > 0, "the message is in flight");
+        let from = self.state_of(step, seq, &delivery);
+        self.change_state(step, seq, from, State::Visible)?;
         step.txn.delete(self.keys.delivery(seq));
-        self.row.visible += 1;
         if step.settings.fifo {
             return self.head_appears(step, &delivery.group_id, seq, GroupOrder::OfHead);
         }
         // The cursor has passed it, so an index must know it.
-        self.show(step, delivery.tenant, (seq, seq), delivery.lane)
-    }
-
-    /// Hides a standard message again that is visible after an earlier delivery.
-    pub(crate) fn hide_again<T: Txn>(
-        &mut self,
-        step: &mut Step<'_, T>,
-        seq: u64,
-        delivery: DeliveryRow,
-        deadline_ms: u64,
-    ) -> Result<(), StoreError> {
-        self.hide(step, delivery.tenant, (delivery.ready_order, seq))?;
-        self.row.visible -= 1;
-        self.put_in_flight(step, seq, delivery, deadline_ms)
+        let ready = State::ready(delivery.tenant, seq, delivery.lane);
+        self.change_state(step, seq, State::Visible, ready)
     }
 
     pub(crate) fn read_message<T: Txn>(
@@ -248,5 +214,15 @@ impl Partition {
     ) -> Result<Option<StoredMessage>, StoreError> {
         let row = step.txn.get(&self.keys.message(lane, seq))?;
         row.map(|row| StoredMessage::decode(seq, row)).transpose()
+    }
+}
+
+/// Gives a delivery its deadline, and answers its state from then on.
+fn in_flight(delivery: &mut DeliveryRow, deadline_ms: u64) -> State {
+    assert!(deadline_ms > 0, "a deadline lies after the epoch");
+    (delivery.deadline_ms, delivery.ready_order) = (deadline_ms, 0);
+    State::InFlight {
+        tenant: delivery.tenant,
+        deadline_ms,
     }
 }

@@ -18,7 +18,7 @@ use squorum_proto::queue::GroupRow;
 use squorum_store::{Cursor, StoreError, Txn, View};
 
 use super::dead_letters::Fate;
-use super::{Candidate, Partition};
+use super::{Candidate, Partition, State};
 use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
@@ -130,10 +130,8 @@ impl Partition {
         let mature = step.settings.delay_ms == 0 && self.row.mature_seq == seq;
         if mature {
             self.row.mature_seq = seq + 1;
-            self.row.visible += 1;
-        } else {
-            self.row.delayed += 1;
         }
+        self.change_state(step, seq, State::Absent, self.state_in_group(seq))?;
         self.group_push(step, group_id, seq)
     }
 

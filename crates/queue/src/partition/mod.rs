@@ -11,6 +11,8 @@
 //! | in flight | delivery row with a deadline, deadline index | the same |
 //! | visible again | ready index | delivery row without deadline |
 //!
+//! [`state`] moves a message between them.
+//!
 //! A message that came from another queue is visible again from the start ([`arrival`]). One of a
 //! standard queue's tenant is in its tenant's order while it is visible, fresh or again ([`tenants`]).
 //!
@@ -30,6 +32,7 @@ mod moving;
 mod removal;
 mod sample;
 mod standard;
+mod state;
 mod status;
 mod successors;
 mod tenants;
@@ -52,6 +55,7 @@ pub(crate) use appointments::{appointment, appointment_of};
 pub(crate) use attempts::AttemptHash;
 pub(crate) use dead_letters::is_well_formed;
 pub(crate) use delivery::Candidate;
+pub(crate) use state::State;
 pub use status::{PartitionStatus, read_appointment_statuses, read_status, read_statuses};
 
 /// A partition in memory: its row, and windows of its indexes.

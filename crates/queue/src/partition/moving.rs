@@ -6,7 +6,7 @@ use squorum_proto::queue::{
 use squorum_store::{StoreError, Txn};
 
 use super::dead_letters::choose_target;
-use super::{Candidate, Partition};
+use super::{Candidate, Partition, State};
 use crate::rows::corrupt;
 use crate::step::Step;
 use crate::stored_message::MessageHead;
@@ -102,8 +102,7 @@ impl Partition {
             .delivery
             .as_ref()
             .map_or(candidate.seq, |delivery| delivery.ready_order);
-        let place = (order, candidate.seq);
-        self.show(step, candidate.tenant, place, candidate.lane)
+        self.change_state(step, candidate.seq, State::Visible, candidate.ready(order))
     }
 
     /// Moves a chosen message to the outbox.

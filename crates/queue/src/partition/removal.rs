@@ -4,7 +4,7 @@ use squorum_proto::queue::DeliveryRow;
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::Timestamp;
 
-use super::{Partition, appointment_of};
+use super::{Partition, State};
 use crate::keys::ORDINARY_LANE;
 use crate::step::Step;
 use crate::stored_message::MessageHead;
@@ -15,16 +15,10 @@ impl Partition {
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
-        mut delivery: DeliveryRow,
+        delivery: DeliveryRow,
     ) -> Result<(), StoreError> {
-        if delivery.deadline_ms > 0 {
-            self.take_from_flight(step, seq, &mut delivery)?;
-        } else {
-            if !step.settings.fifo {
-                self.hide(step, delivery.tenant, (delivery.ready_order, seq))?;
-            }
-            *self.counter_at(step, seq) -= 1;
-        }
+        let from = self.state_of(step, seq, &delivery);
+        self.change_state(step, seq, from, State::Absent)?;
         self.remove_delivery(step, seq, &delivery);
         self.remove_rows(step, delivery.lane, seq, &delivery.group_id)
     }
@@ -37,7 +31,7 @@ impl Partition {
         seq: u64,
         delivery: &DeliveryRow,
     ) -> Result<(), StoreError> {
-        self.row.visible -= 1;
+        self.change_state(step, seq, State::Visible, State::Absent)?;
         self.remove_delivery(step, seq, delivery);
         self.remove_rows(step, lane, seq, "")
     }
@@ -63,23 +57,17 @@ impl Partition {
         seq: u64,
         head: &MessageHead,
     ) -> Result<(), StoreError> {
-        let fresh = lane == ORDINARY_LANE && seq >= self.row.cursor_seq;
-        if step.settings.fifo {
-            *self.counter_at(step, seq) -= 1;
-        } else if fresh {
-            self.row.visible -= 1;
+        let (tenant, due_ms) = (head.tenant, head.due.0);
+        let from = if step.settings.fifo {
+            self.state_in_group(seq)
+        } else if lane == ORDINARY_LANE && seq >= self.row.cursor_seq {
+            State::Visible
         } else if self.is_shown(step, seq, head)? {
-            self.hide(step, head.tenant, (seq, seq))?;
-            self.row.visible -= 1;
+            State::ready(tenant, seq, lane)
         } else {
-            let index = if appointment_of(head.due).is_none() {
-                &mut self.delays
-            } else {
-                &mut self.appointments
-            };
-            index.remove(step.txn, self.keys, (head.due.0, seq));
-            self.row.delayed -= 1;
-        }
+            State::Delayed { tenant, due_ms }
+        };
+        self.change_state(step, seq, from, State::Absent)?;
         self.remove_rows(step, lane, seq, &head.group_id)
     }
 
@@ -96,16 +84,6 @@ impl Partition {
         }
         let delay = (head.due.0, seq);
         Ok(!self.delays.contains(step.txn, self.keys, delay)?)
-    }
-
-    /// The counter that includes a message that is neither in flight nor in the delay index.
-    fn counter_at<T>(&mut self, step: &Step<'_, T>, seq: u64) -> &mut u64 {
-        let delayed = step.settings.fifo && seq >= self.row.mature_seq;
-        if delayed {
-            &mut self.row.delayed
-        } else {
-            &mut self.row.visible
-        }
     }
 
     fn remove_rows<T: Txn>(

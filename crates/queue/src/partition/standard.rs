@@ -8,7 +8,7 @@ use super::appointments::APPOINTMENTS;
 use super::dead_letters::Fate;
 use super::fair::lane_of;
 use super::tenants::Place;
-use super::{Candidate, Partition};
+use super::{Candidate, Partition, State};
 use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::corrupt;
 use crate::step::Step;
@@ -87,7 +87,9 @@ impl Partition {
     ) -> Result<Fate, StoreError> {
         let fate = self.expire_or_move(step, candidate)?;
         match place {
-            Some(place) if fate == Fate::HandedOut => self.hide(step, candidate.tenant, place)?,
+            Some((order, seq)) if fate == Fate::HandedOut => {
+                self.change_state(step, seq, candidate.ready(order), State::Visible)?;
+            }
             None if fate != Fate::Waits => self.row.cursor_seq = candidate.seq + 1,
             _ => {}
         }
@@ -141,7 +143,7 @@ impl Partition {
     }
 
     /// Makes a message visible outside the cursor's order.
-    pub(crate) fn insert_ready<T: Txn>(
+    pub(super) fn insert_ready<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         key: (u64, u64),
@@ -153,7 +155,7 @@ impl Partition {
     }
 
     /// Keeps a message that was sent with a delay until it is due.
-    pub(crate) fn insert_delayed<T: Txn>(
+    pub(super) fn insert_delayed<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         due_ms: u64,
@@ -174,7 +176,6 @@ impl Partition {
             (&mut self.appointments, floor)
         };
         index.insert(step.txn, self.keys, floor, (due_ms, seq), tenant);
-        self.row.delayed += 1;
         self.row.last_delayed_seq = seq;
     }
 }

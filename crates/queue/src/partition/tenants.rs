@@ -17,8 +17,8 @@ use bytes::Bytes;
 use squorum_proto::queue::{Flight, TenantRow};
 use squorum_store::{Cursor, StoreError, Txn, View};
 
-use super::Partition;
 use super::sample::Sample;
+use super::{Partition, State};
 use crate::keys::{GenerationKeys, INDEXED_LANE};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
@@ -150,13 +150,13 @@ impl Partition {
         seq: u64,
         tenant: u32,
     ) -> Result<(), StoreError> {
-        self.row.visible += 1;
         if tenant == 0 {
             // The cursor finds it.
-            return Ok(());
+            return self.change_state(step, seq, State::Absent, State::Visible);
         }
         self.row.last_delayed_seq = seq;
-        self.show(step, tenant, (seq, seq), INDEXED_LANE)
+        let ready = State::ready(tenant, seq, INDEXED_LANE);
+        self.change_state(step, seq, State::Absent, ready)
     }
 
     fn give_turn<T: Txn>(&mut self, step: &mut Step<'_, T>, tenant: u32, place: Place) {

@@ -1,0 +1,146 @@
+//! The states of a message, and the one function that changes them.
+
+use bytes::Bytes;
+use squorum_proto::queue::DeliveryRow;
+use squorum_store::{StoreError, Txn};
+
+use super::Partition;
+use super::appointments::APPOINTMENTS;
+use crate::step::Step;
+
+/// Which counter includes a message, and which index finds it. A tenant of 0 is none.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum State {
+    /// Not stored yet, or not any more.
+    Absent,
+    /// Visible, and in no index: the cursor or its group finds it, or a command has chosen it.
+    Visible,
+    /// Visible in the ready index, or in its tenant's order. Standard only.
+    Ready { tenant: u32, order: u64, lane: u32 },
+    /// In the delay index. Standard only.
+    Delayed { tenant: u32, due_ms: u64 },
+    /// Delayed, at or above the maturity line. FIFO only.
+    Immature,
+    /// In the deadline index.
+    InFlight { tenant: u32, deadline_ms: u64 },
+}
+
+impl State {
+    pub(super) fn ready(tenant: u32, order: u64, lane: u32) -> State {
+        State::Ready {
+            tenant,
+            order,
+            lane,
+        }
+    }
+}
+
+impl Partition {
+    /// Moves a message from one state to another, with its counters and indexes. Its rows and its group
+    /// are the caller's.
+    pub(crate) fn change_state<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        seq: u64,
+        from: State,
+        to: State,
+    ) -> Result<(), StoreError> {
+        self.leave(step, seq, from)?;
+        self.enter(step, seq, to)
+    }
+
+    /// The state of a message that has a delivery row.
+    pub(super) fn state_of<T>(
+        &self,
+        step: &Step<'_, T>,
+        seq: u64,
+        delivery: &DeliveryRow,
+    ) -> State {
+        let tenant = delivery.tenant;
+        match delivery.deadline_ms {
+            0 if step.settings.fifo => self.state_in_group(seq),
+            0 => State::ready(tenant, delivery.ready_order, delivery.lane),
+            deadline_ms => State::InFlight {
+                tenant,
+                deadline_ms,
+            },
+        }
+    }
+
+    /// The state of a FIFO message that is not in flight.
+    pub(super) fn state_in_group(&self, seq: u64) -> State {
+        match seq < self.row.mature_seq {
+            true => State::Visible,
+            false => State::Immature,
+        }
+    }
+
+    fn leave<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        seq: u64,
+        state: State,
+    ) -> Result<(), StoreError> {
+        match state {
+            State::Absent => {}
+            State::Visible => self.row.visible -= 1,
+            State::Ready { tenant, order, .. } => {
+                self.row.visible -= 1;
+                self.hide(step, tenant, (order, seq))?;
+            }
+            State::Delayed { due_ms, .. } => {
+                self.row.delayed -= 1;
+                let index = match due_ms < APPOINTMENTS {
+                    true => &mut self.delays,
+                    false => &mut self.appointments,
+                };
+                index.remove(step.txn, self.keys, (due_ms, seq));
+            }
+            State::Immature => self.row.delayed -= 1,
+            State::InFlight {
+                tenant,
+                deadline_ms,
+            } => {
+                self.deadlines
+                    .remove(step.txn, self.keys, (deadline_ms, seq));
+                self.change_flight(step, tenant, -1)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn enter<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        seq: u64,
+        state: State,
+    ) -> Result<(), StoreError> {
+        match state {
+            State::Absent => {}
+            State::Visible => self.row.visible += 1,
+            State::Ready {
+                tenant,
+                order,
+                lane,
+            } => {
+                self.row.visible += 1;
+                self.show(step, tenant, (order, seq), lane)?;
+            }
+            State::Delayed { tenant, due_ms } => {
+                self.row.delayed += 1;
+                self.insert_delayed(step, due_ms, seq, tenant);
+            }
+            State::Immature => self.row.delayed += 1,
+            State::InFlight {
+                tenant,
+                deadline_ms,
+            } => {
+                let (floor, key) = (&mut self.row.deadline_floor, (deadline_ms, seq));
+                self.deadlines
+                    .insert(step.txn, self.keys, floor, key, Bytes::new());
+                self.change_flight(step, tenant, 1)?;
+            }
+        }
+        Ok(())
+    }
+}
