@@ -65,7 +65,7 @@ fn send_one<T: Txn>(
             duplicate_of: first.id.clone(),
         });
     }
-    let seq = partition.take_seq();
+    let seq = partition.take_seq(step);
     let sent_at = partition.send_time(step);
     let due = due_of(step, message, sent_at);
     let is_delayed = due > sent_at;

@@ -57,7 +57,7 @@ impl Partition {
         message: &TransferredMessage,
         envelope: &[u8],
     ) -> Result<(), StoreError> {
-        let seq = self.take_seq();
+        let seq = self.take_seq(step);
         let sent_at = self.send_time(step);
         let fifo = step.settings.fifo;
         let tenant = if fifo { 0 } else { message.tenant };
@@ -88,7 +88,7 @@ impl Partition {
         envelope: &[u8],
     ) -> Result<(), StoreError> {
         let fifo = step.settings.fifo;
-        let seq = self.take_seq();
+        let seq = self.take_seq(step);
         let sent_at = if fifo {
             self.send_time(step)
         } else {

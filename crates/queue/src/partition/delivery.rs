@@ -106,7 +106,7 @@ impl Partition {
             )?;
             match has_row {
                 true => self.put_delivery(step, seq, &delivery),
-                false => rows::insert(step.txn, self.keys.delivery(seq), &delivery),
+                false => self.insert_delivery(step, seq, &delivery),
             }
         }
         Ok(delivered)
@@ -145,12 +145,23 @@ impl Partition {
     }
 
     pub(super) fn put_delivery<T: Txn>(
-        &self,
+        &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
         delivery: &DeliveryRow,
     ) {
+        self.missing_deliveries.forget(seq);
         rows::put(step.txn, self.keys.delivery(seq), delivery);
+    }
+
+    fn insert_delivery<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        seq: u64,
+        delivery: &DeliveryRow,
+    ) {
+        self.missing_deliveries.forget(seq);
+        rows::insert(step.txn, self.keys.delivery(seq), delivery);
     }
 
     /// Ends a delivery: the message in flight becomes visible.

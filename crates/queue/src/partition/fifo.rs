@@ -154,7 +154,10 @@ impl Partition {
         }
         step.txn
             .insert(self.keys.group_message(group_id, seq), Bytes::new());
-        rows::put(step.txn, row_key, &group);
+        match group.head_seq == seq {
+            true => rows::insert(step.txn, row_key, &group),
+            false => rows::put(step.txn, row_key, &group),
+        }
         Ok(())
     }
 

@@ -28,6 +28,7 @@ mod deduplication;
 mod delivery;
 mod fair;
 mod fifo;
+mod missing;
 mod moving;
 mod removal;
 mod sample;
@@ -43,6 +44,7 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::{PartitionId, Timestamp};
 
 use self::appointments::APPOINTMENTS;
+use self::missing::Missing;
 use self::successors::Successors;
 use self::tenants::Tenants;
 use crate::index::Index;
@@ -81,6 +83,10 @@ pub(crate) struct Partition {
     tenants: Tenants,
     /// FIFO only.
     successors: Successors,
+    /// Messages that were removed, until the head passes them.
+    missing_messages: Missing,
+    /// FIFO messages that were never received.
+    missing_deliveries: Missing,
     /// When the message at the head was sent, while that is known.
     head_sent_at_ms: Option<u64>,
 }
@@ -112,6 +118,8 @@ impl Partition {
             turns: Index::new(Table::Turn, window),
             tenants: Tenants::default(),
             successors: Successors::default(),
+            missing_messages: Missing::default(),
+            missing_deliveries: Missing::default(),
             head_sent_at_ms: None,
         })
     }
@@ -125,7 +133,7 @@ impl Partition {
         }
     }
 
-    /// Keys of all indexes in memory, and links between messages.
+    /// Keys of all indexes in memory, links between messages, and positions of missing rows.
     pub(crate) fn window_len(&self) -> usize {
         self.deadlines.len()
             + self.ready.len()
@@ -137,6 +145,8 @@ impl Partition {
             + self.expiries.len()
             + self.turns.len()
             + self.successors.len()
+            + self.missing_messages.len()
+            + self.missing_deliveries.len()
     }
 
     pub(crate) fn delivery_row<V: View>(
@@ -144,6 +154,9 @@ impl Partition {
         view: &V,
         seq: u64,
     ) -> Result<Option<DeliveryRow>, StoreError> {
+        if self.missing_deliveries.contains(seq) {
+            return Ok(None);
+        }
         rows::get(view, &self.keys.delivery(seq))
     }
 
@@ -154,9 +167,12 @@ impl Partition {
     }
 
     /// The position of a new message.
-    pub(crate) fn take_seq(&mut self) -> u64 {
+    pub(crate) fn take_seq<T>(&mut self, step: &Step<'_, T>) -> u64 {
         let seq = self.row.next_seq;
         self.row.next_seq += 1;
+        if step.settings.fifo {
+            self.missing_deliveries.note(seq);
+        }
         seq
     }
 
@@ -184,6 +200,9 @@ impl Partition {
         view: &V,
         seq: u64,
     ) -> Result<Option<(u32, Bytes)>, StoreError> {
+        if self.missing_messages.contains(seq) {
+            return Ok(None);
+        }
         let lanes = match self.row.flight {
             _ if seq > self.row.last_delayed_seq => &[ORDINARY_LANE][..],
             None => &[ORDINARY_LANE, INDEXED_LANE],

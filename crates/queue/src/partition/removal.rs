@@ -94,6 +94,8 @@ impl Partition {
         group_id: &str,
     ) -> Result<(), StoreError> {
         step.txn.delete(self.keys.message(lane, seq));
+        self.missing_messages.note(seq);
+        self.missing_deliveries.forget(seq);
         if seq == self.row.head_seq {
             self.head_sent_at_ms = None;
         }
@@ -133,6 +135,7 @@ impl Partition {
                     None => self.remove_unreceived(step, lane, seq, &head)?,
                 }
             }
+            self.missing_messages.forget(seq);
             self.row.head_seq = seq + 1;
             self.row.cursor_seq = self.row.cursor_seq.max(seq + 1);
             self.head_sent_at_ms = None;

@@ -133,11 +133,9 @@ impl Partition {
         while fresh.len() < count && cursor.advance()? {
             let (key, _) = cursor.row().ok_or_else(|| corrupt("message table"))?;
             let seq = trailing_seq(key).ok_or_else(|| corrupt("message key"))?;
-            let message = match cursor.value_bytes() {
-                Some(row) if step.wants_bodies => Some(StoredMessage::decode(seq, row)?),
-                _ => None,
-            };
-            fresh.push((seq, message));
+            let row = step.wants_bodies.then(|| cursor.value_bytes()).flatten();
+            let message = row.map(|row| StoredMessage::decode(seq, row));
+            fresh.push((seq, message.transpose()?));
         }
         Ok(fresh)
     }
