@@ -32,6 +32,12 @@ pub(crate) fn unavailable(reason: &'static str) -> ServiceError {
     ServiceError::Unavailable { reason }
 }
 
+pub(crate) fn internal(reason: &str) -> ServiceError {
+    ServiceError::Internal {
+        reason: reason.to_owned(),
+    }
+}
+
 /// A failed read. The store's failures end the node by themselves; the client is told of one.
 pub(crate) fn failed_read(error: StoreError) -> ServiceError {
     ServiceError::Internal {

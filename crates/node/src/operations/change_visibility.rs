@@ -11,6 +11,7 @@ use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, Ser
 use super::call::entry_results;
 use super::delete::merge;
 use crate::operations::Gateway;
+use crate::proposals::Terms;
 
 impl<S: Store> Gateway<S> {
     pub(crate) async fn change_visibility(
@@ -41,9 +42,9 @@ impl<S: Store> Gateway<S> {
                         changes,
                     })
                 };
-                let answered = self.call(queue, partition, None, make).await;
+                let answer = self.call(queue, partition, Terms::default(), make).await;
                 let expired = MessageError::MessageNotAvailable;
-                let result = answered.and_then(|answered| entry_results(answered, expired));
+                let result = entry_results(answer, expired);
                 (sorted, result)
             });
         merge(results, join_all(calls).await)

@@ -12,6 +12,7 @@ use squorum_types::{PartitionId, ReceiptHandle};
 
 use super::call::{entry_results, message_error};
 use crate::operations::Gateway;
+use crate::proposals::Terms;
 
 type Results = Vec<Result<(), MessageError>>;
 
@@ -38,9 +39,9 @@ impl<S: Store> Gateway<S> {
                         deliveries,
                     })
                 };
-                let answered = self.call(queue, partition, None, make).await;
+                let answer = self.call(queue, partition, Terms::default(), make).await;
                 let expired = MessageError::ReceiptHandleExpired;
-                let result = answered.and_then(|answered| entry_results(answered, expired));
+                let result = entry_results(answer, expired);
                 (entries, result)
             });
         merge(results, join_all(calls).await)

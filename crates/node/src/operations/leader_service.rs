@@ -46,11 +46,10 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         request: Request<SubmitRequest>,
     ) -> Result<Response<SubmitResponse>, Status> {
-        let request = request.into_inner();
-        let after_transfers = request.after_transfers;
-        let (shard, batch) = convert::batch(request).map_err(malformed)?;
+        let batch = request.into_inner();
+        let shard = convert::checked_shard(&batch).map_err(malformed)?;
         let gateway = self.gateway()?;
-        if after_transfers {
+        if batch.after_transfers {
             gateway.transferred(shard).await;
         }
         let shard = gateway.shards.get(usize::from(shard.0));

@@ -66,7 +66,7 @@ impl<S: Store> Gateway<S> {
             let tick = Tick {
                 partitions: vec![partition.into()],
             };
-            let ticked = shard.session.propose(Operation::Tick(tick), None).await;
+            let ticked = shard.session.propose(Operation::Tick(tick)).await;
             ticked.map_err(|_| None)?;
             leads(shard)?;
         }

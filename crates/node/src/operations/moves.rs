@@ -10,7 +10,7 @@ use squorum_store::Store;
 use squorum_types::service::{MoveTask, QueueInfo, ServiceError, StartMove};
 use squorum_types::{Caller, MessageId};
 
-use super::call::internal;
+use crate::error::internal;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {

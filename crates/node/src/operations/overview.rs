@@ -11,8 +11,7 @@ use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::Instant;
 
-use super::call::internal;
-use crate::error::failed_read;
+use crate::error::{failed_read, internal};
 use crate::groups::BoardTotals;
 use crate::operations::Gateway;
 use crate::proposals::ShardHandle;

@@ -11,10 +11,9 @@ use squorum_types::service::{
 use squorum_types::{AccountId, NodeId, PartitionId, QueueName, Region};
 use tokio::time::{Instant, timeout_at};
 
-use super::call::internal;
 use super::leading::leads;
 use super::send::sequence_number;
-use crate::error::unavailable;
+use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
 use crate::operations::sealing::OpenError;
 use crate::proposals::{HOLD, PeekQuestion};

@@ -20,7 +20,7 @@ use squorum_types::{
 };
 use tokio::time::Instant;
 
-use super::call::internal;
+use crate::error::internal;
 use crate::operations::Gateway;
 use crate::proposals::HOLD;
 use crate::routing;

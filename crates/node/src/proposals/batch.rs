@@ -1,40 +1,18 @@
 //! What goes from a gateway to a shard's leader, and what comes back.
 
-use bytes::Bytes;
-use squorum_proto::queue::Outcome;
-use squorum_queue::StoredMessage;
-use squorum_types::{NodeId, PartitionId};
+use squorum_proto::gateway::SubmitRequest;
+use squorum_types::NodeId;
 use thiserror::Error;
 
-use super::numbers::Acknowledgement;
+use super::outcome::Applied;
 
-/// Commands of one gateway's session. Cheap to clone.
-#[derive(Clone, Debug)]
-pub(crate) struct Batch {
-    pub(crate) session: u64,
-    pub(crate) acknowledgement: Acknowledgement,
-    /// Encoded `squorum.queue.Command`s, as they go into the entry.
-    pub(crate) commands: Vec<Bytes>,
-    /// Receives among the commands, in the order of their positions, that the leader shall propose
-    /// only if there is something for them.
-    pub(crate) fresh_receives: Vec<FreshReceive>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct FreshReceive {
-    pub(crate) position: usize,
-    pub(crate) partition: PartitionId,
-}
+/// Commands of one gateway's session, in the same form for a leader on this node and on another.
+pub(crate) type Batch = SubmitRequest;
 
 /// What became of one command.
 #[derive(Debug)]
 pub(crate) enum Submitted {
-    Applied {
-        outcome: Outcome,
-        messages: Vec<StoredMessage>,
-        /// It has sent messages to other shards.
-        moved: bool,
-    },
+    Applied(Applied),
     /// A receive that was applied, whose messages did not fit into the answer. Asked again under its
     /// number, it brings them.
     LeftOut,
@@ -47,7 +25,7 @@ pub(crate) enum Submitted {
 
 impl Submitted {
     pub(crate) fn is_applied(&self) -> bool {
-        matches!(self, Submitted::Applied { .. } | Submitted::LeftOut)
+        matches!(self, Submitted::Applied(_) | Submitted::LeftOut)
     }
 }
 

@@ -5,7 +5,7 @@ use squorum_consensus::EntryBuffer;
 use tokio::sync::oneshot;
 
 use super::batch::{Batch, Submitted, SubmittedBatch};
-use super::entry::{ENTRY_COMMANDS_MAX, EntryBuilder};
+use super::entry::{self, ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::groups::Claim;
 
 /// Entries under way at once. Two keep the disk and the apply thread busy together.
@@ -26,30 +26,37 @@ pub(crate) struct Admitted {
 
 /// Whether a batch takes much of an entry's room.
 pub(crate) fn is_large(batch: &Batch) -> bool {
-    let bytes = batch.commands.iter().map(|command| command.len());
-    bytes.sum::<usize>() >= LARGE_BYTES
+    bytes(batch) >= LARGE_BYTES
+}
+
+fn bytes(batch: &Batch) -> usize {
+    batch.commands.iter().map(|command| command.len()).sum()
 }
 
 #[derive(Default)]
 pub(crate) struct Draft {
-    builder: EntryBuilder,
+    batches: Vec<Batch>,
+    commands: usize,
+    bytes: usize,
     admitted: Vec<Admitted>,
 }
 
 impl Draft {
     /// Whether another batch may join.
     pub(crate) fn has_room(&self) -> bool {
-        self.builder.has_room()
+        self.has_room_for_commands() && self.bytes < ENTRY_BYTES_MAX
     }
 
     pub(crate) fn push(&mut self, batch: Batch, admitted: Admitted) {
-        self.builder.push(batch);
+        self.commands += batch.commands.len();
+        self.bytes += bytes(&batch);
+        self.batches.push(batch);
         self.admitted.push(admitted);
     }
 
     /// Whether a small batch may join, however many bytes there are.
     pub(crate) fn has_room_for_commands(&self) -> bool {
-        self.builder.commands() < ENTRY_COMMANDS_MAX
+        self.commands < ENTRY_COMMANDS_MAX
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -57,13 +64,12 @@ impl Draft {
     }
 
     pub(crate) fn commands(&self) -> usize {
-        self.builder.commands()
+        self.commands
     }
 
     /// Whether it is better proposed now than after an entry that is under way.
     pub(crate) fn may_go_beside(&self, under_way: usize) -> bool {
-        let is_large =
-            self.builder.commands() >= LARGE_COMMANDS || self.builder.bytes() >= LARGE_BYTES;
+        let is_large = self.commands >= LARGE_COMMANDS || self.bytes >= LARGE_BYTES;
         match under_way {
             0 => !self.admitted.is_empty(),
             _ => is_large && under_way < ENTRIES_IN_FLIGHT_MAX,
@@ -72,7 +78,10 @@ impl Draft {
 
     /// The entry's bytes, stamped with the time, and who waits for its outcomes.
     pub(crate) fn encode(self, stamp: Stamp, first_stamp: bool) -> (EntryBuffer, Vec<Admitted>) {
-        (self.builder.encode(stamp, first_stamp), self.admitted)
+        (
+            entry::encode(&self.batches, stamp, first_stamp),
+            self.admitted,
+        )
     }
 }
 
@@ -81,19 +90,13 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::proposals::numbers::Acknowledgement;
 
     fn draft(commands: usize, bytes: usize) -> Draft {
         let mut draft = Draft::default();
         if commands > 0 {
             let batch = Batch {
-                session: 1,
-                acknowledgement: Acknowledgement {
-                    below: 1,
-                    ranges: Vec::new(),
-                },
                 commands: vec![Bytes::from(vec![0; bytes]); commands],
-                fresh_receives: Vec::new(),
+                ..Batch::default()
             };
             let admitted = Admitted {
                 answers: Vec::new(),

@@ -19,76 +19,46 @@ pub(crate) const ENTRY_COMMANDS_MAX: usize = 1024;
 const ENTRY_BATCHES: u32 = 3;
 const BATCH_COMMANDS: u32 = 4;
 
-/// Gathers batches and encodes them as one entry.
-#[derive(Default)]
-pub(crate) struct EntryBuilder {
-    batches: Vec<Batch>,
-    commands: usize,
-    bytes: usize,
-}
+pub(super) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> EntryBuffer {
+    let entry_head = Entry {
+        now_ms: stamp.now.0,
+        first_stamp,
+        wall_ahead_ms: stamp.wall_ahead_ms,
+        batches: Vec::new(),
+    };
+    let heads = batches.iter().map(batch_head).collect::<Vec<_>>();
+    let lengths = heads.iter().zip(batches).map(|(head, batch)| {
+        let commands = batch.commands.iter().map(|command| command.len());
+        let commands = commands.map(|length| delimited_len(BATCH_COMMANDS, length));
+        head.encoded_len() + commands.sum::<usize>()
+    });
+    let lengths = lengths.collect::<Vec<_>>();
+    let fields = lengths.iter();
+    let fields = fields.map(|length| delimited_len(ENTRY_BATCHES, *length));
+    let total = entry_head.encoded_len() + fields.sum::<usize>();
 
-impl EntryBuilder {
-    /// Whether another batch may join.
-    pub(crate) fn has_room(&self) -> bool {
-        self.commands < ENTRY_COMMANDS_MAX && self.bytes < ENTRY_BYTES_MAX
-    }
-
-    pub(crate) fn push(&mut self, batch: Batch) {
-        self.commands += batch.commands.len();
-        let bytes = batch.commands.iter().map(|command| command.len());
-        self.bytes += bytes.sum::<usize>();
-        self.batches.push(batch);
-    }
-
-    pub(crate) fn commands(&self) -> usize {
-        self.commands
-    }
-
-    pub(crate) fn bytes(&self) -> usize {
-        self.bytes
-    }
-
-    pub(crate) fn encode(self, stamp: Stamp, first_stamp: bool) -> EntryBuffer {
-        let entry_head = Entry {
-            now_ms: stamp.now.0,
-            first_stamp,
-            wall_ahead_ms: stamp.wall_ahead_ms,
-            batches: Vec::new(),
-        };
-        let heads = self.batches.iter().map(batch_head).collect::<Vec<_>>();
-        let lengths = heads.iter().zip(&self.batches).map(|(head, batch)| {
-            let commands = batch.commands.iter().map(|command| command.len());
-            let commands = commands.map(|length| delimited_len(BATCH_COMMANDS, length));
-            head.encoded_len() + commands.sum::<usize>()
-        });
-        let lengths = lengths.collect::<Vec<_>>();
-        let batches = lengths.iter();
-        let batches = batches.map(|length| delimited_len(ENTRY_BATCHES, *length));
-        let total = entry_head.encoded_len() + batches.sum::<usize>();
-
-        let mut buffer = EntryBuffer::with_capacity(total);
-        let room = "the buffer grows";
-        entry_head.encode(&mut *buffer).expect(room);
-        for ((head, length), batch) in heads.iter().zip(lengths).zip(&self.batches) {
-            encode_key(ENTRY_BATCHES, WireType::LengthDelimited, &mut *buffer);
-            encode_varint(length as u64, &mut *buffer);
-            head.encode(&mut *buffer).expect(room);
-            for command in &batch.commands {
-                encode_key(BATCH_COMMANDS, WireType::LengthDelimited, &mut *buffer);
-                encode_varint(command.len() as u64, &mut *buffer);
-                buffer.put_slice(command);
-            }
+    let mut buffer = EntryBuffer::with_capacity(total);
+    let room = "the buffer grows";
+    entry_head.encode(&mut *buffer).expect(room);
+    for ((head, length), batch) in heads.iter().zip(lengths).zip(batches) {
+        encode_key(ENTRY_BATCHES, WireType::LengthDelimited, &mut *buffer);
+        encode_varint(length as u64, &mut *buffer);
+        head.encode(&mut *buffer).expect(room);
+        for command in &batch.commands {
+            encode_key(BATCH_COMMANDS, WireType::LengthDelimited, &mut *buffer);
+            encode_varint(command.len() as u64, &mut *buffer);
+            buffer.put_slice(command);
         }
-        buffer
     }
+    buffer
 }
 
 /// Everything of a batch but its commands.
 fn batch_head(batch: &Batch) -> SessionBatch {
     SessionBatch {
         session: batch.session,
-        acknowledged_below: batch.acknowledgement.below,
-        acknowledged: batch.acknowledgement.ranges.clone(),
+        acknowledged_below: batch.acknowledged_below,
+        acknowledged: batch.acknowledged.clone(),
         commands: Vec::new(),
     }
 }
@@ -106,7 +76,6 @@ mod tests {
     use squorum_types::Timestamp;
 
     use super::*;
-    use crate::proposals::numbers::Acknowledgement;
 
     fn batch(session: u64, ranges: Vec<NumberRange>) -> SessionBatch {
         let purge = Operation::Purge(Purge {
@@ -132,27 +101,19 @@ mod tests {
     fn writes_what_the_generated_code_reads() {
         let ranges = vec![NumberRange { first: 2, last: 3 }];
         let batches = vec![batch(9, ranges), batch(10, Vec::new())];
-        let mut builder = EntryBuilder::default();
-        for batch in &batches {
-            builder.push(Batch {
-                session: batch.session,
-                acknowledgement: Acknowledgement {
-                    below: batch.acknowledged_below,
-                    ranges: batch.acknowledged.clone(),
-                },
-                commands: batch
-                    .commands
-                    .iter()
-                    .map(|command| command.encode_to_vec().into())
-                    .collect(),
-                fresh_receives: Vec::new(),
-            });
-        }
+        let encoded = |command: &Command| command.encode_to_vec().into();
+        let submitted = batches.iter().map(|batch| Batch {
+            session: batch.session,
+            acknowledged_below: batch.acknowledged_below,
+            acknowledged: batch.acknowledged.clone(),
+            commands: batch.commands.iter().map(encoded).collect(),
+            ..Batch::default()
+        });
         let stamp = Stamp {
             now: Timestamp(77),
             wall_ahead_ms: -3_600_000,
         };
-        let buffer = builder.encode(stamp, true);
+        let buffer = encode(&submitted.collect::<Vec<_>>(), stamp, true);
         let expected = Entry {
             now_ms: 77,
             first_stamp: true,

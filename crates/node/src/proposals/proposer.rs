@@ -13,13 +13,14 @@ use futures::stream::FuturesUnordered;
 use squorum_cluster::{Stamper, stopped};
 use squorum_consensus::{Group, ProposeError};
 use squorum_queue::CommandOutcome;
-use squorum_types::Timestamp;
+use squorum_types::{PartitionId, Timestamp};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use super::draft::{Admitted, Draft, is_large};
 use super::gathering::Gathering;
+use super::outcome::Applied;
 use crate::figures::Figures;
 use crate::groups::{Board, Outcomes};
 
@@ -206,11 +207,16 @@ impl Proposer {
         let mut claims = Vec::new();
         let now = self.stamper.now();
         for fresh in fresh_receives {
-            match self.board.claim(fresh.partition, now) {
+            let partition = fresh.partition.as_ref().map(PartitionId::try_from);
+            // The shard refuses a receive that names no partition.
+            let Some(Ok(partition)) = partition else {
+                continue;
+            };
+            match self.board.claim(partition, now) {
                 Some(claim) => claims.push(claim),
                 None => {
                     let log_index = self.group.last_log_index().unwrap_or(0);
-                    if let Some(answer) = answers.get_mut(fresh.position) {
+                    if let Some(answer) = answers.get_mut(fresh.position as usize) {
                         *answer = Some(Submitted::NothingThere { log_index });
                     }
                 }
@@ -270,11 +276,12 @@ fn applied(outcome: CommandOutcome) -> Submitted {
     if left_out {
         return Submitted::LeftOut;
     }
-    Submitted::Applied {
-        outcome,
+    Submitted::Applied(Applied {
+        kind: outcome.kind.expect("a shard gives every outcome a kind"),
         messages,
         moved,
-    }
+        receive: None,
+    })
 }
 
 /// What a failed proposal means to whoever asked for it.

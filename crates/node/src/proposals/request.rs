@@ -3,21 +3,28 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use squorum_proto::queue::Release;
 use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::{Outcome, Release};
-use squorum_queue::StoredMessage;
 use squorum_types::PartitionId;
-use squorum_types::service::{PendingReceive, ServiceError};
+use squorum_types::service::PendingReceive;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
 use super::numbers::{Numbers, OpenNumber};
+use super::outcome::{Applied, OperationError};
 
 /// An operation and who waits for its outcome.
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) operation: Operation,
     pub(crate) reply: oneshot::Sender<Reply>,
+    pub(crate) terms: Terms,
+}
+
+/// What goes with an operation without coming to the log.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Terms {
     /// Its share of what may be on the way; kept as long as the request, even if nobody waits.
+    #[expect(dead_code, reason = "held for its permits")]
     pub(crate) admission: Option<Admission>,
     /// A receive that the leader shall propose only if this partition has something for it.
     pub(crate) fresh: Option<PartitionId>,
@@ -26,22 +33,7 @@ pub(crate) struct Request {
 /// Held by all parts of one call.
 pub(crate) type Admission = Arc<OwnedSemaphorePermit>;
 
-pub(crate) type Reply = Result<OperationOutcome, ServiceError>;
-
-/// An outcome with what belongs to it.
-#[derive(Debug)]
-pub(crate) enum OperationOutcome {
-    Applied {
-        outcome: Outcome,
-        messages: Vec<StoredMessage>,
-        /// It has sent messages to other shards.
-        moved: bool,
-        /// Gives messages back when dropped; only of a receive.
-        receive: Option<OpenReceive>,
-    },
-    /// A fresh receive found nothing, as every replica sees that has applied the log up to `log_index`.
-    NothingThere { log_index: u64 },
-}
+pub(crate) type Reply = Result<Applied, OperationError>;
 
 /// A receive whose messages have not reached their client yet. Dropped without
 /// [`confirm`](Self::confirm), it undoes the receive.

@@ -107,8 +107,7 @@ impl Route {
             if leader == self.group.node() {
                 self.proposer.submit(batch.clone()).await
             } else {
-                let leaders = &self.leaders;
-                leaders.submit(leader, self.shard, batch, deadline).await
+                self.leaders.submit(leader, batch.clone(), deadline).await
             }
         };
         tokio::select! {

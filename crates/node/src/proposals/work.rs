@@ -10,13 +10,12 @@ use parking_lot::Mutex;
 use squorum_meta::command::WorkDone;
 use squorum_meta::{Command, WorkItem, WorkKind};
 use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{Drop as DropQueue, Purge, Refusal};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
 
-use super::{MetaHandle, OperationOutcome, ShardHandle};
+use super::{MetaHandle, OperationError, ShardHandle};
 use crate::error::unavailable;
 
 /// Items that are being driven.
@@ -107,20 +106,9 @@ impl<S: Store> WorkDriver<S> {
                 queue: item.queue.0,
             }),
         };
-        let OperationOutcome::Applied { outcome, .. } =
-            handle.session.propose(operation, None).await?
-        else {
-            return Err(unavailable("shard did not look into the log"));
-        };
-        match outcome.kind {
-            Some(Kind::Done(_)) => Ok(()),
-            Some(Kind::Refused(refused)) if refused.refusal() == Refusal::QueueDropped => Ok(()),
-            Some(Kind::Refused(refused)) if refused.refusal() == Refusal::WindowFull => {
-                Err(ServiceError::Throttled)
-            }
-            other => Err(ServiceError::Internal {
-                reason: format!("shard answered {other:?}"),
-            }),
+        match handle.session.propose(operation).await {
+            Ok(_) | Err(OperationError::Refused(Refusal::QueueDropped)) => Ok(()),
+            Err(error) => Err(error.into()),
         }
     }
 }

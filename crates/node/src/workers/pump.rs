@@ -23,7 +23,7 @@ use squorum_types::{QueueId, ShardId};
 use tokio::sync::watch;
 
 use crate::error::{failed_read, unavailable};
-use crate::proposals::{MetaHandle, OperationOutcome, ShardHandle};
+use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
 use crate::traffic::Traffic;
 
 /// Transfers of one round to one target shard, at most; a single larger message goes alone.
@@ -134,13 +134,9 @@ impl<S: Store> Pump<S> {
             gone: transferred.gone,
         };
         let truncate = Operation::TruncateOutbox(truncate);
-        match self.propose(self.shard, truncate).await? {
-            Kind::Done(_) => {
-                self.note(dead_letters);
-                Ok(())
-            }
-            other => Err(unexpected(&other)),
-        }
+        self.propose(self.shard, truncate).await?;
+        self.note(dead_letters);
+        Ok(())
     }
 
     fn note(&self, dead_letters: BTreeMap<QueueId, usize>) {
@@ -158,13 +154,12 @@ impl<S: Store> Pump<S> {
         target: ShardId,
         accept: AcceptTransfers,
     ) -> Result<Option<Transferred>, ServiceError> {
-        match self
-            .propose(target, Operation::AcceptTransfers(accept))
-            .await?
-        {
-            Kind::Transferred(transferred) => Ok(Some(transferred)),
-            Kind::Refused(refused) if refused.refusal() == Refusal::VersionUnknown => Ok(None),
-            other => Err(unexpected(&other)),
+        let accept = Operation::AcceptTransfers(accept);
+        match self.propose(target, accept).await {
+            Ok(Kind::Transferred(transferred)) => Ok(Some(transferred)),
+            Ok(other) => Err(unexpected(&other)),
+            Err(OperationError::Refused(Refusal::VersionUnknown)) => Ok(None),
+            Err(error) => Err(error.into()),
         }
     }
 
@@ -184,16 +179,8 @@ impl<S: Store> Pump<S> {
         Ok(())
     }
 
-    async fn propose(&self, shard: ShardId, operation: Operation) -> Result<Kind, ServiceError> {
-        let session = &self.handle(shard)?.session;
-        match session.propose(operation, None).await? {
-            OperationOutcome::Applied { outcome, .. } => {
-                outcome.kind.ok_or(unavailable("outcome of no kind"))
-            }
-            OperationOutcome::NothingThere { .. } => {
-                Err(unavailable("shard did not look into the log"))
-            }
-        }
+    async fn propose(&self, shard: ShardId, operation: Operation) -> Result<Kind, OperationError> {
+        Ok(self.handle(shard)?.session.propose(operation).await?.kind)
     }
 
     fn handle(&self, shard: ShardId) -> Result<&ShardHandle, ServiceError> {
@@ -211,15 +198,4 @@ fn count_dead_letters(transfers: &[Transfer]) -> BTreeMap<QueueId, usize> {
         }
     }
     counts
-}
-
-fn unexpected(kind: &Kind) -> ServiceError {
-    match kind {
-        Kind::Refused(refused) if refused.refusal() == Refusal::WindowFull => {
-            ServiceError::Throttled
-        }
-        other => ServiceError::Internal {
-            reason: format!("shard answered {other:?}"),
-        },
-    }
 }

@@ -77,7 +77,7 @@ impl Ticker {
         }
         let partitions = due.into_iter().map(Into::into).collect();
         let tick = Operation::Tick(Tick { partitions });
-        if let Err(error) = self.session.propose(tick, None).await {
+        if let Err(error) = self.session.propose(tick).await {
             tracing::debug!(group = %self.group.id(), %error, "tick failed");
             tokio::time::sleep(SWEEP_PAUSE).await;
         }

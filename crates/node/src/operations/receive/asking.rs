@@ -1,17 +1,23 @@
 //! One round of asking: every partition of a queue, at its leader or by this node's board.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
+use tokio::time::Instant;
 
 use super::Wanted;
 use crate::groups::Claim;
 use crate::operations::Gateway;
-use crate::operations::call::Answered;
+use crate::proposals::{Applied, OperationError, ShardHandle, Terms};
+
+/// A replica that is further behind than this asks the leader once more than needed.
+const SEEN_TIMEOUT: Duration = Duration::from_millis(100);
+const SEEN_PAUSE: Duration = Duration::from_millis(1);
 
 impl<S: Store> Gateway<S> {
     /// Asks the leader of every partition. Leaders that cannot be reached are passed over, unless none
@@ -116,9 +122,17 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
     ) -> Result<Option<Delivery>, ServiceError> {
         let make = |queue: &QueueInfo| operation(queue, partition, wanted, false);
-        match at_limit(self.call_fresh(queue, partition, make).await, wanted.short)? {
-            Some(answered) => self.answered(queue, partition, answered).await,
-            None => Ok(None),
+        let terms = Terms {
+            admission: None,
+            fresh: Some(partition),
+        };
+        match self.call(queue, partition, terms, make).await {
+            Ok((applied, _)) => self.answered(queue, partition, applied).await,
+            Err(OperationError::NothingThere { log_index }) => {
+                seen(self.shard_of(partition)?, log_index).await;
+                Ok(None)
+            }
+            Err(error) => at_limit(Err(error.into()), wanted.short),
         }
     }
 
@@ -130,8 +144,8 @@ impl<S: Store> Gateway<S> {
         replay_only: bool,
     ) -> Result<Option<Delivery>, ServiceError> {
         let make = |queue: &QueueInfo| operation(queue, partition, wanted, replay_only);
-        let answered = self.call(queue, partition, None, make).await?;
-        self.answered(queue, partition, answered).await
+        let (applied, _) = self.call(queue, partition, Terms::default(), make).await?;
+        self.answered(queue, partition, applied).await
     }
 
     /// What a partition has handed out. Waits, not for long, for the dead letters that it sent away.
@@ -139,14 +153,22 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
         partition: PartitionId,
-        answered: Answered,
+        applied: Applied,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let moved = answered.moved;
-        let delivery = self.delivery(queue, partition, answered).await?;
+        let moved = applied.moved;
+        let delivery = self.delivery(queue, partition, applied).await?;
         if moved {
             self.arrived(partition).await;
         }
         Ok(delivery)
+    }
+}
+
+/// Waits, not for long, until this node's board shows what the leader's did.
+async fn seen(shard: &ShardHandle, log_index: u64) {
+    let deadline = Instant::now() + SEEN_TIMEOUT;
+    while shard.group.applied_index() < Some(log_index) && Instant::now() < deadline {
+        tokio::time::sleep(SEEN_PAUSE).await;
     }
 }
 

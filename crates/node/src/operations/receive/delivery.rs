@@ -9,10 +9,11 @@ use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError};
 use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, Timestamp};
 
+use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::call::{Answered, internal, unexpected};
 use crate::operations::sealing::OpenError;
 use crate::operations::send::sequence_number;
+use crate::proposals::{Applied, unexpected};
 
 impl<S: Store> Gateway<S> {
     /// What a partition has handed out, with the means to undo it; none if it was nothing.
@@ -20,14 +21,14 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
         partition: PartitionId,
-        answered: Answered,
+        applied: Applied,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let Answered {
+        let Applied {
             kind,
             messages,
             receive,
             ..
-        } = answered;
+        } = applied;
         let received = match kind {
             Kind::Received(received) => received,
             Kind::Released(_) => return Ok(None),

@@ -19,10 +19,11 @@ use squorum_types::{Caller, MessageId, PartitionId, QueueId};
 
 use self::prepared::Prepared;
 pub(crate) use self::room::DiskRoom;
-use super::call::{internal, message_error, unexpected};
+use super::call::message_error;
+use crate::error::internal;
 use crate::operations::Gateway;
 use crate::operations::sealing::SealingKey;
-use crate::proposals::Admission;
+use crate::proposals::{Admission, Terms, unexpected};
 
 /// AWS's sequence numbers have 20 digits; ours begin where AWS's do.
 const SEQUENCE_NUMBER_BASE: u128 = 18_800_000_000_000_000_000;
@@ -181,16 +182,19 @@ impl<S: Store> Gateway<S> {
                 messages: taken.map(|message| message.message(queue)).collect(),
             })
         };
-        let answered = self.call(queue, partition, Some(admission), make).await?;
-        let Kind::Sent(sent) = answered.kind else {
-            return Err(unexpected(&answered.kind));
+        let terms = Terms {
+            admission: Some(Arc::clone(admission)),
+            fresh: None,
         };
-        let queue = &answered.queue;
+        let (applied, queue) = self.call(queue, partition, terms, make).await?;
+        let Kind::Sent(sent) = applied.kind else {
+            return Err(unexpected(&applied.kind));
+        };
         let fifo = queue.attributes.is_fifo();
         let mut sent = sent.messages.iter();
         let mut results = Results::with_capacity(prepared.len());
         for message in prepared {
-            results.push(match message.check(queue, now) {
+            results.push(match message.check(&queue, now) {
                 Ok(()) => {
                     let sent = sent.next().ok_or_else(answered_for_others)?;
                     Ok(sent_message(message.id, sent, fifo)?)

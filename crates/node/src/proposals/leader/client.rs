@@ -16,7 +16,7 @@ use squorum_types::{NodeId, PartitionId, QueueId, ShardId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
-use super::convert::{answers, not_leader, submit_request};
+use super::convert::{answers, not_leader};
 use super::peek::{self, PeekQuestion};
 use crate::proposals::HOLD;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
@@ -48,14 +48,13 @@ impl LeaderClient {
     pub(crate) async fn submit(
         &self,
         leader: NodeId,
-        shard: ShardId,
-        batch: &Batch,
+        batch: Batch,
         deadline: Instant,
     ) -> SubmittedBatch {
-        let request = submit_request(shard, batch);
-        let rpc = |mut client: Client| async move { client.submit(request).await };
+        let count = batch.commands.len();
+        let rpc = |mut client: Client| async move { client.submit(batch).await };
         let response = self.ask(leader, deadline, rpc).await?;
-        answers(response.result, batch.commands.len())
+        answers(response.result, count)
     }
 
     /// Returns when what waits at the leader for other shards has arrived there, or when the leader does

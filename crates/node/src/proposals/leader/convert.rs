@@ -3,62 +3,23 @@
 use prost::Message;
 use squorum_proto::gateway::submit_response::Result as SubmitResult;
 use squorum_proto::gateway::{self as proto, command_outcome};
-use squorum_proto::queue::Command;
+use squorum_proto::queue::{Command, Outcome};
 use squorum_queue::StoredMessage;
-use squorum_types::{NodeId, PartitionId, ShardId, Timestamp};
+use squorum_types::{NodeId, ShardId, Timestamp};
 
-use crate::proposals::batch::{Batch, FreshReceive, SubmitError, Submitted, SubmittedBatch};
-use crate::proposals::numbers::Acknowledgement;
+use crate::proposals::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
+use crate::proposals::outcome::Applied;
 
-pub(crate) fn submit_request(shard: ShardId, batch: &Batch) -> proto::SubmitRequest {
-    let fresh = batch.fresh_receives.iter();
-    let fresh = fresh.map(|fresh| proto::FreshReceive {
-        position: u32::try_from(fresh.position).unwrap_or(u32::MAX),
-        partition: Some(fresh.partition.into()),
-    });
-    proto::SubmitRequest {
-        shard: shard.0.into(),
-        session: batch.session,
-        acknowledged_below: batch.acknowledgement.below,
-        acknowledged: batch.acknowledgement.ranges.clone(),
-        commands: batch.commands.clone(),
-        fresh_receives: fresh.collect(),
-        after_transfers: false,
-    }
-}
-
-/// What a request asks for; `Err` says what is wrong with it. Commands that cannot be decoded must
-/// not reach the log: every replica would stop at them.
-pub(crate) fn batch(request: proto::SubmitRequest) -> Result<(ShardId, Batch), &'static str> {
-    let shard = u16::try_from(request.shard).map_err(|_| "shard")?;
-    for command in &request.commands {
+/// The shard of another node's batch; `Err` says what is wrong with it. Commands that cannot be decoded
+/// must not reach the log: every replica would stop at them.
+pub(crate) fn checked_shard(batch: &Batch) -> Result<ShardId, &'static str> {
+    for command in &batch.commands {
         let command = Command::decode(command.clone()).map_err(|_| "command")?;
         if command.operation.is_none() {
             return Err("command");
         }
     }
-    let fresh = request.fresh_receives.into_iter().map(|fresh| {
-        let position = fresh.position as usize;
-        let partition = fresh.partition.as_ref();
-        let partition = partition.and_then(|partition| PartitionId::try_from(partition).ok());
-        match partition {
-            Some(partition) if position < request.commands.len() => Ok(FreshReceive {
-                position,
-                partition,
-            }),
-            _ => Err("fresh receive"),
-        }
-    });
-    let batch = Batch {
-        session: request.session,
-        acknowledgement: Acknowledgement {
-            below: request.acknowledged_below,
-            ranges: request.acknowledged,
-        },
-        fresh_receives: fresh.collect::<Result<_, _>>()?,
-        commands: request.commands,
-    };
-    Ok((ShardId(shard), batch))
+    u16::try_from(batch.shard).map(ShardId).map_err(|_| "shard")
 }
 
 pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse {
@@ -79,12 +40,15 @@ pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse 
 
 fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
     match answer {
-        Submitted::Applied {
-            outcome,
+        Submitted::Applied(Applied {
+            kind,
             messages,
             moved,
-        } => proto::CommandOutcome {
-            result: Some(command_outcome::Result::Outcome(outcome)),
+            ..
+        }) => proto::CommandOutcome {
+            result: Some(command_outcome::Result::Outcome(Outcome {
+                kind: Some(kind),
+            })),
             messages: messages.into_iter().map(message_of).collect(),
             moved,
         },
@@ -120,11 +84,12 @@ pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBa
 
 fn submitted(outcome: proto::CommandOutcome) -> Option<Submitted> {
     Some(match outcome.result? {
-        command_outcome::Result::Outcome(applied) => Submitted::Applied {
-            outcome: applied,
+        command_outcome::Result::Outcome(applied) => Submitted::Applied(Applied {
+            kind: applied.kind?,
             messages: outcome.messages.into_iter().map(stored_message).collect(),
             moved: outcome.moved,
-        },
+            receive: None,
+        }),
         command_outcome::Result::NothingThere(nothing) => Submitted::NothingThere {
             log_index: nothing.log_index,
         },

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{Outcome, Refusal};
-use squorum_types::service::ServiceError;
+use squorum_proto::queue::Refusal;
 use tokio::time::Instant;
 
 use super::Session;
 use super::numbering::{Numbered, NumberedBatch, session_id};
+use crate::error::unavailable;
 use crate::proposals::HOLD;
 use crate::proposals::batch::Submitted;
 use crate::proposals::numbers::{Acknowledgement, Numbers, OpenNumber};
-use crate::proposals::request::{OpenReceive, OperationOutcome};
+use crate::proposals::outcome::OperationError;
+use crate::proposals::request::OpenReceive;
 use crate::proposals::route::GaveUp;
 
 /// A batch that was submitted, what it acknowledged, and what became of it.
@@ -49,7 +49,7 @@ impl Session {
                 for command in numbered.commands {
                     if let Some(reply) = command.reply {
                         let reason = gave_up.reason();
-                        let _ = reply.send(Err(ServiceError::Unavailable { reason }));
+                        let _ = reply.send(Err(unavailable(reason).into()));
                     }
                 }
                 Vec::new()
@@ -83,7 +83,7 @@ impl Session {
                 again.push(command);
             } else if let Some(reply) = command.reply {
                 let reason = "outcome is unknown";
-                let _ = reply.send(Err(ServiceError::Unavailable { reason }));
+                let _ = reply.send(Err(unavailable(reason).into()));
             }
         }
         let line = numbered.line;
@@ -120,17 +120,15 @@ impl Session {
     }
 
     /// A receive that was applied, to be asked again; undone if nobody waits for it any more.
-    fn still_wanted(&self, command: Numbered) -> Option<Numbered> {
+    fn still_wanted(&self, mut command: Numbered) -> Option<Numbered> {
         if command
             .reply
             .as_ref()
             .is_some_and(|reply| !reply.is_closed())
         {
             // The leader must answer from the log, not from what there is by now.
-            return Some(Numbered {
-                fresh: None,
-                ..command
-            });
+            command.terms.fresh = None;
+            return Some(command);
         }
         drop(self.open_receive(command.number));
         None
@@ -147,34 +145,26 @@ impl Session {
     fn answer_one(&self, command: Numbered, answer: Submitted) {
         let Some(reply) = command.reply else { return };
         let answer = match answer {
-            Submitted::NothingThere { log_index } => OperationOutcome::NothingThere { log_index },
+            Submitted::NothingThere { log_index } => {
+                Err(OperationError::NothingThere { log_index })
+            }
             // Asked again above.
             Submitted::LeftOut => return,
-            Submitted::Applied {
-                outcome,
-                messages,
-                moved,
-            } => OperationOutcome::Applied {
-                outcome,
-                messages,
-                moved,
-                receive: command
+            Submitted::Applied(mut applied) => {
+                applied.receive = command
                     .is_receive
-                    .then(|| self.open_receive(command.number)),
-            },
+                    .then(|| self.open_receive(command.number));
+                match applied.refusal() {
+                    Some(refusal) => Err(OperationError::Refused(refusal)),
+                    None => Ok(applied),
+                }
+            }
         };
         // If nobody waits any more, the answer comes back, and its drop undoes a receive.
-        let _ = reply.send(Ok(answer));
+        let _ = reply.send(answer);
     }
 }
 
 fn session_is_gone(answer: &Submitted) -> bool {
-    let Submitted::Applied {
-        outcome: Outcome { kind },
-        ..
-    } = answer
-    else {
-        return false;
-    };
-    matches!(kind, Some(Kind::Refused(refused)) if refused.refusal() == Refusal::Session)
+    matches!(answer, Submitted::Applied(applied) if applied.refusal() == Some(Refusal::Session))
 }

@@ -15,9 +15,9 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use squorum_cluster::stopped;
+use squorum_proto::gateway::FreshReceive;
 use squorum_proto::queue::command::Operation;
-use squorum_types::service::ServiceError;
-use squorum_types::{Entropy, PartitionId};
+use squorum_types::Entropy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
@@ -25,11 +25,12 @@ use self::answers::SubmittedBatch;
 use self::bell::Bell;
 use self::lines::{Line, Lines, lines};
 use self::numbering::{NumberedBatch, session_id};
-use super::batch::{Batch, FreshReceive};
+use super::batch::Batch;
 use super::gathering::Gathering;
 use super::numbers::Numbers;
-use super::request::{Admission, PendingRelease, Reply, Request};
+use super::request::{PendingRelease, Reply, Request, Terms};
 use super::route::Route;
+use crate::error::unavailable;
 
 /// Bulk batches under way at once. Two keep the way to the leader and its disk busy together. Of the
 /// ordinary ones there is one: while it is under way the next one grows, and what a batch costs hardly
@@ -47,44 +48,22 @@ pub(crate) struct SessionHandle {
 impl SessionHandle {
     /// Has an operation applied and answers its outcome. Dropping the future does not take the
     /// operation back, but undoes a receive.
-    pub(crate) async fn propose(
-        &self,
-        operation: Operation,
-        admission: Option<Admission>,
-    ) -> Reply {
-        self.request(operation, admission, None).await
+    pub(crate) async fn propose(&self, operation: Operation) -> Reply {
+        self.propose_with(operation, Terms::default()).await
     }
 
-    /// The same for a receive without a claim on the leader's board: the leader shall look first
-    /// whether `partition` has anything.
-    pub(crate) async fn propose_fresh(
-        &self,
-        operation: Operation,
-        partition: PartitionId,
-    ) -> Reply {
-        self.request(operation, None, Some(partition)).await
-    }
-
-    async fn request(
-        &self,
-        operation: Operation,
-        admission: Option<Admission>,
-        fresh: Option<PartitionId>,
-    ) -> Reply {
+    pub(crate) async fn propose_with(&self, operation: Operation, terms: Terms) -> Reply {
         let (reply, answer) = oneshot::channel();
         let line = self.requests.for_operation(&operation);
         let request = Request {
             operation,
             reply,
-            admission,
-            fresh,
+            terms,
         };
-        let stopped = ServiceError::Unavailable {
-            reason: "node is stopping",
-        };
-        line.send(request).await.map_err(|_| stopped.clone())?;
+        let stopped = || unavailable("node is stopping");
+        line.send(request).await.map_err(|_| stopped())?;
         self.bell.joined(line.max_capacity() - line.capacity());
-        answer.await.unwrap_or(Err(stopped))
+        answer.await.map_err(|_| stopped())?
     }
 }
 
@@ -192,17 +171,20 @@ impl Session {
             let mut numbers = numbered.numbers.lock();
             (numbers.session, numbers.acknowledgement())
         };
-        let commands = numbered.commands.iter().enumerate();
+        let commands = (0..).zip(&numbered.commands);
         let fresh = commands.filter_map(|(position, command)| {
-            let partition = command.fresh?;
+            let partition = Some(command.terms.fresh?.into());
             Some(FreshReceive {
                 position,
                 partition,
             })
         });
         let batch = Batch {
+            shard: self.route.shard.0.into(),
             session,
-            acknowledgement: acknowledgement.clone(),
+            acknowledged_below: acknowledgement.below,
+            acknowledged: acknowledgement.ranges.clone(),
+            after_transfers: false,
             fresh_receives: fresh.collect(),
             commands: numbered
                 .commands

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use prost::Message;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Command, OpenSession};
-use squorum_types::{Entropy, PartitionId};
+use squorum_types::Entropy;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
@@ -16,7 +16,7 @@ use super::lines::Line;
 use crate::proposals::HOLD;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::proposals::numbers::{Numbers, OpenNumber};
-use crate::proposals::request::{Admission, PendingRelease, Reply, Request};
+use crate::proposals::request::{PendingRelease, Reply, Request, Terms};
 
 /// A command that was given a number.
 pub(super) struct Numbered {
@@ -25,10 +25,9 @@ pub(super) struct Numbered {
     pub(super) command: Bytes,
     pub(super) is_receive: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
-    pub(super) fresh: Option<PartitionId>,
+    pub(super) terms: Terms,
     /// Of a release: keeps the receive's number open until the release is done.
     pub(super) _released: Option<PendingRelease>,
-    pub(super) _admission: Option<Admission>,
 }
 
 /// Commands that are submitted as one batch.
@@ -105,24 +104,16 @@ impl Session {
             command: command.encode_to_vec().into(),
             is_receive,
             reply: None,
-            fresh: None,
+            terms: Terms::default(),
             _released: None,
-            _admission: None,
         }
     }
 
     pub(super) fn number(&self, request: Request) -> Numbered {
-        let Request {
-            operation,
-            reply,
-            admission,
-            fresh,
-        } = request;
         Numbered {
-            reply: Some(reply),
-            fresh,
-            _admission: admission,
-            ..self.numbered(operation)
+            reply: Some(request.reply),
+            terms: request.terms,
+            ..self.numbered(request.operation)
         }
     }
 
@@ -148,8 +139,7 @@ impl Session {
         let mut renumbered = self.opening();
         renumbered.extend(commands.into_iter().map(|command| Numbered {
             reply: command.reply,
-            fresh: command.fresh,
-            _admission: command._admission,
+            terms: command.terms,
             ..self.numbered(operation_of(&command.command))
         }));
         NumberedBatch {

@@ -26,7 +26,7 @@ pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
 /// May be repeated. If it fails, the shard's level stays.
 pub(super) async fn raise(shard: &ShardHandle, level: u32) {
     let operation = Operation::RaiseFeatureLevel(RaiseFeatureLevel { level });
-    if let Err(error) = shard.session.propose(operation, None).await {
+    if let Err(error) = shard.session.propose(operation).await {
         tracing::debug!(group = %shard.group.id(), %error, "feature level is not raised yet");
     }
 }

@@ -27,7 +27,7 @@ use tokio::time::Instant;
 
 use self::pace::Pace;
 use crate::error::unavailable;
-use crate::proposals::{MetaHandle, OperationOutcome, ShardHandle};
+use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
 use crate::routing;
 
 /// Tasks of one round, at most; the others wait until some have ended.
@@ -201,27 +201,15 @@ impl<S: Store> Drive<'_, S> {
         let shard = partition.shard(self.shards.len() as u16);
         let shard = self.shards.get(usize::from(shard.0));
         let session = &shard.ok_or(unavailable("shard is not known"))?.session;
-        let operation = Operation::MoveMessages(command);
-        let answer = session.propose(operation, None).await?;
-        let OperationOutcome::Applied {
-            outcome, messages, ..
-        } = answer
-        else {
-            return Err(unavailable("shard did not look into the log"));
-        };
-        match outcome.kind {
-            Some(Kind::Progress(progress)) => Ok((progress, messages.into_iter().next())),
-            Some(Kind::Refused(refused)) if refused.refusal() == Refusal::VersionUnknown => {
-                let configure = self.meta.configure(self.info)?;
-                session.propose(configure, None).await?;
-                Err(unavailable("queue is not known to the shard yet"))
-            }
-            Some(Kind::Refused(refused)) if refused.refusal() == Refusal::WindowFull => {
-                Err(ServiceError::Throttled)
-            }
-            other => Err(ServiceError::Internal {
-                reason: format!("shard answered {other:?}"),
-            }),
+        let answer = session.propose(Operation::MoveMessages(command)).await;
+        if let Err(OperationError::Refused(Refusal::VersionUnknown)) = answer {
+            // For the next step.
+            session.propose(self.meta.configure(self.info)?).await?;
+        }
+        let applied = answer?;
+        match applied.kind {
+            Kind::Progress(progress) => Ok((progress, applied.messages.into_iter().next())),
+            other => Err(unexpected(&other)),
         }
     }
 }
