@@ -130,9 +130,9 @@ impl<S: Backend> FrontEnd<S> {
                     request_id,
                 };
                 let (gate, identities) = (&*self.gate, &*self.service);
-                return request
-                    .answer(gate, identities, requester, &caller, seen)
-                    .await;
+                let answer = request.answer(gate, identities, requester, &caller, seen);
+                // Boxed, or every request of SQS would move a future of this size.
+                return Box::pin(answer).await;
             }
             Ok(Asked::Nothing) => return Response::unknown_operation(),
             Err(error) => return refusal(protocol, &error, request_id),

@@ -158,7 +158,7 @@ impl<S: Store> Gateway<S> {
         let moved = applied.moved;
         let delivery = self.delivery(queue, partition, applied).await?;
         if moved {
-            self.arrived(partition).await;
+            Box::pin(self.arrived(partition)).await;
         }
         Ok(delivery)
     }

@@ -56,7 +56,7 @@ impl<S: Store> Gateway<S> {
             match failed {
                 Some(ServiceError::QueueDoesNotExist) if round == 0 => {
                     // This replica may not know of it yet.
-                    self.meta.confirm().await?;
+                    Box::pin(self.meta.confirm()).await?;
                     let found = self.meta.find(&QueueKey::of(&queue)).await?;
                     if found.id == queue.id
                         || found.attributes.is_fifo() != queue.attributes.is_fifo()
