@@ -9,6 +9,7 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 
 use super::capacity::Capacity;
+use super::receive::BoardTrust;
 use super::send::DiskRoom;
 use crate::figures::Figures;
 use crate::operations::sealing::Sealer;
@@ -33,6 +34,7 @@ pub struct Gateway<S> {
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) sealer: Sealer,
     pub(crate) disks: DiskRoom<S>,
+    pub(crate) board_trust: BoardTrust,
     pub(crate) capacity: Capacity,
     pub(crate) immediate_recreate_and_purge: bool,
     /// Of this node, and of the others as far as it knows.

@@ -170,6 +170,7 @@ impl<S: Store> Starting<S> {
             capacity: Capacity::new(&options),
             cores: options.cores,
             immediate_recreate_and_purge: options.immediate_recreate_and_purge,
+            board_trust: Default::default(),
             turn: AtomicU64::new(0),
             draining: watch::Sender::new(false),
             meta: groups.meta,

@@ -42,6 +42,7 @@ impl<S: Store> Gateway<S> {
         let fifo = queue.attributes.is_fifo();
         let mut handed_out = Vec::with_capacity(received.messages.len());
         let mut damaged = None;
+        let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         for delivered in received.messages {
             // A message that is gone by now was deleted by another handle.
             let Some(message) = stored.remove(&delivered.seq) else {
@@ -76,7 +77,12 @@ impl<S: Store> Gateway<S> {
                 delivery.confirm();
                 Err(internal(&error.to_string()))
             }
-            None => Ok(None),
+            None if has_effect => Ok(None),
+            None => {
+                // Spares the release.
+                delivery.confirm();
+                Ok(None)
+            }
         }
     }
 }

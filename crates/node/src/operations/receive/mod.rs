@@ -2,33 +2,29 @@
 //!
 //! An empty poll proposes nothing. Every replica's board knows from applied entries what there is, so
 //! a poll parks at the boards of its own node, wherever the partitions are led. A leader's own board
-//! says for certain; of the others a poll asks each leader once before it parks, again when its own
-//! board says that there is something, and before it answers that there is nothing.
+//! says for certain; of the others a poll asks a leader when its own board says that there is
+//! something, and each leader after a moment ([`trust`]) and before it answers that there is nothing.
 
 mod asking;
 mod dead_letters;
 mod delivery;
 mod fill;
 mod flight;
+mod trust;
 mod waiting;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use squorum_cluster::stopped;
 use squorum_store::Store;
-use squorum_types::DeduplicationHash;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
+use squorum_types::{DeduplicationHash, PartitionId};
 use tokio::time::Instant;
 
-use self::waiting::Waiting;
-use crate::error::unavailable;
+pub(crate) use self::trust::BoardTrust;
 use crate::operations::Gateway;
 use crate::routing;
-
-/// After a claim that gave nothing, such as at the limit of messages in flight.
-const EMPTY_PAUSE: Duration = Duration::from_millis(50);
 
 /// A receive without its waiting.
 #[derive(Clone)]
@@ -98,48 +94,46 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
-        let partitions = self.partitions_for_receive(queue);
-        // A long poll asks for the last time when it ends.
-        let hold = wanted.short;
-        let found = self.ask_all(queue, &partitions, wanted, hold).await?;
-        if let Some(delivery) = found {
+        let partitions = &self.partitions_for_receive(queue);
+        if wanted.short {
+            let found = self.ask_all(queue, partitions, wanted, true).await?;
+            return found.map_or_else(|| self.check_majority().map(|()| Delivery::empty()), Ok);
+        }
+        let ask_at = self.board_trust.ask_at(Instant::now());
+        if let Some(ask_at) = ask_at {
+            let offering = self.offering(partitions);
+            if let Some(delivery) = self.ask_all(queue, &offering, wanted, false).await? {
+                return Ok(delivery);
+            }
+            if let Some(delivery) = self.wait(queue, partitions, wanted, ask_at).await? {
+                return Ok(delivery);
+            }
+        }
+        if let Some(delivery) = self.ask_all(queue, partitions, wanted, false).await? {
+            if ask_at.is_some() {
+                self.board_trust.missed(Instant::now());
+            }
             return Ok(delivery);
         }
-        let cut_off = unavailable("this node reaches no majority of the cluster");
-        let mut draining = self.draining.subscribe();
-        while Instant::now() < deadline {
-            let mut waiting = Waiting::new(self, &partitions)?;
-            let claim = tokio::select! {
-                claim = tokio::time::timeout_at(deadline, waiting.claim()) => claim,
-                () = self.view.cut_off() => return Err(cut_off),
-                () = stopped(&mut draining) => break,
-            };
-            let Ok(claim) = claim else { break };
-            drop(waiting);
-            let Some(claim) = claim else { continue };
-            match self.use_claim(queue, claim, wanted).await? {
-                Some(delivery) => return Ok(delivery),
-                None => tokio::time::sleep(EMPTY_PAUSE).await,
-            }
-            // Meanwhile others may have got something.
-            for partition in &partitions {
-                let found = self.look(queue, *partition, wanted).await?;
-                if let Some(delivery) = found {
-                    return Ok(delivery);
-                }
-            }
+        if let Some(delivery) = self.wait(queue, partitions, wanted, deadline).await? {
+            return Ok(delivery);
         }
-        if self.view.is_cut_off() {
-            return Err(cut_off);
+        if *self.draining.borrow() {
+            return Ok(Delivery::empty());
         }
         // There may be messages that this replica has not heard of, most of all where nobody led when
         // the poll began.
-        let is_draining = *draining.borrow();
-        if wanted.short || is_draining {
-            return Ok(Delivery::empty());
-        }
-        let last = self.ask_all(queue, &partitions, wanted, true).await?;
+        let last = self.ask_all(queue, partitions, wanted, true).await?;
         Ok(last.unwrap_or_else(Delivery::empty))
+    }
+
+    /// Those of the partitions that have something by this node's boards.
+    fn offering(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
+        let offers = |partition: &PartitionId| {
+            let shard = self.shard_of(*partition);
+            shard.is_ok_and(|shard| shard.board.status(*partition).deliverable > 0)
+        };
+        partitions.iter().copied().filter(offers).collect()
     }
 }
 

@@ -1,23 +1,82 @@
 //! A poll's wait for something to receive.
 
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_cluster::stopped;
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::measure::Entered;
-use squorum_types::service::ServiceError;
+use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
+use super::Wanted;
+use crate::error::unavailable;
 use crate::groups::{Board, Claim};
 use crate::operations::Gateway;
 
+/// After a claim that gave nothing: a poll of another node was faster, or too many messages are in
+/// flight. It doubles with each such claim.
+const EMPTY_PAUSE_MIN: Duration = Duration::from_millis(10);
+const EMPTY_PAUSE_MAX: Duration = Duration::from_millis(50);
+const CUT_OFF: &str = "this node reaches no majority of the cluster";
+
+impl<S: Store> Gateway<S> {
+    /// Receives when this node's boards say that there is something. `None` at the deadline, and when
+    /// the node is about to end.
+    pub(super) async fn wait(
+        &self,
+        queue: &Arc<QueueInfo>,
+        partitions: &[PartitionId],
+        wanted: &Wanted,
+        deadline: Instant,
+    ) -> Result<Option<Delivery>, ServiceError> {
+        let mut draining = self.draining.subscribe();
+        let mut pause = EMPTY_PAUSE_MIN;
+        while Instant::now() < deadline {
+            let mut waiting = Waiting::new(self, partitions)?;
+            let claim = tokio::select! {
+                claim = tokio::time::timeout_at(deadline, waiting.claim()) => claim,
+                () = self.view.cut_off() => return Err(unavailable(CUT_OFF)),
+                () = stopped(&mut draining) => break,
+            };
+            let Ok(claim) = claim else { break };
+            drop(waiting);
+            let Some(claim) = claim else { continue };
+            if let Some(delivery) = self.use_claim(queue, claim, wanted).await? {
+                return Ok(Some(delivery));
+            }
+            tokio::time::sleep(pause).await;
+            pause = (2 * pause).min(EMPTY_PAUSE_MAX);
+            // Meanwhile others may have got something.
+            for partition in partitions {
+                if let Some(delivery) = self.look(queue, *partition, wanted).await? {
+                    return Ok(Some(delivery));
+                }
+            }
+        }
+        self.check_majority().map(|()| None)
+    }
+
+    /// A node that is cut off cannot say that there is nothing.
+    pub(super) fn check_majority(&self) -> Result<(), ServiceError> {
+        match self.view.is_cut_off() {
+            true => Err(unavailable(CUT_OFF)),
+            false => Ok(()),
+        }
+    }
+}
+
 /// A poll that is parked at the boards of its partitions.
-pub(super) struct Waiting<'a> {
+struct Waiting<'a> {
     claims: mpsc::Receiver<Claim>,
     parked: Vec<(&'a Board, PartitionId)>,
     _counted: Entered<'a>,
 }
 
 impl<'a> Waiting<'a> {
-    pub(super) fn new<S: Store>(
+    fn new<S: Store>(
         gateway: &'a Gateway<S>,
         partitions: &[PartitionId],
     ) -> Result<Waiting<'a>, ServiceError> {
@@ -36,7 +95,7 @@ impl<'a> Waiting<'a> {
         })
     }
 
-    pub(super) async fn claim(&mut self) -> Option<Claim> {
+    async fn claim(&mut self) -> Option<Claim> {
         self.claims.recv().await
     }
 }
