@@ -13,21 +13,26 @@
 
 mod part;
 mod snapshot;
+mod spill;
 
 use std::mem;
-use std::ops::{Bound, Range, RangeInclusive};
+use std::ops::{Range, RangeInclusive};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
 
 use self::part::{BufferedCursor, PARTS, Part, cursor, part_of, parts_of};
 pub use self::snapshot::BufferedSnapshot;
+pub use self::spill::SpillOn;
+use self::spill::{Failure, Spills};
 use crate::{DiskNeeds, Replacement, Store, StoreError, View, WriteBatch};
 
 const ALL_PARTS: RangeInclusive<usize> = 0..=PARTS - 1;
+/// A part with so many rows makes the buffer full: each row more makes its searches and copies slower.
+const PART_ROWS_MAX: usize = 64 * 1024;
 /// A reader that spills have overtaken so often makes the next one wait.
 const OPEN_TRIES_MAX: usize = 3;
 
@@ -42,24 +47,27 @@ struct Shared<S: Store> {
     /// Of all young layers. Changes only under the lock of a part.
     young_bytes: AtomicUsize,
     spill_bytes: usize,
-    /// Held throughout a spill.
-    spilling: Mutex<()>,
+    spill_on: SpillOn,
+    /// No spill begins while this is held.
+    spills: Mutex<Spills>,
     spills_begun: AtomicU64,
-    failure: OnceLock<StoreError>,
+    failure: Failure,
 }
 
 impl<S: Store> Buffered<S> {
     /// Spills when `spill_bytes` have gathered. Takes twice as much memory: what was spilled last
     /// stays for readers.
-    pub fn new(base: S, spill_bytes: usize) -> Self {
+    pub fn new(base: S, spill_bytes: usize, spill_on: SpillOn) -> Self {
+        let failure = Failure::default();
         Self(Arc::new(Shared {
             base,
             parts: std::array::from_fn(|_| Mutex::default()),
             young_bytes: AtomicUsize::new(0),
             spill_bytes,
-            spilling: Mutex::new(()),
+            spill_on,
+            spills: Mutex::new(Spills::new(Arc::clone(&failure))),
             spills_begun: AtomicU64::new(0),
-            failure: OnceLock::new(),
+            failure,
         }))
     }
 
@@ -74,10 +82,11 @@ impl<S: Store> Shared<S> {
         self.parts[parts].iter().map(Mutex::lock).collect()
     }
 
-    fn write(&self, batch: WriteBatch) {
+    /// True if the buffer is full.
+    fn write(&self, batch: WriteBatch) -> bool {
         let numbers = batch.writes().iter().map(|write| part_of(&write.key));
         let Some((first, last)) = numbers.clone().min().zip(numbers.max()) else {
-            return;
+            return false;
         };
         let mut parts = self.lock(first..=last);
         let young = parts.iter_mut().map(|part| Arc::make_mut(&mut part.young));
@@ -89,27 +98,18 @@ impl<S: Store> Shared<S> {
         let after: usize = young.iter().map(|layer| layer.bytes()).sum();
         let growth = after.wrapping_sub(before);
         self.young_bytes.fetch_add(growth, Ordering::Relaxed);
-    }
-
-    fn is_full(&self) -> bool {
         self.young_bytes.load(Ordering::Relaxed) >= self.spill_bytes
+            || young.iter().any(|layer| layer.len() >= PART_ROWS_MAX)
     }
 
-    fn spill(&self, _spilling: &MutexGuard<'_, ()>) -> Result<(), StoreError> {
-        if let Some(failure) = self.failure.get() {
-            return Err(failure.clone());
-        }
-        let taken = self.take_young();
-        let rows = taken.iter().map(|part| part.young.len()).sum();
-        if rows == 0 {
-            return Ok(());
-        }
-        let mut batch = WriteBatch::with_capacity(rows);
-        for part in taken {
-            batch.extend(part.young.writes_from(Bound::Unbounded));
-        }
-        let committed = self.base.commit(batch);
-        committed.map_err(|error| self.failure.get_or_init(|| error).clone())
+    fn spill(&self, spills: &mut Spills, on: SpillOn) -> Result<(), StoreError> {
+        spills.wait()?;
+        spills.begin(&self.base, self.take_young(), on)
+    }
+
+    /// Returns when the base has all that was committed before the call.
+    fn spill_now(&self) -> Result<(), StoreError> {
+        self.spill(&mut self.spills.lock(), SpillOn::Caller)
     }
 
     /// Makes every young layer the spilled one. Answers the parts as they were.
@@ -139,7 +139,7 @@ impl<S: Store> Shared<S> {
                 return opened;
             }
         }
-        let _spilling = self.spilling.lock();
+        let _spills = self.spills.lock();
         open()
     }
 }
@@ -147,7 +147,7 @@ impl<S: Store> Shared<S> {
 impl<S: Store> Drop for Shared<S> {
     fn drop(&mut self) {
         // What fails here is applied again from the log.
-        let _ = self.spill(&self.spilling.lock());
+        let _ = self.spill_now();
     }
 }
 
@@ -173,19 +173,19 @@ impl<S: Store> Store for Buffered<S> {
     type Snapshot = BufferedSnapshot<S::Snapshot>;
 
     fn commit(&self, batch: WriteBatch) -> Result<(), StoreError> {
-        self.0.write(batch);
-        if self.0.is_full() {
-            let spilling = self.0.spilling.lock();
+        let begun = self.0.spills_begun.load(Ordering::SeqCst);
+        if self.0.write(batch) {
+            let mut spills = self.0.spills.lock();
             // Another group may have spilled meanwhile.
-            if self.0.is_full() {
-                self.0.spill(&spilling)?;
+            if self.0.spills_begun.load(Ordering::SeqCst) == begun {
+                self.0.spill(&mut spills, self.0.spill_on)?;
             }
         }
-        Ok(())
+        self.0.failure.get().cloned().map_or(Ok(()), Err)
     }
 
     fn flush(&self) -> Result<(), StoreError> {
-        self.0.spill(&self.0.spilling.lock())?;
+        self.0.spill_now()?;
         self.base().flush()
     }
 
@@ -204,8 +204,8 @@ impl<S: Store> Store for Buffered<S> {
         let shared = Arc::clone(&self.0);
         Ok(Replacement::new(move || {
             // Old rows of the range would hide the new ones. Each spill empties one layer of them.
-            shared.spill(&shared.spilling.lock())?;
-            shared.spill(&shared.spilling.lock())?;
+            shared.spill_now()?;
+            shared.spill_now()?;
             replacement.replace()
         }))
     }

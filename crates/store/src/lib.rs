@@ -29,7 +29,7 @@ pub mod typed;
 mod view;
 
 pub use batch::{Change, Write, WriteBatch};
-pub use buffered::{Buffered, BufferedSnapshot};
+pub use buffered::{Buffered, BufferedSnapshot, SpillOn};
 pub use digest::{chain_digest, digest_range};
 pub use disk_needs::DiskNeeds;
 pub use error::StoreError;

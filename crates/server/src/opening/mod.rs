@@ -6,6 +6,7 @@
 
 mod fault;
 mod parts;
+mod recent_writes;
 
 use std::sync::Arc;
 

@@ -4,21 +4,17 @@ use std::sync::Arc;
 use anyhow::Context;
 use squorum_log::{Log, RealFileSystem};
 use squorum_peer::Start;
-use squorum_store::Buffered;
+use squorum_store::{Buffered, SpillOn};
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::{Entropy, NodeId};
 
 use super::fault::Fault;
+use super::recent_writes::RecentWrites;
 use crate::configuration::Configuration;
 use crate::damage::check_if_noted;
 use crate::data_directory::DataDirectory;
 use crate::failure::fatal;
 use crate::start_count::count_start;
-
-/// The buffer of the state store spills when it holds so small a part of what all memtables take,
-const SPILL_PART: usize = 16;
-/// or so many bytes: the group that fills it applies nothing during the spill.
-const SPILL_BYTES_MAX: usize = 8 << 20;
 
 pub(crate) type StateStore = Buffered<RocksStore>;
 
@@ -57,10 +53,10 @@ pub(super) fn open(
         }
         (opened, _) => opened?,
     };
-    let spill_bytes = (configuration.memtable_bytes / SPILL_PART).min(SPILL_BYTES_MAX);
+    let spill_bytes = RecentWrites::within(configuration.memtable_bytes).spill_bytes;
     Ok(Opened {
         log,
-        store: Buffered::new(store, spill_bytes),
+        store: Buffered::new(store, spill_bytes, SpillOn::OwnThread),
         scratch: directory.clean_scratch()?,
         node: directory.node_id(entropy)?,
         replaces,
@@ -83,7 +79,7 @@ fn log_and_store(
     let log =
         log.with_context(|| format!("cannot open the log of {}", directory.path().display()))?;
     let options = squorum_store_rocksdb::Options {
-        memtable_bytes: configuration.memtable_bytes,
+        memtable_bytes: RecentWrites::within(configuration.memtable_bytes).memtable_bytes,
         block_cache_bytes: configuration.block_cache_bytes,
         ..squorum_store_rocksdb::Options::default()
     };

@@ -21,7 +21,7 @@ use squorum_log::sim::SimDisk;
 use squorum_log::{Log, OpenError, Options, Stepper};
 use squorum_peer::Start;
 use squorum_store::memory::MemoryStore;
-use squorum_store::{Buffered, Random};
+use squorum_store::{Buffered, Random, SpillOn};
 use squorum_types::NodeId;
 
 pub use self::disk::SlowSyncs;
@@ -71,7 +71,7 @@ pub type SimStore = Buffered<MemoryStore>;
 
 /// Machines spill always, often and seldom. Their replicas must have the same rows all the same.
 fn buffered(base: MemoryStore, machine: usize) -> SimStore {
-    Buffered::new(base, [0, 8 << 10, 1 << 20][machine % 3])
+    Buffered::new(base, [0, 8 << 10, 1 << 20][machine % 3], SpillOn::Caller)
 }
 
 /// What a process on a machine has from its start to its end.

@@ -4,7 +4,7 @@ use std::thread;
 use bytes::Bytes;
 use squorum_store::conformance::{self, Subject};
 use squorum_store::memory::{Fault, MemoryStore, Operation};
-use squorum_store::{Buffered, Change, Cursor, Key, Store, View, Write, WriteBatch};
+use squorum_store::{Buffered, Change, Cursor, Key, SpillOn, Store, View, Write, WriteBatch};
 
 struct BufferedTwin {
     store: Buffered<MemoryStore>,
@@ -23,12 +23,16 @@ impl Subject for BufferedTwin {
     }
 
     fn crash(&mut self, seed: u64) {
-        self.store = Buffered::new(self.store.base().crash(seed), self.spill_bytes);
+        self.store = Buffered::new(
+            self.store.base().crash(seed),
+            self.spill_bytes,
+            SpillOn::Caller,
+        );
     }
 }
 
 fn buffered(spill_bytes: usize) -> Buffered<MemoryStore> {
-    Buffered::new(MemoryStore::new(), spill_bytes)
+    Buffered::new(MemoryStore::new(), spill_bytes, SpillOn::Caller)
 }
 
 fn key(group: u32, number: u32) -> Key {
@@ -95,22 +99,46 @@ fn rows_that_stay_go_to_the_base() {
 
 #[test]
 fn nothing_follows_a_spill_that_failed() {
-    let store = buffered(0);
-    store.base().inject(Fault {
-        operation: Operation::Commit,
-        after: 0,
-        takes_effect: false,
-    });
-    assert!(store.commit(batch([insert(key(1, 1))])).is_err());
-    assert!(store.commit(batch([insert(key(2, 1))])).is_err());
-    assert!(store.flush().is_err() && store.failure().is_some());
-    assert_eq!(count(store.base()), 0);
+    for on in [SpillOn::Caller, SpillOn::OwnThread] {
+        let store = Buffered::new(MemoryStore::new(), 0, on);
+        store.base().inject(Fault {
+            operation: Operation::Commit,
+            after: 0,
+            takes_effect: false,
+        });
+        let first = store.commit(batch([insert(key(1, 1))]));
+        assert!(first.is_err() || on == SpillOn::OwnThread);
+        assert!(store.commit(batch([insert(key(2, 1))])).is_err());
+        assert!(store.flush().is_err() && store.failure().is_some());
+        assert_eq!(count(store.base()), 0);
+    }
+}
+
+#[test]
+fn a_flush_waits_for_the_spill_that_is_under_way() {
+    for seed in 0..200 {
+        let store = Buffered::new(MemoryStore::new(), 0, SpillOn::OwnThread);
+        store.commit(batch([insert(key(1, 1))])).unwrap();
+        assert!(store.contains(&key(1, 1)).unwrap());
+        store.flush().unwrap();
+        assert_eq!(count(&store.base().crash(seed)), 1);
+    }
+}
+
+#[test]
+fn many_small_rows_fill_the_buffer() {
+    let store = buffered(usize::MAX);
+    for number in 0..70_000 {
+        store.commit(batch([insert(key(1, number))])).unwrap();
+    }
+    assert_eq!(count(store.base()), 65_536);
 }
 
 /// Each batch replaces its group's only row by one of another key.
 #[test]
 fn readers_see_one_moment_while_groups_commit_and_spill() {
-    let (store, groups) = (&buffered(900), [0, 1, 1_000]);
+    let store = &Buffered::new(MemoryStore::new(), 900, SpillOn::OwnThread);
+    let groups = [0, 1, 1_000];
     let first = groups.map(|group| insert(key(group, 0)));
     store.commit(batch(first)).unwrap();
     store.flush().unwrap();
