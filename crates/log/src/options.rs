@@ -16,6 +16,8 @@ pub struct Options {
     /// Freed segments kept for reuse; more are removed. An overwritten segment syncs in about half
     /// the time of a new one.
     pub spare_segments: usize,
+    /// A thread makes the next segment's file before it is needed. Not for simulations.
+    pub fills_ahead: bool,
     /// Memory for recent entries of all groups together, in bytes. Entries that are not synced yet
     /// are kept beyond it.
     pub tail_bytes: usize,
@@ -44,6 +46,7 @@ impl Default for Options {
         Options {
             segment_bytes: 64 << 20,
             spare_segments: 4,
+            fills_ahead: false,
             tail_bytes: 64 << 20,
             queue_bytes: 64 << 20,
             batch_bytes: 8 << 20,
@@ -60,6 +63,7 @@ impl fmt::Debug for Options {
         f.debug_struct("Options")
             .field("segment_bytes", &self.segment_bytes)
             .field("spare_segments", &self.spare_segments)
+            .field("fills_ahead", &self.fills_ahead)
             .field("tail_bytes", &self.tail_bytes)
             .field("queue_bytes", &self.queue_bytes)
             .field("batch_bytes", &self.batch_bytes)

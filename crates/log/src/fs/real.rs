@@ -11,7 +11,8 @@ use rustix::io::retry_on_intr;
 
 use super::{DirectoryLock, File, FileSystem, Space};
 
-static ZEROS: [u8; 1 << 20] = [0; 1 << 20];
+/// Linux caches a file in units as large as its writes, and each later sync walks a whole unit.
+static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
 
 /// The file system of the machine.
 #[derive(Clone, Copy, Debug, Default)]

@@ -30,7 +30,7 @@ use crate::group::GroupRecord;
 use crate::index::Positions;
 use crate::marker::{MarkerFile, TEMPORARY_NAME};
 use crate::options::Options;
-use crate::writer::{Blocked, Event, Spare, Writer};
+use crate::writer::{Blocked, Event, NextFile, Spare, Writer};
 
 mod apply;
 mod find;
@@ -111,6 +111,7 @@ fn start(
             "segment_bytes is too small for the groups of this log",
         ));
     }
+    NextFile::remove_stale(&directory, &found.names)?;
     let number_max = found.number_max.max(marker.newest().segment);
     let last = LastRecord {
         sequence: replay.sequence,
@@ -121,6 +122,7 @@ fn start(
         groups: replay.groups,
         segments: VecDeque::from(std::mem::take(&mut replay.segments)),
         spares: open_spares(&directory, &found, &options)?,
+        next_file: None,
         reserve: None,
         next_number: number_max + 1,
         // A gap in the sequence tells later recoveries that loss was accepted here.

@@ -1,6 +1,6 @@
 //! The writer: turns a batch of operations into one write and one sync.
 //!
-//! No threads and no clock here; [`Stepper`](crate::Stepper) drives it.
+//! No clock here, and no thread but that of [`next_file`]; [`Stepper`](crate::Stepper) drives it.
 //!
 //! 1. A segment is synced through its last record before the next one is begun.
 //! 2. The marker is written after the records it claims are synced, and before `step` returns if
@@ -27,9 +27,11 @@ use crate::options::Options;
 use crate::queue::Batch;
 use crate::segment::Segment;
 
+mod next_file;
 mod room;
 mod segments;
 
+pub(crate) use next_file::NextFile;
 pub(crate) use segments::Spare;
 
 /// What readers must learn of a step, in order.
@@ -82,6 +84,7 @@ pub(crate) struct Writer {
     /// Oldest first; the last one is being written.
     pub(super) segments: VecDeque<Segment>,
     pub(super) spares: Vec<Spare>,
+    pub(super) next_file: Option<NextFile>,
     /// Space for one more segment when the disk is full.
     pub(super) reserve: Option<Spare>,
     pub(super) next_number: u64,
@@ -268,7 +271,9 @@ impl Writer {
                 self.directory
                     .failure("writing", &segment_name(segment.number)),
             )?;
+        let from = self.position;
         self.position += self.buffer.len() as u64;
+        self.look_ahead(from);
         self.written_bytes += self.buffer.len() as u64;
         self.buffer.clear();
         // An unusually large batch does not keep its memory.

@@ -76,8 +76,11 @@ impl Writer {
             .take_if(|reserve| reserve.file_bytes >= needed_bytes)
     }
 
-    /// Gives up freed segments that are too large a share of what is free.
+    /// Gives up files for later segments that are too large a share of what is free.
     pub(super) fn trim_spares(&mut self) -> Result<(), IoFailure> {
+        if self.next_file.is_some() && !self.has_room_ahead() {
+            self.next_file = None;
+        }
         while let Some(spare) = self.spares.last()
             && !may_wait(spare.file_bytes, self.directory.free_bytes())
         {

@@ -84,8 +84,8 @@ impl Writer {
             let is_idle = Arc::strong_count(&spare.file) == 1;
             is_idle && spare.file_bytes >= needed_bytes && is_large(spare.file_bytes, bytes)
         });
-        if let Some(at) = idle {
-            let spare = self.spares.remove(at);
+        let spare = idle.map(|at| self.spares.remove(at));
+        if let Some(spare) = spare.or_else(|| self.next_file.take()?.finish()) {
             self.directory.rename(&spare.name, &name)?;
             return Ok((spare.file, spare.file_bytes));
         }

@@ -248,3 +248,48 @@ fn readers_race_with_recycling() {
     });
     assert!(log.health().segments < 10, "{:?}", log.health());
 }
+
+/// Appends entries of 10 KiB, 25 to a segment.
+fn append_large(log: &Log, indexes: std::ops::Range<u64>) {
+    for index in indexes {
+        append(log, GROUP, vec![entry(1, index, vec![7; 10 << 10])]).unwrap();
+    }
+}
+
+fn filling_ahead() -> Options {
+    Options {
+        fills_ahead: true,
+        ..small()
+    }
+}
+
+#[test]
+fn the_next_file_is_made_ahead_and_leaves_nothing_behind() {
+    let directory = tempfile::tempdir().unwrap();
+    let next = directory.path().join("next.tmp");
+    let log = open(directory.path(), filling_ahead()).unwrap();
+    append_large(&log, 0..10);
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !next.exists() {
+        assert!(Instant::now() < deadline);
+        thread::sleep(Duration::from_millis(1));
+    }
+    append_large(&log, 10..27);
+    assert_eq!((log.health().segments, next.exists()), (2, false));
+    append_large(&log, 27..90);
+    log.close().unwrap();
+    assert!(!next.exists());
+
+    std::fs::write(&next, "what a crash left").unwrap();
+    let log = open(directory.path(), filling_ahead()).unwrap();
+    assert_eq!((read_all(&log, GROUP).len(), next.exists()), (90, false));
+}
+
+#[test]
+fn the_log_goes_on_where_no_file_can_be_made_ahead() {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::create_dir(directory.path().join("next.tmp")).unwrap();
+    let log = open(directory.path(), filling_ahead()).unwrap();
+    append_large(&log, 0..90);
+    assert_eq!(read_all(&log, GROUP).len(), 90);
+}

@@ -69,11 +69,19 @@ fn log_and_store(
     configuration: &Configuration,
     directory: &DataDirectory,
 ) -> anyhow::Result<(Log, RocksStore)> {
+    let defaults = squorum_log::Options::default();
+    // What one checkpoint frees is needed again before the next.
+    let freed = configuration
+        .checkpoint_bytes
+        .div_ceil(defaults.segment_bytes) as usize
+        + 1;
     let options = squorum_log::Options {
+        spare_segments: freed.max(defaults.spare_segments),
+        fills_ahead: true,
         tail_bytes: configuration.log_tail_bytes,
         accept_loss: configuration.accept_loss,
         on_fatal: Some(Arc::new(|error| fatal(&error.to_string()))),
-        ..squorum_log::Options::default()
+        ..defaults
     };
     let log = Log::open(Arc::new(RealFileSystem), directory.log(), options);
     let log =
