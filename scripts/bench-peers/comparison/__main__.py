@@ -8,11 +8,13 @@ from pathlib import Path
 
 from comparison import machine, table
 from comparison.measurement import Measurement, MeasurementError, measure
-from comparison.systems import SYSTEMS, WITH_RABBITMQ, WORKLOADS
+from comparison.systems import SYSTEMS, WITH_CROWD, WITH_RABBITMQ, WORKLOADS
 
 
 def main() -> int:
     arguments = parse_arguments()
+    if "squorum-crowded" in arguments.systems and "CROWDED_PIDS" not in os.environ:
+        os.execv(WITH_CROWD[0], (*WITH_CROWD, *sys.orig_argv))
     if "rabbitmq" in arguments.systems and "PEER_ADDRESSES" not in os.environ:
         os.execv(WITH_RABBITMQ[0], (*WITH_RABBITMQ, *sys.orig_argv))
     try:
@@ -51,6 +53,7 @@ def parse_arguments() -> argparse.Namespace:
             metavar="NAME",
             help=f"some of {', '.join(known)}",
         )
+    parser.set_defaults(systems=[name for name in SYSTEMS if name != "squorum-crowded"])
     arguments = parser.parse_args()
     if arguments.rounds < 1 or arguments.duration < 2 or arguments.warm_up < 0:
         parser.error("at least one round and two seconds")

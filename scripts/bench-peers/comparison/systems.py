@@ -1,6 +1,7 @@
 """What is measured, and on what."""
 
 import os
+import sys
 from dataclasses import dataclass
 
 
@@ -39,11 +40,15 @@ WORKLOADS = {
         # What waits is bounded by bytes here: about 64 MB.
         Workload("64-kib", "pipeline, 64 KiB", ("--size", "65536", "--backlog-max", "1000")),
         Workload("1-mb", "pipeline, 1 MB", ("--size", "1000000", "--backlog-max", "64")),
-        Workload("fifo-10", "FIFO, batch 10", ("fifo", "--batch", "10")),
-        Workload(
-            "fifo-high-10",
-            "FIFO with high throughput, batch 10",
-            ("fifo", "--batch", "10", "--high-throughput"),
+        *(
+            Workload(
+                f"{name}-{batch}", f"{title}, batch {batch}", ("fifo", "--batch", batch, *more)
+            )
+            for batch in ("1", "10")
+            for name, title, more in (
+                ("fifo", "FIFO", ()),
+                ("fifo-high", "FIFO with high throughput", ("--high-throughput",)),
+            )
         ),
     )
 }
@@ -53,6 +58,11 @@ OF_PEERS = frozenset(name for name in WORKLOADS if not name.startswith("fifo"))
 BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
 WITH_NATS = ("scripts/bench-peers/with-nats", "3")
 WITH_RABBITMQ = ("scripts/bench-peers/with-rabbitmq", "3")
+WITH_CROWD = ("scripts/with-nodes", "3", sys.executable, "-m", "comparison.crowd")
+AT_CROWD = (
+    *("--endpoint", os.environ.get("CROWDED_ENDPOINTS", "")),
+    *("--server-pids", os.environ.get("CROWDED_PIDS", "")),
+)
 PEER_LOAD = os.environ.get("PEER_LOAD", "peer-load")
 
 SYSTEMS = {
@@ -74,6 +84,14 @@ SYSTEMS = {
                 frozenset(("pipeline-1", "pipeline-10")),
             )
             for protection in ("closed", "encrypted")
+        ),
+        # It is filled once. Fresh nodes idle beside it, as it idles beside them.
+        System(
+            "squorum-crowded",
+            "Squorum x3, crowded",
+            ("scripts/with-nodes", "3"),
+            (*BENCH, *AT_CROWD),
+            frozenset(("pipeline-1", "pipeline-10", "fifo-10")),
         ),
         System(
             "nats",
