@@ -2,7 +2,7 @@
 //! the disk takes to write a whole segment. It grows in steps as the open segment fills, so that a sync of
 //! the log finds little in front of it.
 //!
-//! Recovery knows nothing of the file. It gets a segment's name only when all of it is synced, and
+//! Recovery only removes the file. It gets a segment's name only when all of it is synced, and
 //! whatever fails here leaves the writer to make a file itself.
 
 use std::sync::mpsc::{self, Receiver, Sender};
