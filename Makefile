@@ -64,7 +64,7 @@ build: ## install what the build needs and build the release binaries
 	cargo build $(SELECTION) --bins
 
 .PHONY: package
-package: build ## build packages into dist/: Debian, pip, image, tarball (with a binary of their own: ten minutes)
+package: build ## build packages into dist/: Debian, pip, image, tarball (with a binary of their own: half an hour)
 	@scripts/build-distribution
 	@SQUORUM_BINARY=$(CARGO_TARGET_DIR)/distribution/squorum python3 scripts/package dist
 
