@@ -4,19 +4,21 @@ use std::error::Error;
 use std::path::Path;
 
 /// What is persisted and replicated.
-const FORMATS: [&str; 3] = [
+const FORMATS: [&str; 4] = [
     "squorum/queue.proto",
     "squorum/meta.proto",
     "squorum/identity.proto",
+    "squorum/topic.proto",
 ];
 /// Messages that hold secrets: nothing that prints them may print those.
-const SECRETS: [&str; 6] = [
+const SECRETS: [&str; 7] = [
     ".squorum.identity.AccessKey",
     ".squorum.identity.Access",
     ".squorum.identity.AccountKey",
     ".squorum.identity.SessionToken",
     ".squorum.meta.IdentityPut",
     ".squorum.meta.IdentityRow",
+    ".squorum.topic.SigningKey",
 ];
 /// What nodes say to each other.
 const SERVICES: [&str; 3] = [
@@ -46,6 +48,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn config() -> prost_build::Config {
     let mut config = prost_build::Config::new();
     config.bytes(["."]);
+    config.btree_map([".squorum.topic"]);
     config.skip_debug(SECRETS);
     config
 }

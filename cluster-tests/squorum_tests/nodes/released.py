@@ -15,7 +15,7 @@ from squorum_tests.repository import ROOT
 
 FIRST_RELEASE = "f63a9f0"
 # Of this version, once an update is finished.
-FEATURE_LEVEL = 3
+FEATURE_LEVEL = 4
 STORED = ROOT / "cluster-tests/released"
 
 

@@ -51,6 +51,7 @@ impl From<MessageEnvelope> for queue::MessageEnvelope {
             trace_header: envelope.trace_header,
             sender_id: envelope.sender_id,
             dead_letter_source: envelope.dead_letter_source,
+            addressee: None,
         }
     }
 }

@@ -42,6 +42,17 @@ pub mod identity {
     include!(concat!(env!("OUT_DIR"), "/squorum.identity.rs"));
 }
 
+/// Topics and subscriptions, as meta keeps them; notifications, as queues do.
+#[allow(
+    missing_debug_implementations,
+    unreachable_pub,
+    clippy::all,
+    clippy::too_many_lines
+)]
+pub mod topic {
+    include!(concat!(env!("OUT_DIR"), "/squorum.topic.rs"));
+}
+
 /// Raft between the members of a group.
 #[cfg(feature = "rpc")]
 #[allow(

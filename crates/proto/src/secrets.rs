@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{identity, meta};
+use crate::{identity, meta, topic};
 
 macro_rules! hide {
     ($($message:ty, $name:literal;)*) => {$(
@@ -21,4 +21,5 @@ hide! {
     identity::SessionToken, "SessionToken";
     meta::IdentityPut, "IdentityPut";
     meta::IdentityRow, "IdentityRow";
+    topic::SigningKey, "SigningKey";
 }

@@ -71,6 +71,12 @@ pub(crate) enum Table {
     OutboxHead = 51,
     /// source shard
     Inbox = 52,
+    /// One row: which publications of FIFO topics are remembered.
+    Publications = 53,
+    /// hash (16)
+    Publication = 54,
+    /// seq
+    PublicationExpiry = 55,
 }
 
 /// The tables whose rows belong to one generation of a partition.
@@ -171,6 +177,18 @@ impl ShardKeys {
 
     pub(crate) fn inbox(&self, source: ShardId) -> Key {
         self.start(Table::Inbox).with(source.0.to_be_bytes())
+    }
+
+    pub(crate) fn publications(&self) -> Key {
+        self.start(Table::Publications)
+    }
+
+    pub(crate) fn publication(&self, hash: &[u8]) -> Key {
+        self.start(Table::Publication).with(hash)
+    }
+
+    pub(crate) fn publication_expiry(&self, seq: u64) -> Key {
+        self.start(Table::PublicationExpiry).with(seq.to_be_bytes())
     }
 
     /// The partition that a key of [`Table::Partition`] names.

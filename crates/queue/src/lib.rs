@@ -18,8 +18,8 @@
 //! Where to look: one file a command in `commands`, what a partition keeps in `partition` and which
 //! ones are in memory in `partitions`, the ordered sets with windows in `index`, exactly-once
 //! proposals in `session` and which gateways have one in `sessions`, what goes to other shards in
-//! `outbox` and what comes from them in `inbox`, looking without receiving in `peek`, the keys in
-//! `keys`.
+//! `outbox` and what comes from them in `inbox`, what FIFO topics remember in `publications`, looking
+//! without receiving in `peek`, the keys in `keys`.
 
 mod commands;
 mod garbage;
@@ -31,6 +31,7 @@ mod outbox;
 mod partition;
 mod partitions;
 mod peek;
+mod publications;
 mod queues;
 mod rows;
 mod session;
@@ -41,7 +42,7 @@ mod stored_message;
 
 pub use keys::{messages_range, shard_range};
 pub use limits::{ANSWER_BYTES, Limits};
-pub use outbox::{read_outbox, read_outbox_targets};
+pub use outbox::{read_outbox, read_outbox_targets, targets_of};
 pub use partition::{PartitionStatus, read_appointment_statuses, read_status, read_statuses};
 pub use peek::{PeekBounds, Peeked, PeekedRow, peek};
 pub use shard::{Applied, CommandOutcome, Shard};

@@ -1,4 +1,4 @@
-//! Messages on their way to other shards.
+//! Messages, and the parcels of topics, on their way to other shards.
 //!
 //! A message enters in the entry that takes it from its partition, so it is always in exactly one
 //! place. The leader's pump reads what waits here and has the target shard accept it; what the
@@ -14,12 +14,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use bytes::Bytes;
-use squorum_proto::queue::{OutboxHeadRow, OutboxRow, Transfer, TransferredMessage};
+use squorum_proto::queue::{
+    OutboxHeadRow, OutboxRow, Parcel, Partition, Transfer, TransferredMessage,
+};
 use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::{PartitionId, ShardId};
 
-use crate::keys::{ShardKeys, Table, trailing_seq};
+use crate::keys::{ShardKeys, Table};
 use crate::rows::{self, corrupt};
+
+/// The copies that a target makes of parcels may be so many times the bytes that it is sent at once.
+const COPY_FACTOR: usize = 16;
 
 /// The heads of all targets; the rows stay on disk.
 #[derive(Debug)]
@@ -39,10 +44,27 @@ impl Outbox {
         })
     }
 
-    /// Messages that wait, for all targets together.
+    /// Messages and parcels that wait, for all targets together.
     pub(crate) fn len(&self) -> u64 {
         let lengths = self.heads.values().map(length);
         lengths.sum()
+    }
+
+    /// The same without parcels.
+    pub(crate) fn messages(&self) -> u64 {
+        let heads = self.heads.values();
+        heads.map(|head| length(head) - head.parcels).sum()
+    }
+
+    pub(crate) fn parcels_for(&self, shard: ShardId) -> u64 {
+        self.heads.get(&shard).map_or(0, |head| head.parcels)
+    }
+
+    /// The first number that each target has not answered for.
+    pub(crate) fn first_numbers(&self) -> impl Iterator<Item = (ShardId, u64)> {
+        self.heads
+            .iter()
+            .map(|(shard, head)| (*shard, head.first_number))
     }
 
     /// Adds a message as the last one to its target's shard.
@@ -53,17 +75,41 @@ impl Outbox {
         target: PartitionId,
         message: TransferredMessage,
     ) {
-        let head = self.heads.entry(shard).or_insert(OutboxHeadRow {
-            first_number: 1,
-            next_number: 1,
-        });
         let row = OutboxRow {
             target: Some(target.into()),
             message: Some(message),
+            parcel: None,
         };
-        rows::put(txn, self.shard.outbox(shard, head.next_number), &row);
+        let number = self.take_number(shard, &row);
+        rows::put(txn, self.shard.outbox(shard, number), &row);
+    }
+
+    /// Adds a parcel as the last transfer to a shard, and answers its number.
+    pub(crate) fn push_parcel<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        shard: ShardId,
+        parcel: Parcel,
+    ) -> u64 {
+        let row = OutboxRow {
+            parcel: Some(parcel),
+            ..OutboxRow::default()
+        };
+        let number = self.take_number(shard, &row);
+        rows::insert(txn, self.shard.outbox(shard, number), &row);
+        number
+    }
+
+    fn take_number(&mut self, shard: ShardId, row: &OutboxRow) -> u64 {
+        let head = self.heads.entry(shard).or_insert(OutboxHeadRow {
+            first_number: 1,
+            next_number: 1,
+            parcels: 0,
+        });
+        head.parcels += u64::from(row.parcel.is_some());
         head.next_number += 1;
         self.moved.insert(shard);
+        head.next_number - 1
     }
 
     /// Takes out up to `count` messages whose numbers are below `below`, with their numbers.
@@ -82,7 +128,8 @@ impl Outbox {
         let mut taken = Vec::new();
         for number in numbers {
             let key = self.shard.outbox(shard, number);
-            let row = rows::get(txn, &key)?.ok_or_else(|| corrupt("outbox row"))?;
+            let row: OutboxRow = rows::get(txn, &key)?.ok_or_else(|| corrupt("outbox row"))?;
+            head.parcels -= u64::from(row.parcel.is_some());
             txn.delete(key);
             taken.push((number, row));
         }
@@ -126,27 +173,40 @@ pub fn read_outbox<V: View>(
     let Some(head) = rows::get::<OutboxHeadRow, _>(view, &keys.outbox_head(target))? else {
         return Ok(Vec::new());
     };
-    let (start, end) = (
-        keys.outbox(target, head.first_number),
-        keys.outbox(target, head.next_number),
-    );
-    let mut cursor = view.scan(&start..&end)?;
     let mut transfers = Vec::new();
-    let mut gathered = 0;
-    while transfers.len() < count && gathered < bytes {
-        let Some((key, row)) = cursor.next()? else {
+    let (mut gathered, mut copied) = (0, 0);
+    for number in (head.first_number..head.next_number).take(count) {
+        if gathered.max(copied / COPY_FACTOR) >= bytes {
+            break;
+        }
+        // A truncation may have come since the head was read.
+        let Some(row) = view.get(&keys.outbox(target, number))? else {
             break;
         };
-        let number = trailing_seq(key).ok_or_else(|| corrupt("outbox key"))?;
         gathered += row.len();
-        let row: OutboxRow = rows::decode(Bytes::copy_from_slice(row))?;
+        let OutboxRow {
+            target,
+            message,
+            parcel,
+        } = rows::decode(row)?;
+        if let Some(parcel) = &parcel {
+            copied += parcel.envelope.len() * parcel.recipients.len();
+        }
         transfers.push(Transfer {
             number,
-            target: row.target,
-            message: row.message,
+            target,
+            message,
+            parcel,
         });
     }
     Ok(transfers)
+}
+
+/// The partitions that a transfer goes to.
+pub fn targets_of(transfer: &Transfer) -> impl Iterator<Item = &Partition> {
+    let recipients = transfer.parcel.iter().flat_map(|parcel| &parcel.recipients);
+    let recipients = recipients.filter_map(|recipient| recipient.partition.as_ref());
+    transfer.target.iter().chain(recipients)
 }
 
 fn read_heads<V: View>(

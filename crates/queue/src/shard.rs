@@ -53,6 +53,7 @@ pub struct CommandOutcome {
 /// One shard's state machine. All state is in the store; what is here are caches.
 #[derive(Debug)]
 pub struct Shard {
+    pub(crate) id: ShardId,
     pub(crate) keys: ShardKeys,
     pub(crate) limits: Limits,
     row: ShardRow,
@@ -61,8 +62,8 @@ pub struct Shard {
     pub(crate) partitions: Partitions,
     pub(crate) garbage: Garbage,
     pub(crate) outbox: Outbox,
-    /// Bytes of bodies that left partitions in the current entry.
-    moved_bytes: usize,
+    /// Bytes of bodies that left partitions, or that publishes copied, in the current entry.
+    pub(crate) moved_bytes: usize,
 }
 
 impl Shard {
@@ -83,6 +84,7 @@ impl Shard {
         }
         check_level(row.feature_level)?;
         Ok(Shard {
+            id,
             keys,
             limits,
             row,
@@ -133,6 +135,11 @@ impl Shard {
     /// Messages on their way to other shards.
     pub fn transfers_waiting(&self) -> u64 {
         self.outbox.len()
+    }
+
+    /// For each shard that anything was sent to: all transfers below this number have arrived.
+    pub fn transfers_settled(&self) -> impl Iterator<Item = (ShardId, u64)> {
+        self.outbox.first_numbers()
     }
 
     /// Applies an entry. `wants_bodies` asks for the messages of outcomes; nothing else depends on

@@ -55,7 +55,7 @@ impl From<OperationError> for ServiceError {
             Refusal::VersionUnknown | Refusal::VersionOld => {
                 unavailable("shard has another version of the queue")
             }
-            Refusal::WindowFull => ServiceError::Throttled,
+            Refusal::WindowFull | Refusal::OutboxFull => ServiceError::Throttled,
             Refusal::QueueDropped => ServiceError::QueueDoesNotExist,
             Refusal::OverLimit => ServiceError::OverLimit,
             Refusal::Session => unavailable("outcome is unknown"),

@@ -1,10 +1,15 @@
+use prost::Message;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{AcceptTransfers, Outcome, Refusal, Transfer, Transferred};
+use squorum_proto::queue::{
+    AcceptTransfers, Addressee, MessageEnvelope, NewMessage, Outcome, Parcel, Recipient, Refusal,
+    Transfer, Transferred,
+};
 use squorum_store::{StoreError, Txn};
 use squorum_types::{PartitionId, QueueId, ShardId};
 
-use super::{TRANSFERS_MAX, done, refused};
+use super::{TRANSFERS_MAX, done, refused, send};
 use crate::inbox::Inbox;
+use crate::outbox::targets_of;
 use crate::shard::Shard;
 
 /// Takes messages over from another shard, each once.
@@ -21,12 +26,14 @@ pub(super) fn run<T: Txn>(
         return Ok(refused(Refusal::Malformed));
     };
     for transfer in new {
-        let Some(target) = target_of(transfer) else {
+        if transfer.parcel.is_none() && target_of(transfer).is_none() {
             return Ok(refused(Refusal::Malformed));
-        };
-        // All or nothing: whoever asks makes the queue known and asks again.
-        if !is_decided(shard, txn, target.queue)? {
-            return Ok(refused(Refusal::VersionUnknown));
+        }
+        for target in targets_of(transfer) {
+            // All or nothing: whoever asks makes the queue known and asks again.
+            if !is_decided(shard, txn, QueueId(target.queue))? {
+                return Ok(refused(Refusal::VersionUnknown));
+            }
         }
     }
     inbox.settle(accept.settled_below);
@@ -65,8 +72,14 @@ fn is_decided<T: Txn>(shard: &mut Shard, txn: &mut T, queue: QueueId) -> Result<
     Ok(row.is_some_and(|row| row.dropped || row.settings.is_some()))
 }
 
-/// Stores a message; false if its queue is gone.
+/// Stores a message or the copies of a parcel; false if the message has to go back.
 fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<bool, StoreError> {
+    if let Some(parcel) = &transfer.parcel {
+        for recipient in &parcel.recipients {
+            deliver(shard, txn, parcel, recipient)?;
+        }
+        return Ok(true);
+    }
     let (Some(target), Some(message)) = (target_of(transfer), &transfer.message) else {
         return Ok(false);
     };
@@ -82,4 +95,43 @@ fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<b
         Ok(done())
     })?;
     Ok(true)
+}
+
+/// Sends a queue its copy. A queue that was deleted after the publish takes its copy with it.
+pub(super) fn deliver<T: Txn>(
+    shard: &mut Shard,
+    txn: &mut T,
+    parcel: &Parcel,
+    recipient: &Recipient,
+) -> Result<(), StoreError> {
+    let Some(Ok(target)) = recipient.partition.as_ref().map(PartitionId::try_from) else {
+        return Ok(());
+    };
+    let Some(queue) = shard.queues.live(txn, shard.keys, target.queue)? else {
+        return Ok(());
+    };
+    // Encoded messages that follow each other read as one with the fields of both.
+    let label = MessageEnvelope {
+        addressee: Some(Addressee {
+            subscription: recipient.subscription.clone(),
+            is_raw: recipient.is_raw,
+            seq: parcel.seq,
+        }),
+        ..MessageEnvelope::default()
+    };
+    let copy = NewMessage {
+        envelope: [&parcel.envelope[..], &label.encode_to_vec()]
+            .concat()
+            .into(),
+        id: recipient.id.clone(),
+        delay_ms: queue.settings().delay_ms,
+        group_id: parcel.group_id.clone(),
+        deduplication_hash: recipient.deduplication_hash.clone(),
+        tenant: parcel.tenant,
+        deliver_at_ms: 0,
+    };
+    shard.in_partition(txn, target, &queue, false, |partition, step| {
+        send::run(partition, step, &[copy])
+    })?;
+    Ok(())
 }

@@ -6,6 +6,7 @@ mod configure;
 mod delete;
 mod drop_queue;
 mod move_messages;
+mod publish;
 mod purge;
 mod raise_feature_level;
 mod receive;
@@ -72,7 +73,7 @@ pub(crate) fn run<T: Txn>(
             &send.partition,
             send.version,
             wants_bodies,
-            |partition, step| send::run(partition, step, send),
+            |partition, step| send::run(partition, step, &send.messages),
         ),
         Some(Operation::Receive(receive)) => {
             let (name, version) = (&receive.partition, receive.version);
@@ -113,6 +114,7 @@ pub(crate) fn run<T: Txn>(
         Some(Operation::MoveMessages(command)) => {
             move_messages::run(shard, txn, command, wants_bodies)
         }
+        Some(Operation::Publish(publish)) => publish::run(shard, txn, publish).map(Ran::from),
         None => Ok(refused(Refusal::Malformed).into()),
     }
 }

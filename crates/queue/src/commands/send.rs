@@ -1,5 +1,5 @@
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{NewMessage, Outcome, Refusal, Send, Sent, SentMessage};
+use squorum_proto::queue::{NewMessage, Outcome, Refusal, Sent, SentMessage};
 use squorum_store::{StoreError, Txn};
 use squorum_types::Timestamp;
 
@@ -15,18 +15,17 @@ const GROUP_ID_BYTES_MAX: usize = 128;
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
-    send: &Send,
+    new: &[NewMessage],
 ) -> Result<Outcome, StoreError> {
-    if !send
-        .messages
+    if !new
         .iter()
         .all(|message| well_formed(message, step.settings.fifo))
     {
         return Ok(refused(Refusal::Malformed));
     }
     partition.advance(step)?;
-    let mut messages = Vec::with_capacity(send.messages.len());
-    for message in &send.messages {
+    let mut messages = Vec::with_capacity(new.len());
+    for message in new {
         messages.push(send_one(partition, step, message)?);
     }
     Ok(Outcome {

@@ -3,6 +3,7 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
 use super::{done, refused};
+use crate::publications;
 use crate::shard::Shard;
 
 /// Partitions of one tick, at most.
@@ -31,5 +32,6 @@ pub(super) fn run<T: Txn>(
     }
     let budget = shard.limits.step_budget;
     shard.garbage.sweep(txn, shard.keys, budget)?;
+    publications::forget(txn, shard.keys, shard.clock(), budget)?;
     Ok(done())
 }

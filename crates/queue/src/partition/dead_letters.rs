@@ -27,7 +27,7 @@ impl<T> Step<'_, T> {
     pub(crate) fn dead_letters_of(&self, candidate: &Candidate) -> Option<&DeadLetters> {
         let receives = candidate.delivery.as_ref()?.receive_count;
         let dead_letters = self.dead_letters?;
-        let has_room = self.outbox.len() < self.limits.outbox_max;
+        let has_room = self.outbox.messages() < self.limits.outbox_max;
         (receives >= dead_letters.receives_max && has_room).then_some(dead_letters)
     }
 }

@@ -37,7 +37,7 @@ impl Partition {
             let Some(mut progress) = progress.filter(|progress| progress.left > 0) else {
                 return Ok(());
             };
-            if step.outbox.len() >= step.limits.outbox_max || !step.has_room_to_move() {
+            if step.outbox.messages() >= step.limits.outbox_max || !step.has_room_to_move() {
                 return Ok(());
             }
             let Some(candidate) = self.choose_one(step)? else {

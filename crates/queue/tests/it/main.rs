@@ -14,6 +14,7 @@ mod history;
 mod model;
 mod outcome;
 mod peek;
+mod publish;
 mod replica;
 mod run;
 mod shrink;

@@ -58,6 +58,7 @@ impl Generator {
             number,
             target: Some(target),
             message: Some(message),
+            parcel: None,
         }
     }
 

@@ -232,6 +232,7 @@ fn envelope() {
         trace_header: "trace".to_owned(),
         sender_id: "sender".to_owned(),
         dead_letter_source: "source".to_owned(),
+        addressee: None,
     };
     check(
         "MessageEnvelope",
@@ -252,6 +253,7 @@ fn commands_between_shards() {
             number: 300,
             target: PARTITION,
             message: Some(transferred_message()),
+            parcel: None,
         }],
     };
     check_command(

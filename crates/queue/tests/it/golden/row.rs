@@ -172,6 +172,7 @@ fn transfers() {
             index: 2,
         }),
         message: Some(transferred_message()),
+        parcel: None,
     };
     check(
         "OutboxRow",
@@ -181,6 +182,7 @@ fn transfers() {
     let head = proto::OutboxHeadRow {
         first_number: 300,
         next_number: 301,
+        parcels: 0,
     };
     check("OutboxHeadRow", &head, "08ac0210ad02");
     let inbox = proto::InboxRow {

@@ -56,6 +56,7 @@ impl Outbox {
             number: waiting.next_number,
             target: Some(partition.into()),
             message: Some(message),
+            parcel: None,
         });
         waiting.next_number += 1;
     }

@@ -1,0 +1,91 @@
+//! What FIFO topics remember: a publication's deduplication id blocks the same id for five minutes.
+//!
+//! All topics of a shard share one sequence. The shard's clock never goes back, so records expire in
+//! the order of their positions.
+
+use bytes::Bytes;
+use squorum_proto::queue::{
+    DeduplicationRow, Publication, PublicationExpiryRow, PublicationsRow, SentMessage,
+};
+use squorum_store::{StoreError, Txn};
+use squorum_types::Timestamp;
+use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
+
+use crate::keys::ShardKeys;
+use crate::rows::{self, corrupt};
+
+/// Gives a publication its position, or names the one that it repeats.
+pub(crate) fn remember<T: Txn>(
+    txn: &mut T,
+    keys: ShardKeys,
+    now: Timestamp,
+    publication: &Publication,
+) -> Result<SentMessage, StoreError> {
+    let key = keys.publication(&publication.deduplication_hash);
+    if let Some(first) = rows::get::<DeduplicationRow, _>(txn, &key)?
+        && first.expires_at_ms > now.0
+    {
+        return Ok(SentMessage {
+            seq: first.seq,
+            duplicate_of: first.id,
+        });
+    }
+    let none = PublicationsRow {
+        first_seq: 1,
+        next_seq: 1,
+    };
+    let mut remembered = rows::get(txn, &keys.publications())?.unwrap_or(none);
+    let (seq, id) = (remembered.next_seq, publication.id.clone());
+    remembered.next_seq += 1;
+    let expires_at_ms = now.plus_ms(DEDUPLICATION_WINDOW_MS).0;
+    let expiry = PublicationExpiryRow {
+        expires_at_ms,
+        deduplication_hash: publication.deduplication_hash.clone(),
+    };
+    rows::put(
+        txn,
+        key,
+        &DeduplicationRow {
+            expires_at_ms,
+            seq,
+            id,
+        },
+    );
+    rows::insert(txn, keys.publication_expiry(seq), &expiry);
+    rows::put(txn, keys.publications(), &remembered);
+    Ok(SentMessage {
+        seq,
+        duplicate_of: Bytes::new(),
+    })
+}
+
+/// Removes up to `budget` records whose time is over.
+pub(crate) fn forget<T: Txn>(
+    txn: &mut T,
+    keys: ShardKeys,
+    now: Timestamp,
+    budget: usize,
+) -> Result<(), StoreError> {
+    let Some(before) = rows::get::<PublicationsRow, _>(txn, &keys.publications())? else {
+        return Ok(());
+    };
+    let mut remembered = before;
+    for seq in (before.first_seq..before.next_seq).take(budget) {
+        let expiry: Option<PublicationExpiryRow> = rows::get(txn, &keys.publication_expiry(seq))?;
+        let expiry = expiry.ok_or_else(|| corrupt("expiry of a publication"))?;
+        if expiry.expires_at_ms > now.0 {
+            break;
+        }
+        let key = keys.publication(&expiry.deduplication_hash);
+        // A later publication may have taken the hash over.
+        if rows::get::<DeduplicationRow, _>(txn, &key)?.is_some_and(|record| record.seq == seq) {
+            txn.delete(key);
+        }
+        txn.delete(keys.publication_expiry(seq));
+        remembered.first_seq += 1;
+    }
+    if remembered != before {
+        rows::put(txn, keys.publications(), &remembered);
+    }
+    Ok(())
+}
