@@ -21,15 +21,21 @@ pub enum RecordKind {
     AccountKey = 10,
     PeerEncryption = 11,
     ServiceKeys = 12,
+    /// These four are those of `squorum-topics`.
+    Topic = 13,
+    Subscription = 14,
+    OwnedSubscription = 15,
+    SigningKey = 16,
 }
 
 impl RecordKind {
     /// Those that hold secrets, which are sealed on disk once there is a master key.
-    pub const SECRET: [RecordKind; 4] = [
+    pub const SECRET: [RecordKind; 5] = [
         RecordKind::Access,
         RecordKind::Root,
         RecordKind::User,
         RecordKind::AccountKey,
+        RecordKind::SigningKey,
     ];
 }
 
@@ -116,7 +122,8 @@ impl RecordKey {
         RecordKey::new(kind, &parts)
     }
 
-    fn new(kind: RecordKind, parts: &[&[u8]]) -> RecordKey {
+    /// The parts follow each other without a separator.
+    pub fn new(kind: RecordKind, parts: &[&[u8]]) -> RecordKey {
         RecordKey([&[kind as u8], &parts.concat()[..]].concat().into())
     }
 

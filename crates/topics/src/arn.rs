@@ -1,0 +1,100 @@
+use std::fmt;
+
+use squorum_types::{AccountId, MessageId, QueueName, Region};
+
+const NAME_BYTES_MAX: usize = 256;
+
+/// `arn:aws:sns:REGION:ACCOUNT:NAME`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct TopicArn {
+    pub region: Region,
+    pub account: AccountId,
+    name: String,
+}
+
+impl TopicArn {
+    /// `None` unless the name has 1 to 256 letters, digits, hyphens and underscores, `.fifo` included.
+    pub fn new(region: Region, account: AccountId, name: &str) -> Option<TopicArn> {
+        let stem = name.strip_suffix(QueueName::FIFO_SUFFIX).unwrap_or(name);
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
+        let is_valid =
+            !stem.is_empty() && name.len() <= NAME_BYTES_MAX && stem.bytes().all(is_allowed);
+        is_valid.then(|| TopicArn {
+            region,
+            account,
+            name: name.to_owned(),
+        })
+    }
+
+    pub fn parse(text: &str) -> Option<TopicArn> {
+        let (partition, rest) = text.strip_prefix("arn:")?.split_once(":sns:")?;
+        let mut parts = rest.splitn(3, ':');
+        let region = Region::parse(parts.next()?).filter(|it| it.partition() == partition)?;
+        TopicArn::new(region, AccountId::parse(parts.next()?)?, parts.next()?)
+    }
+
+    /// What the ARNs of an account's topics in a region begin with.
+    pub fn prefix(region: &Region, account: &AccountId) -> String {
+        format!("arn:{}:sns:{region}:{account}:", region.partition())
+    }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub fn is_fifo(&self) -> bool {
+        self.name.ends_with(QueueName::FIFO_SUFFIX)
+    }
+}
+
+impl fmt::Display for TopicArn {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&TopicArn::prefix(&self.region, &self.account))?;
+        f.write_str(&self.name)
+    }
+}
+
+/// A UUID.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SubscriptionId(pub [u8; 16]);
+
+impl SubscriptionId {
+    /// The id of this subscription's copy of a publication. Part of the persisted format: never change.
+    pub fn copy_of(self, publication: MessageId) -> MessageId {
+        MessageId::from_random(std::array::from_fn(|at| self.0[at] ^ publication.0[at]))
+    }
+
+    fn parse(text: &str) -> Option<SubscriptionId> {
+        let number = u128::from_str_radix(&text.replace('-', ""), 16).ok()?;
+        Some(SubscriptionId(number.to_be_bytes())).filter(|id| id.to_string() == text)
+    }
+}
+
+impl fmt::Display for SubscriptionId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        MessageId(self.0).fmt(f)
+    }
+}
+
+/// The topic's ARN, a colon, and the id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SubscriptionArn {
+    pub topic: TopicArn,
+    pub id: SubscriptionId,
+}
+
+impl SubscriptionArn {
+    pub fn parse(text: &str) -> Option<SubscriptionArn> {
+        let (topic, id) = text.rsplit_once(':')?;
+        Some(SubscriptionArn {
+            topic: TopicArn::parse(topic)?,
+            id: SubscriptionId::parse(id)?,
+        })
+    }
+}
+
+impl fmt::Display for SubscriptionArn {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.topic, self.id)
+    }
+}

@@ -1,0 +1,207 @@
+//! A publication is stored in one form for all queues. The gateway that hands a message out makes of it
+//! what the subscription asked for: the bare message, or AWS's JSON document around it.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use md5::{Digest, Md5};
+use prost::Message;
+use serde_json::Value;
+use squorum_proto::queue::Addressee;
+use squorum_proto::topic::{Notification, Signature};
+use squorum_types::{MessageEnvelope, MessageId, Timestamp};
+use time::OffsetDateTime;
+
+use crate::{
+    Publication, SERVICE_PRINCIPAL, SignatureVersion, Signer, SigningError, SubscriptionId,
+};
+
+/// AWS's sequence numbers have 20 digits.
+const SEQUENCE_NUMBER_BASE: u128 = 10_000_000_000_000_000_000;
+const SEQUENCE_NUMBER_STEP: u128 = 1_000;
+
+/// The sequence number at a position; `None` for 0, the position of a standard topic's publications.
+pub fn sequence_number(seq: u64) -> Option<u128> {
+    (seq > 0).then(|| SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP)
+}
+
+/// What all recipients store.
+pub fn stored(publication: &Publication) -> MessageEnvelope {
+    MessageEnvelope {
+        id: publication.id,
+        body: publication.notification.encode_to_vec().into(),
+        body_md5: Md5::digest(&publication.notification.message).into(),
+        attributes: publication.attributes.clone(),
+        key_id: String::new(),
+        group_id: publication.group_id.clone(),
+        deduplication_id: publication.deduplication_id.clone(),
+        trace_header: publication.trace_header.clone(),
+        sender_id: SERVICE_PRINCIPAL.to_owned(),
+        dead_letter_source: String::new(),
+    }
+}
+
+/// What one recipient hands out; `None` if what is stored is damaged.
+pub fn delivered(
+    mut envelope: MessageEnvelope,
+    addressee: &Addressee,
+    is_fifo_queue: bool,
+) -> Option<MessageEnvelope> {
+    let subscription = SubscriptionId(addressee.subscription.as_ref().try_into().ok()?);
+    let notification = Notification::decode(envelope.body).ok()?;
+    if addressee.is_raw {
+        envelope.body = notification.message;
+    } else {
+        envelope.body = document(&notification, envelope.id, addressee.seq, subscription).into();
+        envelope.body_md5 = Md5::digest(&envelope.body).into();
+        envelope.attributes = Bytes::new();
+    }
+    if addressee.seq > 0 && !is_fifo_queue {
+        envelope.group_id.clear();
+        envelope.deduplication_id.clear();
+    }
+    envelope.id = subscription.copy_of(envelope.id);
+    Some(envelope)
+}
+
+/// The JSON document of a notification, byte for byte as AWS writes it.
+pub fn document(
+    notification: &Notification,
+    id: MessageId,
+    seq: u64,
+    subscription: SubscriptionId,
+) -> String {
+    let Notification {
+        base_url,
+        topic_arn,
+        ..
+    } = notification;
+    let mut fields = signed_fields(notification, id);
+    if let Some(number) = sequence_number(seq) {
+        fields.insert(2, ("SequenceNumber", number.to_string()));
+    }
+    if let Some(signature) = &notification.signature {
+        fields.extend(signature_fields(signature, base_url));
+    }
+    let link = format!("{base_url}/?Action=Unsubscribe&SubscriptionArn={topic_arn}:{subscription}");
+    fields.push(("UnsubscribeURL", link));
+    let mut lines = lines(fields);
+    if !notification.attributes.is_empty() {
+        let attributes = notification.attributes.iter().map(|attribute| {
+            let texts = [&attribute.name, &attribute.data_type, &attribute.value];
+            let [name, data_type, value] = texts.map(|text| Value::from(text.as_str()));
+            format!(r#"    {name} : {{"Type":{data_type},"Value":{value}}}"#)
+        });
+        let attributes = attributes.collect::<Vec<_>>().join(",\n");
+        lines.push(format!("  \"MessageAttributes\" : {{\n{attributes}\n  }}"));
+    }
+    object(&lines)
+}
+
+/// The signature that [`document`] shows.
+pub fn sign(
+    notification: &Notification,
+    id: MessageId,
+    signer: &Signer,
+    version: SignatureVersion,
+) -> Result<Signature, SigningError> {
+    signer.sign(version, &text_to_sign(signed_fields(notification, id)))
+}
+
+/// Asks the owner of a queue to confirm a subscription that somebody else has made.
+#[derive(Debug)]
+pub struct Confirmation<'a> {
+    pub id: MessageId,
+    pub topic_arn: &'a str,
+    pub token: &'a str,
+    pub base_url: &'a str,
+    pub at: Timestamp,
+}
+
+impl Confirmation<'_> {
+    pub fn document(
+        &self,
+        signer: &Signer,
+        version: SignatureVersion,
+    ) -> Result<String, SigningError> {
+        let Confirmation {
+            topic_arn,
+            token,
+            base_url,
+            ..
+        } = *self;
+        let message = format!(
+            "You have chosen to subscribe to the topic {topic_arn}.\n\
+             To confirm the subscription, visit the SubscribeURL included in this message."
+        );
+        let link =
+            format!("{base_url}/?Action=ConfirmSubscription&TopicArn={topic_arn}&Token={token}");
+        let mut fields = vec![
+            ("Type", "SubscriptionConfirmation".to_owned()),
+            ("MessageId", self.id.to_string()),
+            ("Token", token.to_owned()),
+            ("TopicArn", topic_arn.to_owned()),
+            ("Message", message),
+            ("SubscribeURL", link),
+            ("Timestamp", timestamp(self.at.0)),
+        ];
+        let signature = signer.sign(version, &text_to_sign(fields.clone()))?;
+        fields.extend(signature_fields(&signature, base_url));
+        Ok(object(&lines(fields)))
+    }
+}
+
+type Field = (&'static str, String);
+
+/// In the order of the document.
+fn signed_fields(notification: &Notification, id: MessageId) -> Vec<Field> {
+    let mut fields = vec![
+        ("Type", "Notification".to_owned()),
+        ("MessageId", id.to_string()),
+        ("TopicArn", notification.topic_arn.clone()),
+        ("Subject", notification.subject.clone()),
+        (
+            "Message",
+            String::from_utf8_lossy(&notification.message).into_owned(),
+        ),
+        ("Timestamp", timestamp(notification.published_at_ms)),
+    ];
+    fields.retain(|(_, value)| !value.is_empty());
+    fields
+}
+
+fn signature_fields(signature: &Signature, base_url: &str) -> [Field; 3] {
+    [
+        ("SignatureVersion", signature.version.to_string()),
+        ("Signature", STANDARD.encode(&signature.value)),
+        (
+            "SigningCertURL",
+            format!("{base_url}{}", signature.certificate_path),
+        ),
+    ]
+}
+
+fn text_to_sign(mut fields: Vec<Field>) -> String {
+    fields.sort_by_key(|(name, _)| *name);
+    fields
+        .iter()
+        .flat_map(|(name, value)| [name, "\n", value, "\n"])
+        .collect()
+}
+
+fn lines(fields: Vec<Field>) -> Vec<String> {
+    let line = |(name, value)| format!("  \"{name}\" : {}", Value::String(value));
+    fields.into_iter().map(line).collect()
+}
+
+fn object(lines: &[String]) -> String {
+    format!("{{\n{}\n}}", lines.join(",\n"))
+}
+
+/// ISO 8601 with milliseconds.
+fn timestamp(at_ms: u64) -> String {
+    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at_ms) * 1_000_000);
+    let at = at.unwrap_or(OffsetDateTime::UNIX_EPOCH);
+    let (date, (hour, minute, second, millisecond)) = (at.date(), at.to_hms_milli());
+    format!("{date}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z")
+}

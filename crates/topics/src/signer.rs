@@ -1,0 +1,101 @@
+use std::fmt;
+
+use aws_lc_rs::rand::SystemRandom;
+use aws_lc_rs::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
+use md5::{Digest, Md5};
+use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair, PKCS_RSA_SHA256};
+use rsa::pkcs8::DecodePrivateKey;
+use rsa::signature::{SignatureEncoding, Signer as _};
+use sha1::Sha1;
+use squorum_proto::topic::{Signature, SigningKey};
+use thiserror::Error;
+
+/// Which digest RSA signs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SignatureVersion {
+    Sha1 = 1,
+    Sha256 = 2,
+}
+
+#[derive(Clone, Debug, Error)]
+#[error("notifications cannot be signed: {0}")]
+pub struct SigningError(String);
+
+/// Signs notifications with the cluster's key.
+pub struct Signer {
+    with_sha1: rsa::pkcs1v15::SigningKey<Sha1>,
+    with_sha256: RsaKeyPair,
+    /// In PEM.
+    pub certificate: String,
+    /// Where the SQS port serves it.
+    pub certificate_path: String,
+}
+
+impl Signer {
+    /// What the paths of certificates begin with.
+    pub const PATH_PREFIX: &str = "/SimpleNotificationService-";
+
+    /// Makes an RSA key of 2,048 bits, which takes some tenths of a second. Its certificate does not
+    /// expire: messages that lie in queues name it.
+    pub fn generate() -> Result<SigningKey, SigningError> {
+        let key = KeyPair::generate_for(&PKCS_RSA_SHA256).map_err(failed)?;
+        let mut parameters = CertificateParams::default();
+        parameters.distinguished_name = DistinguishedName::new();
+        parameters
+            .distinguished_name
+            .push(DnType::CommonName, "Squorum topics");
+        Ok(SigningKey {
+            certificate: parameters.self_signed(&key).map_err(failed)?.pem(),
+            private_key: key.serialize_der().into(),
+        })
+    }
+
+    pub fn new(key: &SigningKey) -> Result<Signer, SigningError> {
+        let name = u128::from_be_bytes(Md5::digest(&key.certificate).into());
+        let private_key = rsa::PrivateKey::from_pkcs8_der(&key.private_key).map_err(failed)?;
+        Ok(Signer {
+            with_sha1: rsa::pkcs1v15::SigningKey::new(private_key),
+            with_sha256: RsaKeyPair::from_pkcs8(&key.private_key).map_err(failed)?,
+            certificate: key.certificate.clone(),
+            certificate_path: format!("{}{name:032x}.pem", Signer::PATH_PREFIX),
+        })
+    }
+
+    pub(crate) fn sign(
+        &self,
+        version: SignatureVersion,
+        text: &str,
+    ) -> Result<Signature, SigningError> {
+        let value = match version {
+            SignatureVersion::Sha1 => self
+                .with_sha1
+                .try_sign(text.as_bytes())
+                .map_err(failed)?
+                .to_vec(),
+            SignatureVersion::Sha256 => {
+                let (key, random) = (&self.with_sha256, SystemRandom::new());
+                let mut value = vec![0; key.public_modulus_len()];
+                key.sign(&RSA_PKCS1_SHA256, &random, text.as_bytes(), &mut value)
+                    .map_err(failed)?;
+                value
+            }
+        };
+        Ok(Signature {
+            version: version as u32,
+            value: value.into(),
+            certificate_path: self.certificate_path.clone(),
+        })
+    }
+}
+
+impl fmt::Debug for Signer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Signer")
+            .field("certificate_path", &self.certificate_path)
+            .finish_non_exhaustive()
+    }
+}
+
+fn failed(error: impl fmt::Display) -> SigningError {
+    SigningError(error.to_string())
+}
