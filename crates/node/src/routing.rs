@@ -1,9 +1,10 @@
 //! Which partition an operation goes to, and what a shard must know of its queue.
 
+use bytes::Bytes;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Configure, DeadLetters, QueueSettings, TransferTarget};
-use squorum_types::PartitionId;
 use squorum_types::service::QueueInfo;
+use squorum_types::{DeduplicationHash, PartitionId};
 
 pub(crate) fn partitions(queue: &QueueInfo) -> impl Iterator<Item = PartitionId> + Clone + use<> {
     let queue_id = queue.id;
@@ -11,6 +12,19 @@ pub(crate) fn partitions(queue: &QueueInfo) -> impl Iterator<Item = PartitionId>
         queue: queue_id,
         index,
     })
+}
+
+/// What a FIFO queue tells duplicates by; empty for a standard queue.
+pub(crate) fn deduplication_hash(
+    queue: &QueueInfo,
+    group_id: &str,
+    deduplication_id: &str,
+) -> Bytes {
+    if !queue.attributes.is_fifo() {
+        return Bytes::new();
+    }
+    let scope = queue.deduplicates_by_group.then_some(group_id);
+    Bytes::copy_from_slice(&DeduplicationHash::new(scope, deduplication_id).0)
 }
 
 /// Tells a shard of a queue's current settings. `target` is its dead-letter queue, if that is there.

@@ -25,5 +25,5 @@ pub(crate) use self::identities::IdentityCache;
 pub(crate) use self::meta_state::{AppliedCommand, MetaState, News};
 pub(crate) use self::parts::GroupParts;
 pub(crate) use self::recent_outcomes::RecentOutcomes;
-pub(crate) use self::shard_state::{Outcomes, ShardState};
+pub(crate) use self::shard_state::{Outcomes, Settled, ShardState};
 pub(crate) use self::stored_level::StoredLevel;

@@ -1,5 +1,6 @@
 //! A shard as the consensus layer runs it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -22,6 +23,9 @@ use crate::figures::Figures;
 /// Outcomes of an entry's commands, in their order.
 pub(crate) type Outcomes = Vec<CommandOutcome>;
 
+/// For each target shard: all transfers below this number have arrived.
+pub(crate) type Settled = BTreeMap<ShardId, u64>;
+
 /// Applies entries to a [`Shard`] and tells the board what they did.
 #[derive(Debug)]
 pub(crate) struct ShardState {
@@ -34,6 +38,7 @@ pub(crate) struct ShardState {
     figures: Arc<Figures>,
     /// Messages in the outbox.
     transfers: watch::Sender<u64>,
+    settled: watch::Sender<Settled>,
     feature_level: watch::Sender<u32>,
     /// Of the entries since the last commit.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
@@ -53,6 +58,7 @@ impl ShardState {
         publish_stored(store, id, &shard, &board)?;
         Ok(ShardState {
             transfers: watch::Sender::new(shard.transfers_waiting()),
+            settled: watch::Sender::new(shard.transfers_settled().collect()),
             feature_level: watch::Sender::new(shard.feature_level()),
             id,
             limits,
@@ -69,6 +75,10 @@ impl ShardState {
         self.transfers.subscribe()
     }
 
+    pub(crate) fn watch_settled(&self) -> watch::Receiver<Settled> {
+        self.settled.subscribe()
+    }
+
     pub(crate) fn watch_feature_level(&self) -> watch::Receiver<u32> {
         self.feature_level.subscribe()
     }
@@ -82,6 +92,10 @@ impl ShardState {
         let (waiting, level) = (self.shard.transfers_waiting(), self.shard.feature_level());
         self.transfers
             .send_if_modified(|known| std::mem::replace(known, waiting) != waiting);
+        let settled: Settled = self.shard.transfers_settled().collect();
+        if *self.settled.borrow() != settled {
+            self.settled.send_replace(settled);
+        }
         self.feature_level
             .send_if_modified(|known| std::mem::replace(known, level) != level);
     }

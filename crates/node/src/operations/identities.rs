@@ -100,17 +100,9 @@ impl<S: Store> Identities for Gateway<S> {
             true => age_max(self.access_now()?.state),
             false => AGE_MAX,
         };
-        let command = Command::ChangeIdentities(Box::new(self.sealed(change)?));
-        let outcome = self.meta.propose(&command).await.map_err(identity_error)?;
-        match outcome {
-            Outcome::Identities(IdentitiesOutcome::Changed { .. }) => {
-                self.every_member_knows(age).await;
-                Ok(())
-            }
-            Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Stale),
-            Outcome::Identities(IdentitiesOutcome::NotYet) => Err(ChangeError::NotYet),
-            other => Err(identity_error(unexpected(&other)).into()),
-        }
+        self.change_records(change).await?;
+        self.every_member_knows(age).await;
+        Ok(())
     }
 
     fn now(&self) -> Timestamp {
@@ -129,6 +121,17 @@ pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
 }
 
 impl<S: Store> Gateway<S> {
+    /// Returns when this node's replica has the change.
+    pub(super) async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
+        let command = Command::ChangeIdentities(Box::new(self.sealed(change)?));
+        match self.meta.propose(&command).await.map_err(identity_error)? {
+            Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
+            Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Stale),
+            Outcome::Identities(IdentitiesOutcome::NotYet) => Err(ChangeError::NotYet),
+            other => Err(identity_error(unexpected(&other)).into()),
+        }
+    }
+
     /// The change as it is stored: with its secrets sealed, if the cluster has a master key.
     fn sealed(&self, change: Change) -> Result<ChangeIdentities, IdentityError> {
         let puts = change.puts.into_iter();

@@ -3,6 +3,7 @@
 //! ```text
 //!  QueueService ──► queues, tags, permissions, moves: meta decides, shards hear of it
 //!               ──► send, receive, delete, change_visibility ──► call: one operation of one partition
+//!  Topics       ──► publish: one operation of the topic's shard
 //! ```
 
 mod attempts;
@@ -20,6 +21,7 @@ mod overview;
 mod peek;
 mod permissions;
 mod preference;
+mod publish;
 mod queue_service;
 mod queues;
 mod receive;
@@ -28,6 +30,7 @@ pub(crate) mod sealing;
 mod send;
 mod started;
 mod tags;
+mod topic_service;
 
 pub(crate) use self::capacity::Capacity;
 pub use self::gateway::Gateway;

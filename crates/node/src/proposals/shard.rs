@@ -15,7 +15,7 @@ use super::proposer::{Proposer, ProposerHandle};
 use super::route::Route;
 use super::sends_under_way::SendsUnderWay;
 use super::session::{Session, SessionHandle};
-use crate::groups::{Board, Digests, GroupParts, Outcomes, ShardState};
+use crate::groups::{Board, Digests, GroupParts, Outcomes, Settled, ShardState};
 
 /// A shard's handle. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -26,6 +26,7 @@ pub(crate) struct ShardHandle {
     pub(crate) digests: Digests,
     /// Messages that wait for other shards, as this replica has it.
     pub(crate) transfers: watch::Receiver<u64>,
+    pub(crate) settled: watch::Receiver<Settled>,
     /// The feature level that this replica has: what it allows may be proposed, by whoever leads.
     pub(crate) feature_level: watch::Receiver<u32>,
     /// For other nodes' gateways, if this node leads.
@@ -57,6 +58,7 @@ impl ShardHandle {
             Arc::clone(&parts.figures),
         )?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
+        let settled = state.watch_settled();
         let group = parts.start_group(GroupId::of_shard(id), state).await?;
         let (run, proposer) = Proposer::new(
             group.clone(),
@@ -81,6 +83,7 @@ impl ShardHandle {
             stamper,
             digests,
             transfers,
+            settled,
             feature_level,
             proposer,
             session,

@@ -16,7 +16,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{
     AcceptTransfers, Drop as DropQueue, Refusal, Transfer, Transferred, TruncateOutbox,
 };
-use squorum_queue::{read_outbox, read_outbox_targets};
+use squorum_queue::{read_outbox, read_outbox_targets, targets_of};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
@@ -108,7 +108,7 @@ impl<S: Store> Pump<S> {
         };
         let queues: BTreeSet<QueueId> = transfers
             .iter()
-            .filter_map(|transfer| transfer.target.as_ref())
+            .flat_map(targets_of)
             .map(|partition| QueueId(partition.queue))
             .collect();
         let dead_letters = count_dead_letters(&transfers);

@@ -1,9 +1,10 @@
 use bytes::Bytes;
 use prost::Message;
-use squorum_proto::queue::{self as proto, SealedContent};
+use squorum_proto::queue::{self as proto, Addressee, SealedContent};
 use squorum_queue::StoredMessage;
 use squorum_sealing::AccountKey;
 use squorum_store::Store;
+use squorum_topics::notification;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId};
 use thiserror::Error;
@@ -59,30 +60,36 @@ impl SealingKey {
 }
 
 impl<S: Store> Gateway<S> {
-    /// The message as it was sent.
+    /// The message as it was sent, or as its topic delivers it.
     pub(crate) async fn open(
         &self,
         queue: &QueueInfo,
         stored: &StoredMessage,
     ) -> Result<MessageEnvelope, OpenError> {
-        let envelope = decode(stored)?;
-        if envelope.key_id.is_empty() {
-            return Ok(envelope);
+        let (mut envelope, addressee) = decode(stored)?;
+        let damaged = OpenError::Damaged(envelope.id);
+        if !envelope.key_id.is_empty() {
+            let key = self.opening_key(queue, &envelope.key_id).await?;
+            envelope = unseal(envelope, &*key.ok_or(damaged.clone())?)?;
         }
-        let key = self.opening_key(queue, &envelope.key_id).await?;
-        let key = key.ok_or(OpenError::Damaged(envelope.id))?;
-        unseal(envelope, &key)
+        let Some(addressee) = addressee else {
+            return Ok(envelope);
+        };
+        notification::delivered(envelope, &addressee, queue.attributes.is_fifo()).ok_or(damaged)
     }
 }
 
-fn decode(stored: &StoredMessage) -> Result<MessageEnvelope, OpenError> {
-    let envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
+fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Option<Addressee>), OpenError> {
+    let mut envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
+    let addressee = envelope
+        .as_mut()
+        .and_then(|envelope| envelope.addressee.take());
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
     let envelope = envelope.ok_or(OpenError::Unreadable(stored.seq))?;
     // A ciphertext that has lost the name of its key is no body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
         true => Err(OpenError::Damaged(envelope.id)),
-        false => Ok(envelope),
+        false => Ok((envelope, addressee)),
     }
 }
 
@@ -138,7 +145,7 @@ mod tests {
             dead_letter_source: String::new(),
         };
         let open = |bytes: Vec<u8>| {
-            let envelope = decode(&StoredMessage {
+            let (envelope, _) = decode(&StoredMessage {
                 seq: 5,
                 sent_at: Timestamp(0),
                 envelope: bytes.into(),

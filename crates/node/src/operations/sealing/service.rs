@@ -50,7 +50,7 @@ pub(super) fn is_service_key(name: &str) -> bool {
 
 impl<S: Store> Gateway<S> {
     /// The service's key that a queue's messages are to be sealed by, if there is a service.
-    pub(super) fn service_key_of<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
+    pub(crate) fn service_key_of<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
         self.sealer.service.as_ref()?;
         let key_id = queue.attributes.kms_master_key_id.as_deref()?;
         (!key_id.is_empty() && key_id != OWN_ALIAS).then_some(key_id)

@@ -79,9 +79,21 @@ impl<S: Store> Gateway<S> {
             .iter()
             .map(|e| e.body.len() + e.attributes.len())
             .sum();
+        self.admit_to_disks(queue, bytes)?;
+        self.admit_to_memory(entries.len(), bytes)
+    }
+
+    pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
         let has_room = self.disks.admit(queue, bytes as u64);
-        has_room.inspect_err(|_| self.figures.sends_refused_by_disk.increment())?;
-        let kibibytes = u32::try_from(bytes / 1024 + entries.len()).unwrap_or(u32::MAX);
+        has_room.inspect_err(|_| self.figures.sends_refused_by_disk.increment())
+    }
+
+    pub(super) fn admit_to_memory(
+        &self,
+        messages: usize,
+        bytes: usize,
+    ) -> Result<Admission, ServiceError> {
+        let kibibytes = u32::try_from(bytes / 1024 + messages).unwrap_or(u32::MAX);
         let room = Arc::clone(&self.capacity.send_kibibytes);
         room.try_acquire_many_owned(kibibytes)
             .map(Arc::new)
@@ -197,7 +209,10 @@ impl<S: Store> Gateway<S> {
             results.push(match message.check(&queue, now) {
                 Ok(()) => {
                     let sent = sent.next().ok_or_else(answered_for_others)?;
-                    Ok(sent_message(message.id, sent, fifo)?)
+                    Ok(SentMessage {
+                        id: answered_id(message.id, sent)?,
+                        sequence_number: fifo.then(|| sequence_number(sent.seq)),
+                    })
                 }
                 Err(error) => Err(error),
             });
@@ -213,19 +228,16 @@ fn answered_for_others() -> ServiceError {
     internal("shard answered for other messages")
 }
 
-fn sent_message(
+/// The id that a client is told: that of the first message, if this one was a duplicate.
+pub(super) fn answered_id(
     id: MessageId,
     sent: &proto::SentMessage,
-    fifo: bool,
-) -> Result<SentMessage, ServiceError> {
-    let id = if sent.duplicate_of.is_empty() {
-        id
-    } else {
-        let original = sent.duplicate_of.as_ref().try_into();
-        MessageId(original.map_err(|_| internal("malformed message id"))?)
-    };
-    Ok(SentMessage {
-        id,
-        sequence_number: fifo.then(|| sequence_number(sent.seq)),
-    })
+) -> Result<MessageId, ServiceError> {
+    if sent.duplicate_of.is_empty() {
+        return Ok(id);
+    }
+    let first = sent.duplicate_of.as_ref().try_into();
+    first
+        .map(MessageId)
+        .map_err(|_| internal("malformed message id"))
 }

@@ -4,9 +4,10 @@ use bytes::Bytes;
 use prost::Message;
 use squorum_proto::queue as proto;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry};
-use squorum_types::{Caller, DeduplicationHash, MessageEnvelope, MessageId, Timestamp, tenant_of};
+use squorum_types::{Caller, MessageEnvelope, MessageId, Timestamp, tenant_of};
 
 use crate::operations::sealing::SealingKey;
+use crate::routing::deduplication_hash;
 
 /// Whatever depends on the queue's attributes is made and checked when the message is sent: a shard may
 /// refuse the version that is assumed first.
@@ -111,17 +112,9 @@ impl Prepared {
     pub(super) fn message(&self, queue: &QueueInfo) -> proto::NewMessage {
         let attributes = &queue.attributes;
         let delay_seconds = self.delay_seconds.unwrap_or(attributes.delay_seconds);
-        let deduplication_hash = if attributes.is_fifo() {
-            let by_group = queue.deduplicates_by_group;
-            let scope = by_group.then_some(self.group_id());
-            let hash = DeduplicationHash::new(scope, &self.deduplication_id);
-            Bytes::copy_from_slice(&hash.0)
-        } else {
-            Bytes::new()
-        };
         proto::NewMessage {
             delay_ms: u64::from(delay_seconds) * 1000,
-            deduplication_hash,
+            deduplication_hash: deduplication_hash(queue, self.group_id(), &self.deduplication_id),
             ..self.message.clone()
         }
     }

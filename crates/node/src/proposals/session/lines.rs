@@ -21,11 +21,15 @@ pub(super) enum Line {
 
 impl Line {
     fn of(operation: &Operation) -> Line {
-        let Operation::Send(send) = operation else {
-            return Line::Ordinary;
+        let bytes: usize = match operation {
+            Operation::Send(send) => send.messages.iter().map(|it| it.envelope.len()).sum(),
+            Operation::Publish(publish) => {
+                let parcels = publish.publications.iter().flat_map(|it| &it.parcels);
+                parcels.map(|parcel| parcel.envelope.len()).sum()
+            }
+            _ => 0,
         };
-        let bytes = send.messages.iter().map(|message| message.envelope.len());
-        match bytes.sum::<usize>() {
+        match bytes {
             ..BULK_BYTES => Line::Ordinary,
             _ => Line::Bulk,
         }

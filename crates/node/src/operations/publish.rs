@@ -1,0 +1,204 @@
+//! Publish and PublishBatch: one command at the topic's shard, whose pump does the rest.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use prost::Message;
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::outcome::Kind;
+use squorum_proto::queue::{self as proto, TransferReference};
+use squorum_store::Store;
+use squorum_topics::{FEATURE_LEVEL, Publication, Publish, Recipient, notification};
+use squorum_types::service::{SentMessage, ServiceError};
+use squorum_types::{PartitionId, ShardId, tenant_of};
+use tokio::time::timeout;
+
+use super::sealing::SealingKey;
+use super::send::answered_id;
+use crate::error::unavailable;
+use crate::groups::Settled;
+use crate::operations::Gateway;
+use crate::proposals::{ShardHandle, Terms, unexpected};
+use crate::routing;
+
+/// A publish waits so long for its copies to arrive: longer than an election takes. They arrive all the same.
+const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
+/// A command holds a body once for each key of its recipients, and has to fit between nodes.
+const COMMAND_BYTES_MAX: usize = 8 << 20;
+
+impl<S: Store> Gateway<S> {
+    pub(super) async fn fan_out(
+        &self,
+        publish: &Publish,
+    ) -> Result<Vec<SentMessage>, ServiceError> {
+        if self
+            .shards
+            .iter()
+            .any(|shard| *shard.feature_level.borrow() < FEATURE_LEVEL)
+        {
+            return Err(unavailable(
+                "the update of the cluster has not reached every shard",
+            ));
+        }
+        let home = self.home(publish);
+        let mut command = proto::Publish::default();
+        for publication in &publish.publications {
+            let hash = publication.deduplication_hash;
+            command.publications.push(proto::Publication {
+                id: Bytes::copy_from_slice(&publication.id.0),
+                deduplication_hash: hash.map_or_else(Bytes::new, |hash| hash.0.to_vec().into()),
+                parcels: self.parcels(publication, home).await?,
+            });
+        }
+        let bytes = command.encoded_len();
+        check_size(bytes)?;
+        let terms = Terms {
+            admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
+            fresh: None,
+        };
+        let home = &self.shards[home];
+        let applied = home
+            .session
+            .propose_with(Operation::Publish(command), terms)
+            .await?;
+        let Kind::Published(published) = applied.kind else {
+            return Err(unexpected(&applied.kind));
+        };
+        arrived(home, &published.transfers).await;
+        let sent = publish.publications.iter().zip(&published.messages);
+        let sent = sent.map(|(publication, sent)| {
+            Ok(SentMessage {
+                id: answered_id(publication.id, sent)?,
+                sequence_number: notification::sequence_number(sent.seq),
+            })
+        });
+        sent.collect()
+    }
+
+    /// The shard that takes the command. A standard topic remembers nothing, and so chooses the one that has
+    /// most of its recipients.
+    fn home(&self, publish: &Publish) -> usize {
+        let Publish {
+            topic_id,
+            publications,
+        } = publish;
+        if publications
+            .iter()
+            .any(|it| it.deduplication_hash.is_some())
+        {
+            // Part of the persisted format: never change.
+            return (topic_id % self.shards.len() as u128) as usize;
+        }
+        let mut recipients = vec![0; self.shards.len()];
+        for recipient in publications.iter().flat_map(|it| &it.recipients) {
+            for partition in routing::partitions(&recipient.queue) {
+                recipients[usize::from(partition.shard(self.cluster.shard_count).0)] += 1;
+            }
+        }
+        (0..self.shards.len())
+            .max_by_key(|shard| recipients[*shard])
+            .unwrap_or_default()
+    }
+
+    /// One for each key: a queue's copy is sealed as a message that is sent to it.
+    async fn parcels(
+        &self,
+        publication: &Publication,
+        home: usize,
+    ) -> Result<Vec<proto::Parcel>, ServiceError> {
+        let envelope = notification::stored(publication);
+        let bytes = envelope.body.len() + envelope.attributes.len();
+        let mut by_key: Vec<(Option<Arc<SealingKey>>, Vec<_>)> = Vec::new();
+        for recipient in &publication.recipients {
+            self.admit_to_disks(recipient.queue.id, bytes)?;
+            let key = self.sealing_key(&recipient.queue).await?;
+            let recipient = self.address(publication, recipient, home);
+            let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
+            match by_key
+                .iter_mut()
+                .find(|(known, _)| identity(known) == identity(&key))
+            {
+                Some((_, recipients)) => recipients.push(recipient),
+                None => by_key.push((key, vec![recipient])),
+            }
+        }
+        check_size(bytes * by_key.len())?;
+        let parcels = by_key.into_iter().map(|(key, recipients)| {
+            let envelope = key.map_or_else(|| envelope.clone(), |key| key.seal(envelope.clone()));
+            proto::Parcel {
+                envelope: proto::MessageEnvelope::from(envelope)
+                    .encode_to_vec()
+                    .into(),
+                recipients,
+                group_id: publication.group_id.clone(),
+                tenant: match publication.deduplication_hash {
+                    Some(_) => 0,
+                    None => tenant_of(&publication.group_id),
+                },
+                seq: 0,
+            }
+        });
+        Ok(parcels.collect())
+    }
+
+    fn address(
+        &self,
+        publication: &Publication,
+        recipient: &Recipient,
+        home: usize,
+    ) -> proto::Recipient {
+        let Publication {
+            id,
+            group_id,
+            deduplication_id,
+            ..
+        } = publication;
+        let (queue, shard_count) = (&recipient.queue, self.cluster.shard_count);
+        let partition = if queue.attributes.is_fifo() {
+            PartitionId::of_group(queue.id, queue.partition_count, group_id)
+        } else {
+            // The n partitions of a queue lie on shards in a row. All queues choose among every n-th shard
+            // from the topic's, so that a body crosses to few.
+            let offset = |partition: &PartitionId| {
+                let shard = usize::from(partition.shard(shard_count).0);
+                let distance = (shard + self.shards.len() - home) % self.shards.len();
+                (
+                    distance % usize::from(queue.partition_count.max(1)),
+                    distance,
+                )
+            };
+            let chosen = routing::partitions(queue).min_by_key(offset);
+            chosen.expect("a queue has at least one partition")
+        };
+        proto::Recipient {
+            partition: Some(partition.into()),
+            shard: partition.shard(shard_count).0.into(),
+            subscription: Bytes::copy_from_slice(&recipient.subscription.0),
+            is_raw: recipient.is_raw,
+            id: Bytes::copy_from_slice(&recipient.subscription.copy_of(*id).0),
+            deduplication_hash: routing::deduplication_hash(queue, group_id, deduplication_id),
+        }
+    }
+}
+
+fn check_size(bytes: usize) -> Result<(), ServiceError> {
+    match bytes {
+        ..=COMMAND_BYTES_MAX => Ok(()),
+        _ => Err(ServiceError::Unsupported {
+            reason:
+                "Message too long: its copies for the keys of the subscribed queues exceed 8 MiB"
+                    .to_owned(),
+        }),
+    }
+}
+
+/// Waits until the targets have answered for these transfers: programs look into queues at once.
+async fn arrived(home: &ShardHandle, transfers: &[TransferReference]) {
+    let have_arrived = |settled: &Settled| {
+        transfers.iter().all(|transfer| {
+            settled.get(&ShardId(transfer.target_shard as u16)) > Some(&transfer.number)
+        })
+    };
+    let _ = timeout(ARRIVAL_TIMEOUT, home.settled.clone().wait_for(have_arrived)).await;
+}

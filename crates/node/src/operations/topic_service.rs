@@ -1,0 +1,51 @@
+//! The gateway as the front end of topics sees it.
+
+use std::sync::Arc;
+
+use squorum_identities::{Change, ChangeError};
+use squorum_meta::QueueKey;
+use squorum_store::Store;
+use squorum_topics::{FEATURE_LEVEL, Publish, Topics};
+use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
+use squorum_types::{Caller, QueueArn};
+
+use crate::operations::Gateway;
+
+impl<S: Store> Topics for Gateway<S> {
+    async fn catch_up(&self) -> Result<(), ServiceError> {
+        self.meta.catch_up().await
+    }
+
+    async fn change_topics(&self, change: Change) -> Result<(), ChangeError> {
+        if *self.meta.feature_level.borrow() < FEATURE_LEVEL {
+            return Err(ChangeError::NotYet);
+        }
+        self.change_records(change).await
+    }
+
+    async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
+        let queue = self.meta.find_locally(&QueueKey::from(queue))?;
+        let queue = queue.ok_or(ServiceError::QueueDoesNotExist)?;
+        if self.service_key_of(&queue).is_some() {
+            Box::pin(self.sealing_key(&queue)).await?;
+        }
+        Ok(queue)
+    }
+
+    async fn publish(
+        &self,
+        caller: &Caller,
+        publish: Authorized<Publish>,
+    ) -> Result<Vec<SentMessage>, ServiceError> {
+        let sent = self.fan_out(&publish).await?;
+        let publications = publish.publications.iter().zip(&sent);
+        for (new, _) in publications.filter(|(publication, sent)| publication.id == sent.id) {
+            let size = new.notification.message.len();
+            for recipient in &new.recipients {
+                self.traffic
+                    .sent(&recipient.queue, caller, [size].into_iter());
+            }
+        }
+        Ok(sent)
+    }
+}
