@@ -34,9 +34,13 @@ pub(crate) fn assumes_role(action: &str) -> bool {
     prefix.is_some_and(|prefix| prefix.eq_ignore_ascii_case("sts:AssumeRole"))
 }
 
-/// Whether it shows or replaces a queue's policy.
-pub(crate) fn opens_locked_queue(action: &str) -> bool {
+/// Whether it shows or replaces the policy of a queue or a topic.
+pub(crate) fn opens_locked_resource(action: &str) -> bool {
+    let of_topics = ["sns:GetTopicAttributes", "sns:SetTopicAttributes"];
     is_one_of(action, &["GetQueueAttributes", "SetQueueAttributes"])
+        || of_topics
+            .iter()
+            .any(|known| known.eq_ignore_ascii_case(action))
 }
 
 /// The name of an SQS action, without its prefix.

@@ -20,11 +20,21 @@ impl AwsManaged {
     }
 }
 
-pub const AWS_MANAGED: [AwsManaged; 5] = [
+pub const AWS_MANAGED: [AwsManaged; 7] = [
     AwsManaged {
         name: "AdministratorAccess",
         id: "ANPAIWMBCKSKIEE64ZLYK",
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}"#,
+    },
+    AwsManaged {
+        name: "AmazonSNSFullAccess",
+        id: "ANPAJWEKLCXXUNT2SOLSG",
+        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["sns:*"],"Resource":"*"}]}"#,
+    },
+    AwsManaged {
+        name: "AmazonSNSReadOnlyAccess",
+        id: "ANPAIZGQCQTFOFPMHSB6W",
+        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["sns:GetTopicAttributes","sns:List*"],"Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "AmazonSQSFullAccess",

@@ -7,7 +7,7 @@
 //!    see [`Owed`]. Without one the caller's own policies decide.
 //! 4. Some actions on queues are never shared with others, whatever a policy says.
 //! 5. To assume a role is the same, but that the role's trust policy always has to allow it, and that no root can.
-//! 6. The root of the account that owns a queue reads and sets its attributes whatever the queue's policy denies, as
+//! 6. The root of the account that owns a queue or a topic reads and sets its attributes whatever its policy denies, as
 //!    somebody must be able to replace a policy that denies everything to all. That takes nothing else, so nothing
 //!    else is excepted.
 
@@ -18,7 +18,7 @@ use std::slice;
 
 pub(crate) use self::decision::{Decision, Ground};
 use self::owed::Owed;
-use crate::action::opens_locked_queue;
+use crate::action::opens_locked_resource;
 use crate::context::Context;
 use crate::policy::{Effect, NamedAs, Who, is_owner};
 use crate::{AttachedPolicy, Identity, PolicyType, Request, Verdict};
@@ -70,7 +70,7 @@ fn read_resource_policy<'a>(
 ) -> Result<Option<(NamedAs, Ground<'a>)>, Ground<'a>> {
     let request = context.request;
     let mut found: Option<(NamedAs, Ground<'a>)> = None;
-    let can_be_denied = !(is_owner(request) && opens_locked_queue(context.action));
+    let can_be_denied = !(is_owner(request) && opens_locked_resource(context.action));
     for statement in request
         .resource_policy
         .map(|policy| policy.statements())
