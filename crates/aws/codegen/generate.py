@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Generates `src/sqs/generated/` from the service model that botocore ships, and the tables of IAM and
-STS: see `identity.py`.
+STS, and for SNS: see `query_services.py`.
 
     python3 codegen/generate.py           writes the files
     python3 codegen/generate.py --check   exits 1 if the committed files are stale
@@ -18,7 +18,7 @@ import sys
 
 import botocore
 import botocore.loaders
-import identity
+import query_services
 
 SERVICE, VERSION = "sqs", "2012-11-05"
 TARGET = pathlib.Path(__file__).resolve().parent.parent / "src"
@@ -318,7 +318,7 @@ def main():
         "sqs/generated/error_shape.rs": errors(model),
         "sqs/generated/layouts.rs": layouts(model),
     }
-    files |= identity.files(enumeration)
+    files |= query_services.files(enumeration)
     stale = []
     for name, text in files.items():
         path, text = TARGET / name, formatted(text)

@@ -5,7 +5,7 @@ use crate::iam_call::IamService;
 use crate::protocol::Protocol;
 use crate::protocol::query::{Notation, Parameter};
 use crate::sqs::{self, Action, ApiError};
-use crate::sts;
+use crate::{sns, sts};
 
 /// What a request asks for, and of which service.
 #[derive(Debug, PartialEq, Eq)]
@@ -14,6 +14,7 @@ pub(crate) enum Asked {
     Sqs(Action, Bytes),
     /// With its parameters.
     Iam(IamService, Notation, Parameter),
+    Sns(Parameter),
     Nothing,
 }
 
@@ -36,6 +37,8 @@ impl Asked {
         };
         let service = match parameters.text("Version").unwrap_or("") {
             "" if name == sts::ACTION => Some(IamService::Sts),
+            "" if sns::is_link(name) => return Ok(Asked::Sns(parameters)),
+            sns::VERSION => return Ok(Asked::Sns(parameters)),
             version => IamService::of_version(version),
         };
         match service {

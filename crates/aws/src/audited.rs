@@ -14,6 +14,7 @@ use crate::front_end::From;
 use crate::hex::uuid;
 use crate::iam_call::IamCall;
 use crate::protocol::Response;
+use crate::sns;
 use crate::sqs::Action;
 
 /// A request under way. It gets its line also if its client hangs up: what it asks for may happen all the same.
@@ -108,6 +109,18 @@ impl Seen {
         self.is_read_only = call.is_read();
     }
 
+    /// The same for SNS. What is published stays out of the log.
+    pub(crate) fn asks_for_topic(&mut self, action: sns::Action, parameters: &Value) {
+        self.action = action.as_str();
+        self.is_read_only = ["Check", "Get", "List"]
+            .iter()
+            .any(|it| self.action.starts_with(it));
+        self.is_data = matches!(action, sns::Action::Publish | sns::Action::PublishBatch);
+        if !self.is_data {
+            self.parameters = parameters.to_string().into();
+        }
+    }
+
     /// Writes what became of the request, if anybody wants to know.
     fn tell(
         &self,
@@ -162,7 +175,10 @@ impl Seen {
             resource: denied.map(|denial| Resource {
                 arn: &denial.resource,
                 account: &self.account,
-                resource_type: "AWS::SQS::Queue",
+                resource_type: match self.service {
+                    sns::SERVICE => "AWS::SNS::Topic",
+                    _ => "AWS::SQS::Queue",
+                },
             }),
             account: &self.account,
             is_read_only: self.is_read_only,

@@ -14,14 +14,16 @@ use bytes::Bytes;
 use squorum_audit::AuditLog;
 use squorum_http::Origin;
 use squorum_identities::testing::{HasIdentities, InMemory};
+use squorum_identities::{Change, ChangeError};
+use squorum_topics::{Publish, Topics};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
     Messages, MoveTask, MoveTasks, Page, QueueDescription, QueueInfo, QueueList, Queues,
     ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
 };
 use squorum_types::{
-    AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, QueueAttributes, QueueId,
-    QueueName, QueueTags, Region, Timestamp,
+    AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, QueueArn, QueueAttributes,
+    QueueId, QueueName, QueueTags, Region, Timestamp,
 };
 
 use crate::access::Gate;
@@ -42,6 +44,28 @@ impl HasIdentities for Instantly {
 }
 
 const NOTHING: ServiceError = ServiceError::Throttled;
+
+impl Topics for Instantly {
+    async fn catch_up(&self) -> Result<(), ServiceError> {
+        Err(NOTHING)
+    }
+
+    async fn change_topics(&self, _: Change) -> Result<(), ChangeError> {
+        Err(ChangeError::NotYet)
+    }
+
+    async fn recipient(&self, _: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
+        Err(NOTHING)
+    }
+
+    async fn publish(
+        &self,
+        _: &Caller,
+        _: Authorized<Publish>,
+    ) -> Result<Vec<SentMessage>, ServiceError> {
+        Err(NOTHING)
+    }
+}
 
 impl Queues for Instantly {
     async fn create_queue(

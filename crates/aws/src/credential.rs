@@ -8,7 +8,7 @@ use squorum_types::{AccountId, Caller, Region};
 
 use crate::access::Requester;
 
-const ANONYMOUS: &str = "anonymous";
+pub(crate) const ANONYMOUS: &str = "anonymous";
 
 /// The caller of a request whose requester was found out.
 pub(crate) fn caller_of(head: &Parts, requester: &Requester, request_id: String) -> Caller {

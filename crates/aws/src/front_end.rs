@@ -13,7 +13,7 @@ use http::HeaderValue;
 use http::request::Parts;
 use squorum_http::Origin;
 use squorum_sigv4::SignatureError;
-use squorum_types::{Entropy, MessageId, Timestamp};
+use squorum_types::{Caller, Entropy, MessageId, Timestamp};
 use tracing::Instrument;
 
 use crate::access::{AccessError, Gate, Knock, Requester};
@@ -24,6 +24,7 @@ use crate::hex::uuid;
 use crate::iam_request::IamRequest;
 use crate::protocol::{Protocol, Response, protocol_of};
 use crate::request_figures::OpenRequest;
+use crate::sns::{self, Sns};
 use crate::sqs::{self, Action, ApiError, Context, actions, attempt};
 
 /// Everything of the front end that does not depend on a connection.
@@ -33,6 +34,7 @@ pub(crate) struct FrontEnd<S> {
     /// Scheme and host of queue URLs; `None` takes the host that each client used.
     public_url: Option<String>,
     gate: Arc<Gate>,
+    pub(crate) sns: Arc<Sns>,
 }
 
 /// Where a request comes from, and the address that it came to.
@@ -57,6 +59,7 @@ impl<S: Backend> FrontEnd<S> {
             entropy,
             public_url,
             gate,
+            sns: Arc::default(),
         }
     }
 
@@ -119,6 +122,7 @@ impl<S: Backend> FrontEnd<S> {
         if self.gate.audit().is_on() {
             seen.comes_from(&requester, &caller);
         }
+        let base_url = self.base_url(head, from);
         let (action, body) = match Asked::read(protocol, head, body) {
             Ok(Asked::Sqs(action, body)) => (action, body),
             Ok(Asked::Iam(service, notation, parameters)) => {
@@ -134,7 +138,13 @@ impl<S: Backend> FrontEnd<S> {
                 // Boxed, or every request of SQS would move a future of this size.
                 return Box::pin(answer).await;
             }
-            Ok(Asked::Nothing) => return Response::unknown_operation(),
+            Ok(Asked::Sns(parameters)) => {
+                let call = self.call_of_sns(&requester, &caller, head, &base_url);
+                return Box::pin(call.answer(parameters, open, seen)).await;
+            }
+            Ok(Asked::Nothing) => {
+                return Box::pin(self.sns.file(&*self.service, head, request_id)).await;
+            }
             Err(error) => return refusal(protocol, &error, request_id),
         };
         open.asks_for(action);
@@ -144,7 +154,6 @@ impl<S: Backend> FrontEnd<S> {
             return refusal(protocol, &error.into(), request_id);
         }
         caller.attempt = attempt::of_request(action, head, &body, &caller);
-        let base_url = self.base_url(head, from);
         let context = Context {
             service: &*self.service,
             action,
@@ -155,7 +164,35 @@ impl<S: Backend> FrontEnd<S> {
             source: &body,
             base_url: &base_url,
         };
-        let handled = self.handle(action, &context, request_id).await;
+        self.answer_sqs(protocol, &context, seen).await
+    }
+
+    fn call_of_sns<'a>(
+        &'a self,
+        requester: &'a Requester,
+        caller: &'a Caller,
+        head: &'a Parts,
+        base_url: &'a str,
+    ) -> sns::Call<'a, S> {
+        sns::Call {
+            service: &self.service,
+            sns: &self.sns,
+            gate: &self.gate,
+            requester,
+            caller,
+            head,
+            base_url,
+        }
+    }
+
+    async fn answer_sqs(
+        &self,
+        protocol: Protocol,
+        context: &Context<'_, S>,
+        seen: &mut Seen,
+    ) -> Response {
+        let (action, request_id) = (context.action, &context.caller.request_id);
+        let handled = self.handle(action, context, request_id).await;
         let response = handled.and_then(|response| match protocol {
             Protocol::Query(notation) => {
                 let (name, layout) = (action.as_str(), action.result_layout());
@@ -241,7 +278,7 @@ impl<S: Backend> FrontEnd<S> {
 fn services_of(protocol: Protocol) -> &'static [&'static str] {
     match protocol {
         Protocol::Json => &["sqs"],
-        Protocol::Query(_) | Protocol::None => &["sqs", "sts", "iam"],
+        Protocol::Query(_) | Protocol::None => &["sqs", "sns", "sts", "iam"],
     }
 }
 
@@ -259,10 +296,12 @@ impl<S> fmt::Debug for FrontEnd<S> {
 }
 
 /// A future that panicked. The panic itself has been reported by the panic hook.
-struct Panicked;
+pub(crate) struct Panicked;
 
 /// Runs a future until it returns or panics. Nothing of it is used afterwards.
-async fn caught<T>(mut future: Pin<Box<impl Future<Output = T>>>) -> Result<T, Panicked> {
+pub(crate) async fn caught<T>(
+    mut future: Pin<Box<impl Future<Output = T>>>,
+) -> Result<T, Panicked> {
     std::future::poll_fn(|cx| {
         match std::panic::catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(cx))) {
             Ok(Poll::Pending) => Poll::Pending,

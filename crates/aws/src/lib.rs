@@ -9,6 +9,7 @@
 //! access       the door: who makes the request, and whether he may
 //!    │
 //! sqs          its actions, rules, errors
+//! sns          the same for topics
 //! iam_call     the same for iam and sts, which have one way in
 //!    │
 //! protocol     how requests, responses and errors go over the wire, whatever service is asked
@@ -37,6 +38,7 @@ mod protocol;
 mod request_figures;
 mod server;
 mod shape;
+mod sns;
 mod sqs;
 mod sts;
 
@@ -46,6 +48,7 @@ pub use self::hex::hex;
 pub use self::protocol::ResponseClass;
 pub use self::request_figures::ActionCounts;
 pub use self::server::{LIMITS, Server, ServerHandle};
+pub use self::sns::{TopicCounters, TopicCounts};
 pub use self::sqs::{
     Attribute, CodecError, Value, queue_permission, queue_permissions, stored_attributes,
 };

@@ -80,7 +80,7 @@ fn visit_principals(
 }
 
 /// A value that stands alone counts as a list of one.
-fn one_or_more(value: Option<&mut Value>) -> &mut [Value] {
+pub(crate) fn one_or_more(value: Option<&mut Value>) -> &mut [Value] {
     match value {
         Some(Value::Array(values)) => values,
         Some(value) => std::slice::from_mut(value),

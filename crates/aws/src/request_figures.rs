@@ -10,13 +10,17 @@ use squorum_types::measure::{Counter, DurationCounts, DurationHistogram};
 use tokio::time::Instant;
 
 use crate::protocol::ResponseClass;
+use crate::sns;
 use crate::sqs::Action;
+
+/// Where the actions of SNS begin.
+const FIRST_OF_SNS: usize = Action::ALL.len() + 1;
 
 /// The counters of a server.
 #[derive(Debug)]
 pub(crate) struct RequestFigures {
-    /// In the order of [`Action::ALL`], then one for requests that name no action.
-    actions: [ActionFigures; Action::ALL.len() + 1],
+    /// In the order of [`Action::ALL`], then one for requests that name no action, then those of SNS.
+    actions: [ActionFigures; FIRST_OF_SNS + sns::Action::ALL.len()],
 }
 
 #[derive(Debug, Default)]
@@ -29,7 +33,7 @@ struct ActionFigures {
 /// A reading of what one action's requests came to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionCounts {
-    /// `unknown` stands for requests that name no action.
+    /// `unknown` stands for requests that name no action. Those of SNS begin with `sns:`.
     pub action: &'static str,
     /// The number of responses of each class that occurred.
     pub responses: Vec<(ResponseClass, u64)>,
@@ -57,7 +61,10 @@ impl RequestFigures {
     /// The actions that were asked for.
     pub(crate) fn read(&self) -> Vec<ActionCounts> {
         let names = Action::ALL.iter().map(|action| action.as_str());
-        let actions = names.chain(["unknown"]).zip(&self.actions);
+        let actions = names
+            .chain(["unknown"])
+            .chain(sns::Action::ALL.map(sns::Action::qualified))
+            .zip(&self.actions);
         let counts = actions.map(|(action, figures)| ActionCounts {
             action,
             responses: figures.responses(),
@@ -90,6 +97,10 @@ impl OpenRequest {
     /// Notes the action of a request that names it only in its body.
     pub(crate) fn asks_for(&mut self, action: Action) {
         self.slot = action as usize;
+    }
+
+    pub(crate) fn asks_for_topic(&mut self, action: sns::Action) {
+        self.slot = FIRST_OF_SNS + action as usize;
     }
 
     /// The request's body has arrived: its time begins.

@@ -21,6 +21,7 @@ use crate::date_header::DateHeader;
 use crate::front_end::{From, FrontEnd, refusal};
 use crate::protocol::{self, protocol_of};
 use crate::request_figures::{ActionCounts, OpenRequest, RequestFigures};
+use crate::sns::{Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
@@ -58,6 +59,7 @@ pub struct Server<S> {
 pub struct ServerHandle {
     http: squorum_http::ServerHandle,
     requests: Arc<RequestFigures>,
+    sns: Arc<Sns>,
 }
 
 impl ServerHandle {
@@ -74,6 +76,11 @@ impl ServerHandle {
     /// What clients have asked for so far, by action.
     pub fn requests(&self) -> Vec<ActionCounts> {
         self.requests.read()
+    }
+
+    /// What was published through this server, and what became of it.
+    pub fn topics(&self) -> TopicCounters {
+        self.sns.figures.read()
     }
 }
 
@@ -102,6 +109,7 @@ impl<S: Backend> Server<S> {
         ServerHandle {
             http: self.http.handle(),
             requests: Arc::clone(&self.handler.requests),
+            sns: Arc::clone(&self.handler.front_end.sns),
         }
     }
 

@@ -22,7 +22,7 @@ use super::{AccessError, Denial, Requester};
 /// Judges requests. One for all ports of a node.
 #[derive(Debug)]
 pub struct Gate {
-    queue_policies: QueuePolicies,
+    pub(super) queue_policies: QueuePolicies,
     /// Where a cluster that takes anybody notes who would be refused.
     pub(super) refusals: Arc<Refusals>,
     nobody: Credential,
@@ -53,6 +53,8 @@ pub struct Demand<'a> {
     pub policy: Option<&'a Policy>,
     pub(crate) tags: RequestTags<'a>,
     pub(crate) resource_tags: &'a (dyn Fn() -> QueueTags + Sync),
+    /// Keys of the service that conditions may name, in lower case.
+    pub(crate) service_keys: &'a [(&'a str, &'a str)],
 }
 
 impl<'a> Demand<'a> {
@@ -66,6 +68,7 @@ impl<'a> Demand<'a> {
             policy: None,
             tags: RequestTags::None,
             resource_tags: &QueueTags::new,
+            service_keys: &[],
         }
     }
 }
@@ -241,6 +244,7 @@ impl Gate {
             policy: policy.as_deref(),
             tags,
             resource_tags: &|| read.get_or_init(known_tags).clone().unwrap_or_default(),
+            service_keys: &[],
         };
         let verdict = self.authorize(requester, demand, queue);
         // A Deny may depend on a tag that could not be read.
@@ -303,6 +307,7 @@ fn keys<'a>(requester: &'a Requester, demand: &Demand<'a>) -> RequestKeys<'a> {
         region: demand.region,
         tags: demand.tags,
         resource_tags: demand.resource_tags,
+        service_keys: demand.service_keys,
     }
 }
 

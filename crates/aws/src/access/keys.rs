@@ -24,6 +24,7 @@ pub(crate) struct RequestKeys<'a> {
     pub(crate) tags: RequestTags<'a>,
     /// Of the queue; asked only by policies that name them.
     pub(crate) resource_tags: &'a (dyn Fn() -> QueueTags + Sync),
+    pub(crate) service_keys: &'a [(&'a str, &'a str)],
 }
 
 impl<'a> RequestKeys<'a> {
@@ -34,13 +35,17 @@ impl<'a> RequestKeys<'a> {
             region,
             tags: RequestTags::None,
             resource_tags: &QueueTags::new,
+            service_keys: &[],
         }
     }
 }
 
 impl Keys for RequestKeys<'_> {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
-        let name = name.strip_prefix("aws:")?;
+        let Some(name) = name.strip_prefix("aws:") else {
+            let (_, value) = self.service_keys.iter().find(|(key, _)| *key == name)?;
+            return Some(KeyValue::One(Cow::from(*value)));
+        };
         let origin = &self.requester.origin;
         let address = || Some(Cow::from(origin.address.to_string()));
         let value = match name {

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! gate            finds out who makes a request, and judges what he asks for
+//! delivery        whether a queue takes a topic's messages
 //!    │
 //! requester       who he is, as far as that was verified
 //! keys            what conditions of policies may ask of his request
@@ -10,6 +11,7 @@
 //! error           refusals in AWS's words
 //! ```
 
+mod delivery;
 mod error;
 mod gate;
 mod keys;

@@ -135,7 +135,7 @@ impl Response {
     }
 
     /// An error whose body has been written.
-    pub(super) fn failure(fault: &Fault, content_type: HeaderValue, body: Bytes) -> Response {
+    pub(crate) fn failure(fault: &Fault, content_type: HeaderValue, body: Bytes) -> Response {
         Response {
             status: fault.status,
             class: fault.class,

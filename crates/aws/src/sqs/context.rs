@@ -11,7 +11,7 @@ use super::error::ApiError;
 use super::generated::Action;
 use crate::access::{Gate, Knock, RequestTags, Requester};
 use crate::shape::Text;
-use crate::sqs::message_attributes::is_trace_header;
+use crate::sqs::message_attributes::trace_header_of;
 use crate::sqs::validation::QueueAddress;
 
 #[derive(Debug)]
@@ -130,7 +130,6 @@ impl<S: Backend> Context<'_, S> {
 
     /// The trace header of the request itself, if it can be kept.
     pub(crate) fn trace_header(&self) -> Option<&str> {
-        let value = self.knock.head.headers.get("x-amzn-trace-id")?;
-        value.to_str().ok().filter(|text| is_trace_header(text))
+        trace_header_of(self.knock.head)
     }
 }

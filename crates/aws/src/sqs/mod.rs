@@ -28,6 +28,7 @@ pub(crate) use self::generated::Action;
 pub use self::message_attributes::{Attribute, CodecError, Value, stored_attributes};
 pub use self::permission::{queue_permission, queue_permissions};
 pub(crate) use self::request::{action_of, of_query};
+pub(crate) use self::validation::{has_only_valid_characters, is_identifier};
 use crate::protocol::query::Namespace;
 
 pub(crate) const NAMESPACE: Namespace = Namespace("http://queue.amazonaws.com/doc/2012-11-05/");

@@ -7,6 +7,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use squorum_identities::testing::{HasIdentities, InMemory};
+use squorum_identities::{Change, ChangeError, Identities};
+use squorum_topics::{Publish, Topics, notification};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
     Messages, MoveFailure, MoveStatus, MoveTask, MoveTasks, Page, PendingReceive, QueueCounters,
@@ -15,7 +17,7 @@ use squorum_types::service::{
 };
 use squorum_types::{
     AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, PermissionRefusal,
-    QueueId, QueueName, QueueTags, Timestamp,
+    QueueArn, QueueId, QueueName, QueueTags, Timestamp,
 };
 use tokio::sync::Notify;
 
@@ -376,6 +378,39 @@ impl Default for Fake {
 impl HasIdentities for Fake {
     fn identities(&self) -> &InMemory {
         &self.identities
+    }
+}
+
+impl Topics for Fake {
+    async fn catch_up(&self) -> Result<(), ServiceError> {
+        self.state().failure.take().map_or(Ok(()), Err)
+    }
+
+    async fn change_topics(&self, change: Change) -> Result<(), ChangeError> {
+        self.change(change).await
+    }
+
+    async fn recipient(&self, arn: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
+        let state = self.state();
+        let mut queues = state.queues.values().map(|queue| &queue.info);
+        queues
+            .find(|info| info.arn() == *arn)
+            .cloned()
+            .ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    async fn publish(
+        &self,
+        _: &Caller,
+        publish: Authorized<Publish>,
+    ) -> Result<Vec<SentMessage>, ServiceError> {
+        let sent = publish.publications.iter().map(|publication| SentMessage {
+            id: publication.id,
+            sequence_number: publication
+                .deduplication_hash
+                .and(notification::sequence_number(1)),
+        });
+        Ok(sent.collect())
     }
 }
 

@@ -26,7 +26,7 @@ use serde_json::Value;
 pub(crate) use self::layout::{Layout, Member};
 pub(crate) use self::parameters::{Parameter, names_action};
 pub(crate) use self::reader::to_json;
-pub(crate) use self::xml::Namespace;
+pub(crate) use self::xml::{Namespace, escape};
 use super::{Fault, Response, Unwritable};
 
 /// How responses are written.

@@ -22,6 +22,12 @@ pub(crate) enum Shape {
         element: &'static Shape,
         count_max: usize,
     },
+    /// `name.entry.1.key_name` with `name.entry.1.value_name`, …
+    Map {
+        key_name: &'static str,
+        value_name: &'static str,
+        value: &'static Shape,
+    },
     Structure(&'static [Field]),
 }
 
@@ -57,6 +63,18 @@ pub(crate) const fn text(least: usize, most: usize, pattern: Pattern) -> Shape {
 
 pub(crate) const fn list(element: &'static Shape, count_max: usize) -> Shape {
     Shape::List { element, count_max }
+}
+
+pub(crate) const fn map(
+    key_name: &'static str,
+    value_name: &'static str,
+    value: &'static Shape,
+) -> Shape {
+    Shape::Map {
+        key_name,
+        value_name,
+        value,
+    }
 }
 
 /// The JSON of a request, or what is wrong with it in AWS's words. What the model does not know is left out.
@@ -130,6 +148,24 @@ fn read_value(
                 read_value(element, given, &place, violations)
             });
             Some(elements.collect())
+        }
+        Shape::Map {
+            key_name,
+            value_name,
+            value,
+        } => {
+            let absent = Parameter {
+                value: Some(String::new()),
+                ..Parameter::default()
+            };
+            let entries = given.parts.get("entry").unwrap_or(given).elements();
+            let entries = entries.into_iter().filter_map(|entry| {
+                let key = entry.text(key_name).unwrap_or_default();
+                let given = entry.parts.get(*value_name).unwrap_or(&absent);
+                let place = format!("{place}.{key}.member");
+                Some((key, read_value(value, given, &place, violations)?))
+            });
+            Some(entries.collect())
         }
         Shape::Structure(fields) => {
             let place = format!("{place}.");

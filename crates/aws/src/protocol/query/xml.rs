@@ -134,7 +134,7 @@ fn write_into(out: &mut String, text: std::fmt::Arguments<'_>) {
 /// Escapes quotes and carriage returns too, as AWS does within texts: a parser would turn a carriage
 /// return into a line feed. XML has no way to write other control characters, which an error may
 /// repeat.
-fn escape(out: &mut String, text: &str) {
+pub(crate) fn escape(out: &mut String, text: &str) {
     let is_plain = |c: char| c >= ' ' || c == '\t' || c == '\n';
     let is_special = |c: char| matches!(c, '&' | '<' | '>' | '"' | '\u{fffe}' | '\u{ffff}');
     let mut rest = text;

@@ -13,8 +13,8 @@ pub(crate) use self::deliver_at::{DELIVER_AT, deliver_at_of};
 pub(crate) use self::digest::{digest_attributes, digest_body};
 pub(crate) use self::filter::Filter;
 pub(crate) use self::rules::{
-    MessageAttributeError, bytes_of, check_attributes, check_system_attributes, is_trace_header,
-    kept_trace_header,
+    MessageAttributeError, bytes_of, check_attributes, check_system_attributes, digits_of_number,
+    kept_trace_header, trace_header_of,
 };
 
 /// A checked attribute. `Number` is a text.

@@ -1,5 +1,6 @@
 //! What a message attribute may be.
 
+use http::request::Parts;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
 
 use super::{Attribute, Value};
@@ -242,7 +243,7 @@ fn empty_value(name: &str, value: &MessageAttributeValue<'_>) -> MessageAttribut
 }
 
 /// The digits of a decimal number with sign, point and exponent; `None` if the text is none.
-fn digits_of_number(text: &str) -> Option<usize> {
+pub(crate) fn digits_of_number(text: &str) -> Option<usize> {
     let text = text.strip_prefix(['+', '-']).unwrap_or(text);
     let (mantissa, exponent) = match text.split_once(['e', 'E']) {
         Some((mantissa, exponent)) => (mantissa, Some(exponent)),
@@ -292,8 +293,14 @@ pub(crate) fn kept_trace_header(attribute: Attribute<'_>) -> Option<&str> {
     }
 }
 
+/// The trace header of a request itself.
+pub(crate) fn trace_header_of(head: &Parts) -> Option<&str> {
+    let value = head.headers.get("x-amzn-trace-id")?;
+    value.to_str().ok().filter(|text| is_trace_header(text))
+}
+
 /// Whether a text can be kept as `AWSTraceHeader`: fields like `Root=1-…;Sampled=1`.
-pub(crate) fn is_trace_header(text: &str) -> bool {
+fn is_trace_header(text: &str) -> bool {
     let has_root = text.split(';').any(|field| field.starts_with("Root="));
     has_root && text.len() <= TRACE_HEADER_BYTES_MAX && has_only_valid_characters(text)
 }

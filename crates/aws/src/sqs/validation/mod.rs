@@ -23,4 +23,4 @@ pub(crate) use self::range::{
 };
 pub(crate) use self::redrive::named_redrive;
 pub(crate) use self::tags::{check_tag_keys, check_tags};
-pub(crate) use self::text::{check_identifier, has_only_valid_characters};
+pub(crate) use self::text::{check_identifier, has_only_valid_characters, is_identifier};

@@ -23,15 +23,19 @@ pub(crate) fn first_invalid_character(text: &str) -> Option<char> {
     }
 }
 
-/// Checks an id of a message group, a deduplication or a receive attempt: 1 to 128 letters, digits
-/// and punctuation characters.
+/// Whether a text can be the id of a message group, a deduplication or a receive attempt: 1 to 128
+/// letters, digits and punctuation characters.
+pub(crate) fn is_identifier(text: &str) -> bool {
+    (1..=FIFO_ID_BYTES_MAX).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
 pub(crate) fn check_identifier(
     text: &str,
     parameter: &'static str,
     reason: &'static str,
 ) -> Result<(), ApiError> {
-    let length = (1..=FIFO_ID_BYTES_MAX).contains(&text.len());
-    if length && text.bytes().all(|byte| byte.is_ascii_graphic()) {
+    if is_identifier(text) {
         Ok(())
     } else {
         Err(ApiError::invalid(text, parameter, reason))

@@ -1,0 +1,192 @@
+//! Publish and PublishBatch.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::Deserialize;
+use squorum_iam::Authorized;
+use squorum_topics::Publish;
+use squorum_types::limits::{BATCH_ENTRIES_MAX, BATCH_ENTRY_ID_BYTES_MAX};
+use squorum_types::service::SentMessage;
+
+use super::Answer;
+use crate::backend::Backend;
+use crate::protocol::echo;
+use crate::sns::catalog::Audience;
+use crate::sns::error::{SnsError, invalid};
+use crate::sns::validation::message::{Checked, Given};
+use crate::sns::xml::{Members, list, text};
+use crate::sns::{Action, Call};
+use crate::sqs::message_attributes::trace_header_of;
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct Request {
+    topic_arn: Option<String>,
+    target_arn: Option<String>,
+    phone_number: Option<String>,
+    #[serde(flatten)]
+    message: Given,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct BatchRequest {
+    topic_arn: String,
+    #[serde(rename = "PublishBatchRequestEntries")]
+    entries: Vec<Entry>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Entry {
+    id: String,
+    #[serde(flatten)]
+    message: Given,
+}
+
+pub(super) async fn one(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+    let audience = audience(call, target(&request)?).await?;
+    request.message.check_subject()?;
+    let message = check(call, &audience, request.message)?;
+    if message.size_bytes > audience.topic.message_bytes_max() {
+        return Err(invalid("Message too long"));
+    }
+    let sent = publish(call, audience, vec![message]).await?;
+    Ok(sent.iter().flat_map(shown).collect())
+}
+
+pub(super) async fn batch(call: &Call<'_, impl Backend>, request: BatchRequest) -> Answer {
+    let audience = audience(call, &request.topic_arn).await?;
+    check_ids(&request.entries)?;
+    let (mut failed, mut ids, mut messages, mut bytes) = (Vec::new(), Vec::new(), Vec::new(), 0);
+    for Entry { id, message } in request.entries {
+        let subject = message.check_subject();
+        let message = check(call, &audience, message)?;
+        bytes += message.size_bytes;
+        if let Err(error) = subject {
+            let code = error.fault().query_code;
+            failed.push(vec![
+                text("Code", code),
+                text("SenderFault", true),
+                text("Id", id),
+                text("Message", error),
+            ]);
+        } else {
+            ids.push(text("Id", id));
+            messages.push(message);
+        }
+    }
+    if bytes > audience.topic.message_bytes_max() {
+        return Err(SnsError::BatchTooLong);
+    }
+    let sent = publish(call, audience, messages).await?;
+    let successful = sent
+        .iter()
+        .zip(ids)
+        .map(|(sent, id)| shown(sent).into_iter().chain([id]).collect());
+    Ok(vec![list("Failed", failed), list("Successful", successful)])
+}
+
+fn target(request: &Request) -> Result<&str, SnsError> {
+    match (
+        &request.topic_arn,
+        &request.target_arn,
+        &request.phone_number,
+    ) {
+        (_, _, Some(number)) => Err(invalid(format_args!(
+            "PhoneNumber Reason: {number} is not valid to publish to"
+        ))),
+        (_, Some(arn), _) if arn.contains(":endpoint/") => Err(invalid(
+            "TargetArn Reason: No endpoint found for the target arn specified",
+        )),
+        (Some(arn), _, _) | (_, Some(arn), _) => Ok(arn),
+        _ => Err(invalid(
+            "TopicArn or TargetArn Reason: no value for required parameter",
+        )),
+    }
+}
+
+async fn audience(
+    call: &Call<'_, impl Backend>,
+    arn: &str,
+) -> Result<Authorized<Arc<Audience>>, SnsError> {
+    let arn = call.topic_arn(arn)?;
+    let found = call.sns.catalog.audience(call.service, &arn).await?;
+    let allowed = call.authorize(
+        &arn,
+        found.as_ref().map(|it| &it.topic),
+        Action::Publish.into(),
+    )?;
+    let found = found.ok_or(SnsError::NotFound("Topic"))?;
+    Ok(allowed.map(|()| found))
+}
+
+fn check(
+    call: &Call<'_, impl Backend>,
+    audience: &Audience,
+    message: Given,
+) -> Result<Checked, SnsError> {
+    let trace_header = trace_header_of(call.head).unwrap_or_default();
+    message.check(&audience.topic, call.new_id(), trace_header)
+}
+
+fn check_ids(entries: &[Entry]) -> Result<(), SnsError> {
+    let ids = BTreeSet::from_iter(entries.iter().map(|entry| &entry.id));
+    match entries.len() {
+        0 => return Err(SnsError::EmptyBatch),
+        count if count > BATCH_ENTRIES_MAX => return Err(SnsError::TooManyEntries),
+        count if count > ids.len() => return Err(SnsError::IdsNotDistinct),
+        _ => {}
+    }
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
+    for id in ids {
+        let fault = match id.len() {
+            length if length > BATCH_ENTRY_ID_BYTES_MAX => "is too long",
+            1.. if id.bytes().all(is_allowed) => continue,
+            _ => "contains an impermissible character",
+        };
+        return Err(SnsError::EntryId {
+            fault,
+            id: echo(id),
+        });
+    }
+    Ok(())
+}
+
+async fn publish(
+    call: &Call<'_, impl Backend>,
+    audience: Authorized<Arc<Audience>>,
+    messages: Vec<Checked>,
+) -> Result<Vec<SentMessage>, SnsError> {
+    let (mut publications, mut fates) = (Vec::new(), Vec::new());
+    for mut message in messages {
+        fates.push((
+            message.publication.id,
+            call.address(&audience, &mut message).await?,
+        ));
+        publications.push(message.publication);
+    }
+    let publish = audience.clone().map(|it| Publish {
+        topic_id: it.topic.id(),
+        publications,
+    });
+    let sent = call.service.publish(call.caller, publish).await?;
+    for ((id, fate), sent) in fates.iter().zip(&sent) {
+        // A duplicate is answered with the first message's id.
+        if *id == sent.id {
+            call.note(&audience.topic.arn, fate);
+        }
+    }
+    Ok(sent)
+}
+
+fn shown(sent: &SentMessage) -> Members {
+    let number = sent
+        .sequence_number
+        .map(|number| text("SequenceNumber", number));
+    number
+        .into_iter()
+        .chain([text("MessageId", sent.id)])
+        .collect()
+}

@@ -1,0 +1,106 @@
+//! Tags of topics.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use squorum_types::limits::TAGS_MAX;
+
+use super::Answer;
+use crate::access::RequestTags;
+use crate::backend::Backend;
+use crate::sns::call::Wish;
+use crate::sns::error::{SnsError, invalid};
+use crate::sns::topic::Topic;
+use crate::sns::xml::{self, text};
+use crate::sns::{Action, Call};
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+pub(super) struct Request {
+    resource_arn: String,
+    tags: Vec<Tag>,
+    tag_keys: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct Tag {
+    key: String,
+    value: String,
+}
+
+pub(super) async fn tag(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+    let pairs = pairs(&request.tags);
+    let wish = Wish {
+        tags: RequestTags::Given(&pairs),
+        ..Action::TagResource.into()
+    };
+    let edit = |topic: &mut Topic| add(call, topic, &request.tags);
+    call.edit(&request.resource_arn, wish, edit)
+        .await
+        .map_err(of_resource)
+}
+
+pub(super) async fn untag(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+    let keys: Vec<_> = request.tag_keys.iter().map(String::as_str).collect();
+    let wish = Wish {
+        tags: RequestTags::Removed(&keys),
+        ..Action::UntagResource.into()
+    };
+    let edit = |topic: &mut Topic| {
+        topic
+            .record
+            .value
+            .tags
+            .retain(|key, _| !request.tag_keys.contains(key));
+        Ok(())
+    };
+    call.edit(&request.resource_arn, wish, edit)
+        .await
+        .map_err(of_resource)
+}
+
+pub(super) fn list(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
+    let topic = call
+        .topic(&request.resource_arn, Action::ListTagsForResource)
+        .map_err(of_resource)?;
+    let tags = topic.record.value.tags.into_iter();
+    Ok(vec![xml::list(
+        "Tags",
+        tags.map(|(key, value)| vec![text("Key", key), text("Value", value)]),
+    )])
+}
+
+pub(super) fn pairs(tags: &[Tag]) -> Vec<(&str, &str)> {
+    tags.iter().map(|tag| (&*tag.key, &*tag.value)).collect()
+}
+
+pub(super) fn add(
+    call: &Call<'_, impl Backend>,
+    topic: &mut Topic,
+    given: &[Tag],
+) -> Result<(), SnsError> {
+    if BTreeSet::from_iter(given.iter().map(|tag| &tag.key)).len() < given.len() {
+        return Err(invalid("Duplicated keys are not allowed."));
+    }
+    let tags = &mut topic.record.value.tags;
+    tags.extend(given.iter().map(|tag| (tag.key.clone(), tag.value.clone())));
+    if tags.len() > TAGS_MAX {
+        return Err(SnsError::TooManyTags);
+    }
+    // Conditions of policies ignore the case of keys, and would see one of two such tags.
+    let distinct = BTreeSet::from_iter(tags.keys().map(|key| key.to_ascii_lowercase()));
+    if call.requester.is_judged() && distinct.len() < tags.len() {
+        return Err(invalid(
+            "Tag keys of a topic must differ in more than their case.",
+        ));
+    }
+    Ok(())
+}
+
+fn of_resource(error: SnsError) -> SnsError {
+    match error {
+        SnsError::NotFound(_) => SnsError::ResourceNotFound,
+        other => other,
+    }
+}

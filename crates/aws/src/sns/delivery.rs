@@ -1,0 +1,172 @@
+//! Which queues get a message. All of it is decided before anything is proposed.
+
+use std::sync::{Arc, OnceLock};
+
+use squorum_iam::Authorized;
+use squorum_proto::topic::Notification;
+use squorum_topics::{Filterable, Recipient, SubscriptionId, TopicArn, notification};
+use squorum_types::QueueArn;
+use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
+use thiserror::Error;
+
+use super::Call;
+use super::catalog::{Audience, Subscriber};
+use super::error::SnsError;
+use super::figures::TopicCounts;
+use super::topic::Topic;
+use super::validation::message::Checked;
+use crate::access::AccessError;
+use crate::backend::Backend;
+use crate::sqs::has_only_valid_characters;
+
+/// Why a queue does not get a message. Nothing is tried again, as on AWS.
+#[derive(Clone, Copy, Debug, Error)]
+pub(super) enum Obstacle {
+    #[error("the queue does not exist")]
+    NoQueue,
+    #[error("the queue's policy does not let the topic send")]
+    Forbidden,
+    #[error("the key service refuses the queue's key")]
+    KeyRefused,
+    #[error("the message is longer than the queue allows")]
+    TooLong,
+    #[error("the message has more than 10 attributes, or characters that queues do not take")]
+    Content,
+}
+
+/// What becomes of one message.
+#[derive(Debug, Default)]
+pub(super) struct Fate {
+    counts: TopicCounts,
+    last_dropped: Option<(QueueArn, Obstacle)>,
+}
+
+impl<S: Backend> Call<'_, S> {
+    /// Gives the message its recipients, and its signature if any of them sees it.
+    pub(super) async fn address(
+        &self,
+        audience: &Audience,
+        message: &mut Checked,
+    ) -> Result<Fate, SnsError> {
+        let topic = &audience.topic;
+        let takers = takers(&audience.subscribers, &message.publication.notification);
+        let mut fate = Fate::default();
+        fate.counts.published = 1;
+        fate.counts.published_bytes = message.size_bytes as u64;
+        fate.counts.filtered_out = (audience.subscribers.len() - takers.len()) as u64;
+        let mut document_bytes = None;
+        if takers.iter().any(|subscriber| !subscriber.is_raw) {
+            document_bytes = self.complete_document(topic, message).await?;
+        } else {
+            message.publication.notification.attributes.clear();
+        }
+        for subscriber in takers {
+            let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
+            let bytes = if is_raw {
+                message.raw_bytes
+            } else {
+                document_bytes
+            };
+            let mut queue = self.recipient(&topic.arn, &subscriber.queue, bytes).await?;
+            fate.counts.delivered += u64::from(queue.is_ok());
+            if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
+                queue = self
+                    .recipient(&topic.arn, dead_letters, bytes)
+                    .await?
+                    .or(queue);
+                fate.counts.dead_letters += u64::from(queue.is_ok());
+            }
+            match queue {
+                Ok(queue) => message.publication.recipients.push(Recipient {
+                    queue,
+                    subscription,
+                    is_raw,
+                }),
+                Err(obstacle) => {
+                    fate.counts.dropped += 1;
+                    fate.last_dropped = Some((subscriber.queue.clone(), obstacle));
+                }
+            }
+        }
+        Ok(fate)
+    }
+
+    /// Adds what only the JSON document shows. Answers its size, which is the same for all subscriptions;
+    /// `None` if no queue takes it.
+    async fn complete_document(
+        &self,
+        topic: &Topic,
+        message: &mut Checked,
+    ) -> Result<Option<usize>, SnsError> {
+        let (id, stored) = (
+            message.publication.id,
+            &mut message.publication.notification,
+        );
+        stored.published_at_ms = self.service.now().0;
+        stored.base_url = self.base_url.to_owned();
+        if !topic.arn.is_fifo() {
+            let (unsigned, version) = (stored.clone(), topic.signature_version());
+            let signed = self.sns.signing.sign(self.service, move |signer| {
+                notification::sign(&unsigned, id, signer, version)
+            });
+            stored.signature = Some(signed.await?);
+        }
+        let any_seq = u64::from(topic.arn.is_fifo());
+        let document = notification::document(stored, id, any_seq, SubscriptionId::default());
+        Ok(has_only_valid_characters(&document).then_some(document.len()))
+    }
+
+    /// The queue, if it takes a message of this size from the topic.
+    pub(super) async fn recipient(
+        &self,
+        topic: &TopicArn,
+        queue: &QueueArn,
+        bytes: Option<usize>,
+    ) -> Result<Result<Authorized<Arc<QueueInfo>>, Obstacle>, SnsError> {
+        let queue = match self.service.recipient(queue).await {
+            Err(ServiceError::QueueDoesNotExist) => return Ok(Err(Obstacle::NoQueue)),
+            Err(ServiceError::KeyRefused { refusal, .. }) if refusal != KeyRefusal::Throttled => {
+                return Ok(Err(Obstacle::KeyRefused));
+            }
+            found => found?,
+        };
+        let queue = match self
+            .gate
+            .authorize_delivery(self.service, self.requester, topic, queue)
+        {
+            Err(AccessError::Denied(_)) => return Ok(Err(Obstacle::Forbidden)),
+            judged => judged?,
+        };
+        Ok(match bytes {
+            None => Err(Obstacle::Content),
+            Some(bytes) if bytes > queue.attributes.maximum_message_bytes as usize => {
+                Err(Obstacle::TooLong)
+            }
+            Some(_) => Ok(queue),
+        })
+    }
+
+    /// Counts a message that was published. The log tells of drops whenever their number has doubled.
+    pub(super) fn note(&self, topic: &TopicArn, fate: &Fate) {
+        let dropped = self.sns.figures.add(topic, &fate.counts).dropped;
+        if let Some((queue, reason)) = &fate.last_dropped
+            && dropped.checked_ilog2() > (dropped - fate.counts.dropped).checked_ilog2()
+        {
+            tracing::warn!(%topic, %queue, %reason, dropped, "a subscription's message is dropped");
+        }
+    }
+}
+
+/// The subscribers whose filters let a message through.
+fn takers<'a>(subscribers: &'a [Subscriber], message: &Notification) -> Vec<&'a Subscriber> {
+    let (body, attributes) = (OnceLock::new(), OnceLock::new());
+    let takes = |subscriber: &&Subscriber| {
+        subscriber.filter.as_ref().is_none_or(|filter| {
+            filter.takes(match subscriber.filters_body {
+                true => body.get_or_init(|| Filterable::of_body(&message.message)),
+                false => attributes.get_or_init(|| Filterable::of_attributes(&message.attributes)),
+            })
+        })
+    };
+    subscribers.iter().filter(takes).collect()
+}

@@ -1,0 +1,179 @@
+//! Every error that a client can get, in AWS's words.
+
+use std::fmt::Display;
+
+use squorum_identities::{ChangeError, IdentityError};
+use squorum_topics::SigningError;
+use squorum_types::service::{KeyRefusal, ServiceError};
+use thiserror::Error;
+
+use crate::access::AccessError;
+use crate::iam::IamError;
+use crate::protocol::{Fault, ResponseClass, echo};
+
+#[derive(Clone, Debug, Error)]
+pub(super) enum SnsError {
+    #[error("Invalid parameter: {0}")]
+    InvalidParameter(String),
+    /// The same code without those words.
+    #[error("{0}")]
+    Invalid(&'static str),
+    #[error("{0}")]
+    MessageAttribute(String),
+    /// The service's model does not allow the request.
+    #[error("{0}")]
+    Validation(String),
+    #[error("Could not find operation {0} for version 2010-03-31")]
+    UnknownAction(String),
+    #[error("{0} does not exist")]
+    NotFound(&'static str),
+    #[error("Resource does not exist")]
+    ResourceNotFound,
+    #[error("The batch request doesn't contain any entries.")]
+    EmptyBatch,
+    #[error("The batch request contains more entries than permissible.")]
+    TooManyEntries,
+    #[error("Two or more batch entries in the request have the same Id.")]
+    IdsNotDistinct,
+    #[error("The Id of a batch entry in the batch request {fault}: {id}")]
+    EntryId { fault: &'static str, id: String },
+    #[error("The length of all the messages put together is more than the limit.")]
+    BatchTooLong,
+    #[error("Could not complete request: tag quota of per resource exceeded")]
+    TooManyTags,
+    #[error("Could not complete request: subscription quota exceeded")]
+    TooManySubscriptions,
+    #[error("Could not complete request: filter policy quota exceeded")]
+    TooManyFilterPolicies,
+    #[error("{0}")]
+    Forbidden(&'static str),
+    #[error(transparent)]
+    Access(#[from] AccessError),
+    #[error(
+        "Topics need this version on all nodes: finish the update first, by `squorum upgrade finish`"
+    )]
+    UpdateUnfinished,
+    #[error("{0}")]
+    Throttled(String),
+    #[error("We encountered an internal error. Please try again.")]
+    Internal,
+}
+
+/// A reason may repeat what the client sent: it is cut.
+pub(super) fn invalid(reason: impl Display) -> SnsError {
+    SnsError::InvalidParameter(echo(&reason.to_string()))
+}
+
+pub(super) fn internal(error: impl Display) -> SnsError {
+    tracing::error!(%error, "a request of SNS has failed");
+    SnsError::Internal
+}
+
+pub(super) fn throttled() -> SnsError {
+    SnsError::Throttled("Rate exceeded".to_owned())
+}
+
+impl SnsError {
+    /// As CreateTopic and Subscribe say what is wrong with one of their attributes.
+    pub(super) fn among_attributes(self) -> SnsError {
+        match self {
+            SnsError::InvalidParameter(reason) => {
+                invalid(format_args!("Attributes Reason: {reason}"))
+            }
+            other => other,
+        }
+    }
+
+    pub(super) fn fault(&self) -> Fault {
+        use SnsError as E;
+        let (status, code) = match self {
+            E::InvalidParameter(_) | E::Invalid(_) => (400, "InvalidParameter"),
+            E::MessageAttribute(_) => (400, "ParameterValueInvalid"),
+            E::Validation(_) => (400, "ValidationError"),
+            E::UnknownAction(_) => (400, "InvalidAction"),
+            E::EmptyBatch => (400, "EmptyBatchRequest"),
+            E::TooManyEntries => (400, "TooManyEntriesInBatchRequest"),
+            E::IdsNotDistinct => (400, "BatchEntryIdsNotDistinct"),
+            E::EntryId { .. } => (400, "InvalidBatchEntryId"),
+            E::BatchTooLong => (400, "BatchRequestTooLong"),
+            E::TooManyTags => (400, "TagLimitExceeded"),
+            E::UpdateUnfinished => (400, "InvalidState"),
+            E::TooManySubscriptions => (403, "SubscriptionLimitExceeded"),
+            E::TooManyFilterPolicies => (403, "FilterPolicyLimitExceeded"),
+            E::Forbidden(_) | E::Access(AccessError::Denied(_)) => (403, "AuthorizationError"),
+            E::Access(error) => return error.fault(),
+            E::NotFound(_) => (404, "NotFound"),
+            E::ResourceNotFound => (404, "ResourceNotFound"),
+            E::Throttled(_) => (429, "Throttled"),
+            E::Internal => (500, "InternalError"),
+        };
+        Fault {
+            json_type: code,
+            query_code: code,
+            status,
+            class: match status {
+                429 => ResponseClass::Throttled,
+                500 => ResponseClass::Internal,
+                _ => ResponseClass::ClientError,
+            },
+            message: self.to_string(),
+            query_message: None,
+            has_capital_message: false,
+            closes_connection: false,
+        }
+    }
+}
+
+impl From<ServiceError> for SnsError {
+    fn from(error: ServiceError) -> SnsError {
+        use ServiceError as E;
+        match error {
+            E::Throttled
+            | E::KeyRefused {
+                refusal: KeyRefusal::Throttled,
+                ..
+            } => throttled(),
+            E::DiskFull { reason } => SnsError::Throttled(reason),
+            E::Unsupported { reason } => invalid(reason),
+            // A key was refused after its queue was chosen: the next attempt goes round that queue.
+            E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyRefused { .. } => {
+                tracing::debug!(%error, "a request of SNS cannot be served now");
+                AccessError::Unavailable.into()
+            }
+            other => internal(other),
+        }
+    }
+}
+
+impl From<IdentityError> for SnsError {
+    fn from(error: IdentityError) -> SnsError {
+        SnsError::Access(error.into())
+    }
+}
+
+impl From<ChangeError> for SnsError {
+    fn from(error: ChangeError) -> SnsError {
+        match error {
+            ChangeError::Stale => throttled(),
+            ChangeError::NotYet => SnsError::UpdateUnfinished,
+            ChangeError::Identity(error) => error.into(),
+        }
+    }
+}
+
+/// Of a look at the users and roles that a policy names.
+impl From<IamError> for SnsError {
+    fn from(error: IamError) -> SnsError {
+        match error {
+            IamError::Unavailable => AccessError::Unavailable.into(),
+            IamError::Internal => SnsError::Internal,
+            other => invalid(format_args!("Policy Error: {other}")),
+        }
+    }
+}
+
+impl From<SigningError> for SnsError {
+    fn from(error: SigningError) -> SnsError {
+        internal(error)
+    }
+}

@@ -1,0 +1,88 @@
+use squorum_iam::Policy;
+use squorum_identities::{Change, Identities, Record};
+use squorum_proto::topic as proto;
+use squorum_topics::records::{self, SUBSCRIPTIONS_MAX};
+use squorum_topics::{SignatureVersion, TopicArn};
+
+use super::error::SnsError;
+use crate::named_principals;
+
+const MESSAGE_BYTES_DEFAULT: usize = 262_144;
+/// Subscriptions of a FIFO topic, and of one that takes larger messages.
+const FEW_SUBSCRIPTIONS_MAX: usize = 100;
+
+/// A topic's record, and what its attributes mean.
+#[derive(Debug)]
+pub(super) struct Topic {
+    pub(super) arn: TopicArn,
+    pub(super) record: Record<proto::Topic>,
+    /// As it was read; `None` of a topic that is being made.
+    pub(super) policy: Option<Policy>,
+}
+
+impl Topic {
+    pub(super) fn read(
+        records: &impl Identities,
+        arn: &TopicArn,
+    ) -> Result<Option<Topic>, SnsError> {
+        let Some(record) = records.get(&records::topic(&arn.to_string()))? else {
+            return Ok(None);
+        };
+        let mut topic = Topic {
+            arn: arn.clone(),
+            record,
+            policy: None,
+        };
+        topic.policy = Some(Policy::parse_stored(&topic.current_policy(records)?));
+        Ok(Some(topic))
+    }
+
+    /// Writes the topic as it is now, unless it or one of its subscriptions was changed since it was read.
+    pub(super) fn change(&self) -> Change {
+        Change::default().put(&records::topic(&self.record.value.arn), &self.record)
+    }
+
+    pub(super) fn id(&self) -> u128 {
+        let bytes = self.record.value.id.first_chunk().copied();
+        u128::from_be_bytes(bytes.unwrap_or_default())
+    }
+
+    /// Empty if it is not set.
+    pub(super) fn attribute(&self, name: &str) -> &str {
+        self.record
+            .value
+            .attributes
+            .get(name)
+            .map_or("", String::as_str)
+    }
+
+    /// With the unique ids of users and roles that are gone.
+    pub(super) fn current_policy(&self, records: &impl Identities) -> Result<String, SnsError> {
+        let principals = &self.record.value.principals;
+        Ok(named_principals::current(
+            records,
+            self.attribute("Policy"),
+            principals,
+        )?)
+    }
+
+    pub(super) fn message_bytes_max(&self) -> usize {
+        self.attribute("MaximumMessageSize")
+            .parse()
+            .unwrap_or(MESSAGE_BYTES_DEFAULT)
+    }
+
+    pub(super) fn subscriptions_max(&self) -> usize {
+        match self.arn.is_fifo() || self.message_bytes_max() > MESSAGE_BYTES_DEFAULT {
+            true => FEW_SUBSCRIPTIONS_MAX,
+            false => SUBSCRIPTIONS_MAX,
+        }
+    }
+
+    pub(super) fn signature_version(&self) -> SignatureVersion {
+        match self.attribute("SignatureVersion") {
+            "2" => SignatureVersion::Sha256,
+            _ => SignatureVersion::Sha1,
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! A topic's delivery policy. It is about pushes over HTTP, so it is checked, kept and shown, no more.
+
+use std::fmt::Display;
+
+use serde_json::{Value, json};
+
+use crate::sns::error::{SnsError, invalid};
+
+const RETRIES: &str = "defaultHealthyRetryPolicy";
+const OVERRIDES: &str = "disableSubscriptionOverrides";
+
+/// The policy as it is stored and shown.
+pub(super) fn checked(text: &str) -> Result<String, SnsError> {
+    if text.is_empty() {
+        return Ok(String::new());
+    }
+    let mut policy = super::json("DeliveryPolicy", text)?;
+    let mut every_member = defaults();
+    every_member["http"]["defaultThrottlePolicy"] = json!({"maxReceivesPerSecond": 1});
+    check_members(&policy, &every_member, "")?;
+    if let Some(retries) = policy["http"][RETRIES].as_object() {
+        let required = ["numRetries", "minDelayTarget", "maxDelayTarget"];
+        if let Some(name) = required.iter().find(|name| !retries.contains_key(**name)) {
+            return refused(format_args!("http.{RETRIES}.{name} must be specified"));
+        }
+        if retries["minDelayTarget"].as_i64() > retries["maxDelayTarget"].as_i64() {
+            return refused(format_args!(
+                "http.{RETRIES}.minDelayTarget must not exceed maxDelayTarget"
+            ));
+        }
+    }
+    if let Some(Value::Object(http)) = policy.get_mut("http") {
+        http.entry(OVERRIDES).or_insert(false.into());
+    }
+    Ok(policy.to_string())
+}
+
+/// The stored policy with its gaps filled.
+pub(in crate::sns) fn effective(stored: &str) -> String {
+    let mut policy = defaults();
+    overlay(
+        &mut policy,
+        serde_json::from_str(stored).unwrap_or_default(),
+    );
+    policy.to_string()
+}
+
+fn defaults() -> Value {
+    json!({"http": {
+        RETRIES: {
+            "minDelayTarget": 20, "maxDelayTarget": 20, "numRetries": 3, "numMaxDelayRetries": 0,
+            "numNoDelayRetries": 0, "numMinDelayRetries": 0, "backoffFunction": "linear",
+        },
+        OVERRIDES: false,
+        "defaultRequestPolicy": {"headerContentType": "text/plain; charset=UTF-8"},
+    }})
+}
+
+fn overlay(base: &mut Value, given: Value) {
+    match given {
+        Value::Null => {}
+        Value::Object(members) => {
+            for (name, member) in members {
+                overlay(&mut base[name], member);
+            }
+        }
+        value => *base = value,
+    }
+}
+
+/// Checks that an object has the form of `example`. `path` is empty or ends in a dot.
+fn check_members(given: &Value, example: &Value, path: &str) -> Result<(), SnsError> {
+    let Value::Object(members) = given else {
+        return refused(format_args!(
+            "an object is expected at [{}]",
+            path.trim_end_matches('.')
+        ));
+    };
+    for (name, value) in members {
+        let place = format!("{path}{name}");
+        match (&example[name], value) {
+            (Value::Null, _) => return refused(format_args!("Unexpected JSON member: {name}")),
+            (_, Value::Null) | (Value::Bool(_), Value::Bool(_)) => {}
+            (inner @ Value::Object(_), _) => check_members(value, inner, &format!("{place}."))?,
+            (Value::Number(_), _) => check_integer(name, value, &place)?,
+            (Value::String(_), Value::String(text)) => check_text(name, text, &place)?,
+            _ => return refused(format_args!("{place} type mismatch")),
+        }
+    }
+    Ok(())
+}
+
+fn check_integer(name: &str, value: &Value, place: &str) -> Result<(), SnsError> {
+    let (least, most) = match name {
+        "maxReceivesPerSecond" => (1, i64::MAX),
+        "minDelayTarget" | "maxDelayTarget" => (1, 3_600),
+        _ => (0, 100),
+    };
+    match value.as_i64() {
+        Some(number) if number < least => refused(format_args!("{place} must be >= {least}")),
+        Some(number) if number > most => {
+            refused(format_args!("{place} must be less than or equal to {most}"))
+        }
+        Some(_) => Ok(()),
+        None if value.is_string() => refused(format_args!(
+            "{place} type mismatch, expecting integer, received a string"
+        )),
+        None => refused(format_args!("{place} type mismatch, expecting integer")),
+    }
+}
+
+fn check_text(name: &str, text: &str, place: &str) -> Result<(), SnsError> {
+    match (name, text.split(';').next().unwrap_or_default()) {
+        ("backoffFunction", "linear" | "arithmetic" | "geometric" | "exponential")
+        | ("headerContentType", "application/json" | "text/plain") => Ok(()),
+        ("backoffFunction", _) => refused(format_args!(
+            "Invalid JSON member value [{place}]: the value [{text}] is not a valid backoff function"
+        )),
+        _ => refused(
+            "http.defaultRequestPolicy: Content-Type set at the Topic DeliveryPolicy level can only \
+             be application/json or text/plain.",
+        ),
+    }
+}
+
+fn refused<T>(reason: impl Display) -> Result<T, SnsError> {
+    Err(invalid(format_args!("DeliveryPolicy: {reason}")))
+}

@@ -1,0 +1,149 @@
+//! Rules of a message to publish.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+use squorum_proto::topic::Notification;
+use squorum_topics::Publication;
+use squorum_types::{DeduplicationHash, MessageId};
+
+use super::message_attributes::{self, GivenAttribute};
+use crate::hex::hex;
+use crate::sns::error::{SnsError, invalid};
+use crate::sns::topic::Topic;
+use crate::sqs::{has_only_valid_characters, is_identifier};
+
+const SUBJECT_CHARACTERS_MAX: usize = 100;
+
+/// What Publish and an entry of PublishBatch have in common.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(in crate::sns) struct Given {
+    message: String,
+    subject: Option<String>,
+    message_structure: Option<String>,
+    #[serde(default)]
+    message_attributes: BTreeMap<String, GivenAttribute>,
+    message_group_id: Option<String>,
+    message_deduplication_id: Option<String>,
+}
+
+#[derive(Debug)]
+pub(in crate::sns) struct Checked {
+    /// Without recipients.
+    pub(in crate::sns) publication: Publication,
+    /// What the topic's limit applies to.
+    pub(in crate::sns) size_bytes: usize,
+    /// What a queue's limit applies to in a raw delivery; `None` if no queue takes that.
+    pub(in crate::sns) raw_bytes: Option<usize>,
+}
+
+impl Given {
+    /// Apart from the rest, because it fails one entry of a batch alone.
+    pub(in crate::sns) fn check_subject(&self) -> Result<(), SnsError> {
+        let is_valid = |subject: &String| {
+            (1..=SUBJECT_CHARACTERS_MAX).contains(&subject.chars().count())
+                && !subject.contains(char::is_control)
+        };
+        match self.subject.as_ref().is_none_or(is_valid) {
+            true => Ok(()),
+            false => Err(invalid("Subject")),
+        }
+    }
+
+    /// The caller checks the size, because batches answer that differently.
+    pub(in crate::sns) fn check(
+        self,
+        topic: &Topic,
+        id: MessageId,
+        trace_header: &str,
+    ) -> Result<Checked, SnsError> {
+        let for_queues = self.text_for_queues()?;
+        if for_queues.as_ref().unwrap_or(&self.message).is_empty() {
+            return Err(invalid("Empty message"));
+        }
+        let (group_id, deduplication_id) = (self.group_id(topic)?, self.deduplication_id(topic)?);
+        let deduplication_hash = topic.arn.is_fifo().then(|| {
+            let by_group = topic.attribute("FifoThroughputScope") == "MessageGroup";
+            let scope = format!("{:x} {}", topic.id(), if by_group { &group_id } else { "" });
+            DeduplicationHash::new(Some(&scope), &deduplication_id)
+        });
+        let attributes = message_attributes::check(self.message_attributes)?;
+        let size_bytes = self.message.len() + attributes.size_bytes;
+        let message = for_queues.unwrap_or(self.message);
+        let fits_queues = attributes.for_queues.is_some() && has_only_valid_characters(&message);
+        Ok(Checked {
+            size_bytes,
+            raw_bytes: fits_queues.then_some(message.len() + attributes.size_bytes),
+            publication: Publication {
+                id,
+                notification: Notification {
+                    message: message.into(),
+                    topic_arn: topic.record.value.arn.clone(),
+                    subject: self.subject.unwrap_or_default(),
+                    attributes: attributes.for_documents,
+                    ..Notification::default()
+                },
+                attributes: attributes.for_queues.unwrap_or_default(),
+                group_id,
+                deduplication_id,
+                trace_header: trace_header.to_owned(),
+                deduplication_hash,
+                recipients: Vec::new(),
+            },
+        })
+    }
+
+    /// `None` unless the message has a text for each protocol.
+    fn text_for_queues(&self) -> Result<Option<String>, SnsError> {
+        if self.message_structure.as_deref() != Some("json") {
+            return Ok(None);
+        }
+        let texts: Value = serde_json::from_str(&self.message)
+            .map_err(|_| invalid("Message Structure - JSON message body failed to parse"))?;
+        let default = texts["default"].as_str();
+        let default = default
+            .ok_or_else(|| invalid("Message Structure - No default entry in JSON message body"))?;
+        Ok(Some(texts["sqs"].as_str().unwrap_or(default).to_owned()))
+    }
+
+    fn group_id(&self, topic: &Topic) -> Result<String, SnsError> {
+        match &self.message_group_id {
+            Some(id) => identifier("MessageGroupId", id),
+            None if topic.arn.is_fifo() => Err(invalid(
+                "The MessageGroupId parameter is required for FIFO topics",
+            )),
+            None => Ok(String::new()),
+        }
+    }
+
+    fn deduplication_id(&self, topic: &Topic) -> Result<String, SnsError> {
+        match (&self.message_deduplication_id, topic.arn.is_fifo()) {
+            (Some(id), true) => identifier("MessageDeduplicationId", id),
+            (Some(_), false) => Err(invalid(
+                "MessageDeduplicationId Reason: The request includes MessageDeduplicationId \
+                 parameter that is not valid for this topic type",
+            )),
+            (None, true) if topic.attribute("ContentBasedDeduplication") == "true" => {
+                Ok(hex(&Sha256::digest(&self.message)))
+            }
+            (None, true) => Err(invalid(
+                "The topic should either have ContentBasedDeduplication enabled or \
+                 MessageDeduplicationId provided explicitly",
+            )),
+            (None, false) => Ok(String::new()),
+        }
+    }
+}
+
+fn identifier(name: &str, id: &str) -> Result<String, SnsError> {
+    match is_identifier(id) {
+        true => Ok(id.to_owned()),
+        false => Err(invalid(format_args!(
+            "{name} Reason: {name} can only include alphanumeric and punctuation characters. \
+             1 to 128 in length."
+        ))),
+    }
+}

@@ -1,0 +1,138 @@
+//! What a message attribute may be. The rules are nearly those of SQS, the words are not.
+
+use std::collections::BTreeMap;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use serde::Deserialize;
+use squorum_proto::topic::NotificationAttribute;
+use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
+
+use crate::sns::error::SnsError;
+use crate::sqs::message_attributes::{digest_attributes, digits_of_number, encode};
+use crate::sqs::{Attribute, Value, has_only_valid_characters};
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct GivenAttribute {
+    data_type: String,
+    string_value: Option<String>,
+    /// In base64.
+    binary_value: Option<String>,
+}
+
+pub(super) struct Attributes {
+    /// Names, types and values.
+    pub(super) size_bytes: usize,
+    pub(super) for_documents: Vec<NotificationAttribute>,
+    /// As queues store their own; `None` if they would refuse them.
+    pub(super) for_queues: Option<Bytes>,
+}
+
+pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attributes, SnsError> {
+    let (mut for_documents, mut binaries) = (Vec::new(), Vec::new());
+    for (name, attribute) in given {
+        check_name(&name).map_err(SnsError::MessageAttribute)?;
+        binaries.push(check_value(&name, &attribute).map_err(SnsError::MessageAttribute)?);
+        for_documents.push(NotificationAttribute {
+            name,
+            data_type: attribute.data_type,
+            value: attribute
+                .string_value
+                .or(attribute.binary_value)
+                .unwrap_or_default(),
+        });
+    }
+    let plain = for_documents
+        .iter()
+        .zip(&binaries)
+        .map(|(it, binary)| Attribute {
+            name: &it.name,
+            data_type: &it.data_type,
+            value: binary
+                .as_deref()
+                .map_or(Value::Text(&it.value), Value::Binary),
+        });
+    let plain: Vec<_> = plain.collect();
+    let is_valid = |it: &NotificationAttribute| {
+        has_only_valid_characters(&it.data_type) && has_only_valid_characters(&it.value)
+    };
+    let fits_queues = plain.len() <= MESSAGE_ATTRIBUTES_MAX && for_documents.iter().all(is_valid);
+    let size = |it: &Attribute<'_>| it.name.len() + it.data_type.len() + it.value.bytes().len();
+    Ok(Attributes {
+        size_bytes: plain.iter().map(size).sum(),
+        for_queues: fits_queues.then(|| {
+            let digest = digest_attributes(plain.iter().copied());
+            digest
+                .map(|digest| encode(&plain, digest))
+                .unwrap_or_default()
+        }),
+        for_documents,
+    })
+}
+
+fn check_name(name: &str) -> Result<(), String> {
+    let is_allowed = |it: &char| it.is_ascii_alphanumeric() || matches!(it, '-' | '_' | '.');
+    let lower_case = name.to_ascii_lowercase();
+    let reason = if name.is_empty() {
+        "The request must contain non-empty message attribute name."
+    } else if name.len() > MESSAGE_ATTRIBUTE_NAME_BYTES_MAX {
+        "Length of message attribute name must be less than 256 bytes."
+    } else if let Some(character) = name.chars().find(|it| !is_allowed(it)) {
+        &format!(
+            "Invalid non-alphanumeric character '#x{:X}' was found in the message attribute name. \
+             Can only include alphanumeric characters, hyphens, underscores, or dots.",
+            u32::from(character)
+        )
+    } else if name.starts_with('.') {
+        "Invalid message attribute name starting with character '.' was found."
+    } else if name.ends_with('.') {
+        "Invalid message attribute name ending with character '.' was found."
+    } else if name.contains("..") {
+        "Message attribute name can not have successive '.' character."
+    } else if lower_case.starts_with("aws.") || lower_case.starts_with("amazon.") {
+        "Message attribute names starting with 'AWS.' or 'Amazon.' are reserved for use by Amazon."
+    } else {
+        return Ok(());
+    };
+    Err(reason.to_owned())
+}
+
+/// Answers the bytes of a binary value.
+fn check_value(name: &str, attribute: &GivenAttribute) -> Result<Option<Vec<u8>>, String> {
+    let GivenAttribute {
+        data_type,
+        string_value,
+        binary_value,
+    } = attribute;
+    let (kind, label) = data_type.split_once('.').unwrap_or((data_type, "-"));
+    let is_type = !label.is_empty() && data_type.len() <= MESSAGE_ATTRIBUTE_NAME_BYTES_MAX;
+    let (field, value, other) = match kind {
+        "String" | "Number" if is_type => ("String", string_value, binary_value),
+        "Binary" if is_type => ("Binary", binary_value, string_value),
+        _ => {
+            return Err(format!(
+                "The message attribute '{name}' has an invalid message attribute type, the set of \
+                 supported type prefixes is Binary, Number, and String."
+            ));
+        }
+    };
+    match (kind, value.as_deref().unwrap_or_default()) {
+        _ if other.is_some() => Err(format!(
+            "The message attribute '{name}' with type '{kind}' must use field '{field}'."
+        )),
+        (_, "") => Err(format!(
+            "The message attribute '{name}' must contain non-empty message attribute value for \
+             message attribute type '{kind}'."
+        )),
+        ("Number", text) if digits_of_number(text).is_none() => Err(format!(
+            "Could not cast message attribute '{name}' value to number."
+        )),
+        ("Binary", text) => STANDARD
+            .decode(text)
+            .map(Some)
+            .map_err(|_| format!("The message attribute '{name}' is not in base64.")),
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,33 @@
+//! SNS's rules on messages and attributes, as functions without effects.
+
+pub(super) mod delivery_policy;
+pub(super) mod message;
+mod message_attributes;
+pub(super) mod policy;
+pub(super) mod subscription_attributes;
+pub(super) mod topic_attributes;
+
+use super::error::{SnsError, invalid};
+
+fn boolean(name: &str, value: &str) -> Result<bool, SnsError> {
+    let parsed = value.to_ascii_lowercase().parse();
+    parsed.map_err(|_| {
+        invalid(format_args!(
+            "{name}: Invalid value [{value}]. Must be true or false."
+        ))
+    })
+}
+
+fn json(name: &str, text: &str) -> Result<serde_json::Value, SnsError> {
+    serde_json::from_str(text)
+        .map_err(|error| invalid(format_args!("{name}: failed to parse JSON. {error}")))
+}
+
+fn check_length(name: &str, value: &str, bytes_max: usize) -> Result<(), SnsError> {
+    match value.len() <= bytes_max {
+        true => Ok(()),
+        false => Err(invalid(format_args!(
+            "{name}: must be at most {bytes_max} bytes long in UTF-8 encoding"
+        ))),
+    }
+}

@@ -1,0 +1,93 @@
+//! Attributes of subscriptions.
+
+use squorum_proto::topic::Subscription;
+use squorum_topics::{FilterPolicy, TopicArn};
+use squorum_types::{QueueArn, QueueName};
+
+use super::{boolean, check_length, json};
+use crate::sns::error::{SnsError, invalid};
+
+/// Without blanks. The subscription's record has 256 KiB for this and all else.
+const FILTER_POLICY_BYTES_MAX: usize = 250_000;
+const REDRIVE_POLICY_BYTES_MAX: usize = 2_048;
+
+/// The subscription with these attributes set.
+pub(in crate::sns) fn with<'a>(
+    mut subscription: Subscription,
+    topic: &TopicArn,
+    attributes: impl IntoIterator<Item = (&'a String, &'a String)>,
+) -> Result<Subscription, SnsError> {
+    for (name, value) in attributes {
+        match (name.as_str(), value.as_str()) {
+            ("RawMessageDelivery", _) => subscription.is_raw = boolean(name, value)?,
+            ("FilterPolicy", _) => {
+                let policy = FilterPolicy::parse(value).map_err(invalid)?;
+                subscription.filter_policy = policy
+                    .map(|_| FilterPolicy::compact(value))
+                    .unwrap_or_default();
+                check_length(name, &subscription.filter_policy, FILTER_POLICY_BYTES_MAX)?;
+            }
+            ("FilterPolicyScope", "MessageAttributes") => subscription.filters_body = false,
+            ("FilterPolicyScope", "MessageBody") => subscription.filters_body = true,
+            ("FilterPolicyScope", _) => {
+                return Err(invalid(format_args!(
+                    "FilterPolicyScope: Invalid value [{value}]. Please use either MessageBody or \
+                     MessageAttributes"
+                )));
+            }
+            ("RedrivePolicy", _) => {
+                subscription.dead_letter_queue = dead_letter_queue(&subscription, topic, value)?;
+                subscription.redrive_policy.clone_from(value);
+            }
+            ("DeliveryPolicy" | "ReplayPolicy" | "SubscriptionRoleArn", "" | "{}") => {}
+            ("ReplayPolicy", _) => return Err(invalid("ReplayPolicy: Squorum keeps no archives")),
+            ("DeliveryPolicy" | "SubscriptionRoleArn", _) => {
+                return Err(invalid(format_args!(
+                    "{name}: the protocol sqs has no use for it"
+                )));
+            }
+            _ => return Err(invalid("AttributeName")),
+        }
+    }
+    let policy = FilterPolicy::parse(&subscription.filter_policy).map_err(invalid)?;
+    if !subscription.filters_body && policy.is_some_and(|policy| policy.is_nested()) {
+        return Err(invalid(
+            "Filter policy scope MessageAttributes does not support nested filter policy",
+        ));
+    }
+    Ok(subscription)
+}
+
+/// The ARN that a redrive policy names; empty if the policy is.
+fn dead_letter_queue(
+    subscription: &Subscription,
+    topic: &TopicArn,
+    policy: &str,
+) -> Result<String, SnsError> {
+    if policy.is_empty() {
+        return Ok(String::new());
+    }
+    check_length("RedrivePolicy", policy, REDRIVE_POLICY_BYTES_MAX)?;
+    let target = json("RedrivePolicy", policy)?["deadLetterTargetArn"]
+        .as_str()
+        .and_then(QueueArn::parse);
+    let reason = match target {
+        None => "deadLetterTargetArn is an invalid arn",
+        Some(it) if it.region != topic.region => {
+            "deadLetterTargetArn must be in the same region as the subscription"
+        }
+        Some(it) if it.account.as_str() != subscription.owner => {
+            "deadLetterTargetArn must belong to the same account as the subscription"
+        }
+        Some(it)
+            if !it.name.is_fifo() && subscription.endpoint.ends_with(QueueName::FIFO_SUFFIX) =>
+        {
+            "must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic."
+        }
+        Some(it) if it.name.is_fifo() && !topic.is_fifo() => {
+            "must use a standard queue as DLQ for a standard topic."
+        }
+        Some(it) => return Ok(it.to_string()),
+    };
+    Err(invalid(format_args!("RedrivePolicy: {reason}")))
+}
