@@ -106,7 +106,8 @@ pub(crate) fn is_monitoring(head: &Parts) -> bool {
 
 /// What shows the content of messages.
 pub(crate) fn is_peek(head: &Parts) -> bool {
-    head.uri.path().ends_with("/messages")
+    let path = head.uri.path();
+    path.ends_with("/messages") && !path.starts_with("/topics/")
 }
 
 /// Why somebody was not let in, and who he is, if he has proved it.

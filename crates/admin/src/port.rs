@@ -8,6 +8,7 @@
 //! | `/status/queue?name=…` | JSON: where the queue's partitions are; `account`, `region` if need be |
 //! | `/queues`, `/queues/{account}/{name}` | JSON: what queues hold and who uses them; see [`queues`] |
 //! | `/queues/{account}/{name}/messages` | JSON: messages, without receiving them; see [`messages`] |
+//! | `/topics`, `/topics/{account}/{name}` | JSON: topics, and whether their queues get messages; see [`topics`] |
 //! | `POST /nodes` | a change of members: JSON in, JSON out once it is decided; 409 if it cannot be |
 //! | `POST /upgrade` | the end of an update: JSON in, JSON out once it is decided; 409 if it cannot be |
 //! | `/access` | JSON: who would be refused if the cluster were closed; `POST` prepares and closes it |
@@ -30,7 +31,9 @@ use squorum_http::{BindError, Ingress, Limits, Server};
 use squorum_store::Store;
 
 use crate::handler::RouterHandler;
-use crate::routes::{access, keys, messages, metrics, nodes, policy, queues, status, upgrade};
+use crate::routes::{
+    access, keys, messages, metrics, nodes, policy, queues, status, topics, upgrade,
+};
 use crate::state::AdminState;
 
 /// The port's clients are few and ask seldom. A client that hangs makes room for others, and does not
@@ -75,6 +78,8 @@ impl AdminPort {
             .route("/queues", get(queues::list))
             .route("/queues/{account}/{name}", get(queues::show))
             .route("/queues/{account}/{name}/messages", get(messages::messages))
+            .route("/topics", get(topics::list))
+            .route("/topics/{account}/{name}", get(topics::show))
             .route("/nodes", post(nodes::change))
             .route("/upgrade", post(upgrade::upgrade))
             .route("/access", get(access::report).post(access::change))

@@ -79,6 +79,7 @@ impl<S: Store> AdminState<S> {
             requests: running.as_ref().map(|running| Requests {
                 connections: running.server.connection_count(),
                 actions: running.server.requests(),
+                topics: running.server.topics(),
             }),
         }
     }

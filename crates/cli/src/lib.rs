@@ -7,6 +7,7 @@ pub mod credentials;
 mod exchange;
 mod health;
 mod keys;
+mod look;
 mod node;
 mod owner;
 mod policy;
@@ -15,6 +16,7 @@ mod say;
 mod secure;
 mod status;
 pub mod table;
+mod topic;
 mod upgrade;
 mod user;
 
@@ -34,6 +36,8 @@ pub enum Command {
     Upgrade(upgrade::UpgradeArguments),
     /// Look at queues and their messages.
     Queue(queue::QueueArguments),
+    /// Look at topics, and whether their queues get messages.
+    Topic(topic::TopicArguments),
     /// Give the cluster access keys, and have it judge every request.
     Secure(secure::SecureArguments),
     /// Make users with access keys, change their keys, remove them.
@@ -55,6 +59,7 @@ impl Command {
             Command::Node(arguments) => node::run(arguments),
             Command::Upgrade(arguments) => upgrade::run(arguments),
             Command::Queue(arguments) => queue::run(arguments),
+            Command::Topic(arguments) => topic::run(arguments),
             Command::Secure(arguments) => secure::run(arguments),
             Command::User(arguments) => user::run(arguments),
             Command::Keys(arguments) => keys::run(arguments),

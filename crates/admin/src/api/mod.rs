@@ -8,6 +8,7 @@ pub mod messages;
 mod nodes;
 pub mod policy;
 pub mod queues;
+pub mod topics;
 mod upgrade;
 
 pub use self::location::{PartitionLocation, QueueLocation};

@@ -6,8 +6,8 @@ use squorum_node::{QueueCounts, QueueKey, QueuesByName};
 
 use super::sheet::Sheet;
 
-/// No queue can have this name.
-const OTHERS: &str = "(others)";
+/// No queue or topic can have this name.
+pub(super) const OTHERS: &str = "(others)";
 
 type Counter = (&'static str, &'static str, fn(&QueueCounts) -> u64);
 

@@ -4,6 +4,7 @@
 //! writes them down; hot paths only add to atomics.
 
 mod by_queue;
+mod by_topic;
 mod certificate;
 mod cloud_watch;
 mod format;
@@ -20,7 +21,7 @@ use std::fmt;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::registry::Registry;
-use squorum_aws::ActionCounts;
+use squorum_aws::{ActionCounts, TopicCounters};
 use squorum_node::{Observation, QueuesOverview};
 
 pub(crate) use self::certificate::CertificateFigures;
@@ -52,6 +53,7 @@ pub struct Figures {
 pub struct Requests {
     pub connections: usize,
     pub actions: Vec<ActionCounts>,
+    pub topics: TopicCounters,
 }
 
 /// One scrape's answer.
@@ -105,6 +107,7 @@ impl Collector for Figures {
         }
         if let Some(requests) = &self.requests {
             requests::write(&mut sheet, requests)?;
+            by_topic::write(&mut sheet, &requests.topics)?;
         }
         Ok(())
     }

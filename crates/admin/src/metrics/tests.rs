@@ -102,6 +102,7 @@ fn requests() -> Requests {
     Requests {
         connections: 6,
         actions,
+        topics: Default::default(),
     }
 }
 

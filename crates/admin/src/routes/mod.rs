@@ -10,4 +10,5 @@ pub(crate) mod queues;
 mod request;
 mod response;
 pub(crate) mod status;
+pub(crate) mod topics;
 pub(crate) mod upgrade;

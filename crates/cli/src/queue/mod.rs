@@ -7,21 +7,16 @@ mod peek;
 mod show;
 
 use std::process::ExitCode;
-use std::time::Duration;
 
-use clap::{Args, Subcommand, ValueEnum};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use clap::{Args, Subcommand};
 use squorum_types::{AccountId, Region};
 
 use self::list::ListArguments;
 use self::peek::PeekArguments;
 use self::show::ShowArguments;
-use crate::client::{self, AdminArguments, AskError, escaped};
+use crate::client::escaped;
+use crate::look::{Output, ask, json};
 use crate::say::complain;
-
-/// Longer than the node looks, or waits for a leader.
-const TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Args)]
 pub struct QueueArguments {
@@ -61,12 +56,6 @@ impl QueueNameArguments {
     }
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Output {
-    Table,
-    Json,
-}
-
 pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
     let text = match &arguments.look {
         Look::List(arguments) => list::text(arguments),
@@ -84,18 +73,4 @@ pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
             ExitCode::FAILURE
         }
     }
-}
-
-fn ask<T: DeserializeOwned>(admin: &AdminArguments, path: &str) -> Result<T, AskError> {
-    let answer = client::get(admin, path, TIMEOUT)?;
-    if answer.status != 200 {
-        let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Refused(reason));
-    }
-    serde_json::from_slice(&answer.body).map_err(|error| AskError::Unusable(error.to_string()))
-}
-
-fn json(value: &impl Serialize) -> Result<String, AskError> {
-    let text = serde_json::to_string(value);
-    Ok(text.map_err(|error| AskError::Local(error.to_string()))? + "\n")
 }

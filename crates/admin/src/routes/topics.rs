@@ -1,0 +1,163 @@
+//! `GET /topics?after=ARN` and `GET /topics/{account}/{name}?region=NAME`: topics as JSON.
+
+use std::error::Error;
+
+use axum::extract::{Path, Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Deserialize;
+use squorum_aws::AccessError;
+use squorum_identities::{AccessState, Identities};
+use squorum_proto::topic::{Subscription, Topic};
+use squorum_store::Store;
+use squorum_topics::{TopicArn, Topics, records};
+use squorum_types::service::ServiceError;
+use squorum_types::{AccountId, QueueArn, Region};
+
+use super::response::{json, refusal};
+use crate::api::topics::{
+    ShownSubscription, ShownTopic, ShownTopics, SubscriptionTrouble, TopicSummary,
+};
+use crate::state::{AdminState, Running};
+
+const PAGE_LENGTH: usize = 100;
+
+/// Why this node cannot tell now.
+type Unavailable = Box<dyn Error + Send + Sync>;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ListParameters {
+    after: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ShowParameters {
+    region: Option<String>,
+}
+
+pub(crate) async fn list<S: Store>(
+    State(state): State<AdminState<S>>,
+    Query(parameters): Query<ListParameters>,
+) -> Response {
+    match page(&state, parameters.after.as_deref()).await {
+        Ok(page) => json(&page),
+        Err(error) => refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    }
+}
+
+pub(crate) async fn show<S: Store>(
+    State(state): State<AdminState<S>>,
+    Path((account, name)): Path<(String, String)>,
+    Query(parameters): Query<ShowParameters>,
+) -> Response {
+    let region = Region::parse(parameters.region.as_deref().unwrap_or(Region::DEFAULT));
+    let place = region.zip(AccountId::parse(&account));
+    let Some(arn) = place.and_then(|(region, account)| TopicArn::new(region, account, &name))
+    else {
+        return refusal(
+            StatusCode::BAD_REQUEST,
+            "no topic can have this account, region and name",
+        );
+    };
+    match topic(&state, &arn).await {
+        Ok(Some(topic)) => json(&topic),
+        Ok(None) => refusal(StatusCode::NOT_FOUND, "the topic does not exist"),
+        Err(error) => refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    }
+}
+
+async fn caught_up<S: Store>(state: &AdminState<S>) -> Result<Running<S>, Unavailable> {
+    let running = state.running().ok_or_else(|| state.waits_for())?;
+    running.node.gateway().catch_up().await?;
+    Ok(running)
+}
+
+async fn page<S: Store>(
+    state: &AdminState<S>,
+    after: Option<&str>,
+) -> Result<ShownTopics, Unavailable> {
+    let running = caught_up(state).await?;
+    let (all, after) = (records::topic(""), after.map(records::topic));
+    let found = running
+        .node
+        .gateway()
+        .list_of::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
+    let mut topics = Vec::new();
+    for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
+        let subscriptions = subscriptions(&running, &arn).await?;
+        topics.push(TopicSummary {
+            arn: arn.to_string(),
+            subscriptions: subscriptions.len(),
+            troubled: subscriptions.iter().filter_map(|it| it.trouble).count(),
+        });
+    }
+    let next = found
+        .get(PAGE_LENGTH - 1)
+        .map(|last| last.value.arn.clone());
+    Ok(ShownTopics { topics, next })
+}
+
+async fn topic<S: Store>(
+    state: &AdminState<S>,
+    topic: &TopicArn,
+) -> Result<Option<ShownTopic>, Unavailable> {
+    let (running, arn) = (caught_up(state).await?, topic.to_string());
+    let found = running.node.gateway().read(&records::topic(&arn))?;
+    let subscriptions = subscriptions(&running, topic).await?;
+    Ok(found.map(|_| ShownTopic { arn, subscriptions }))
+}
+
+async fn subscriptions<S: Store>(
+    running: &Running<S>,
+    topic: &TopicArn,
+) -> Result<Vec<ShownSubscription>, Unavailable> {
+    let gateway = &**running.node.gateway();
+    let mut subscriptions = records::subscriptions_of(gateway, topic)?;
+    subscriptions.retain(|it| !records::has_expired(it, gateway.now()));
+    subscriptions.sort_by(|one, other| one.endpoint.cmp(&other.endpoint));
+    let mut shown = Vec::new();
+    for it in subscriptions {
+        let scope = if it.filters_body {
+            "MessageBody"
+        } else {
+            "MessageAttributes"
+        };
+        shown.push(ShownSubscription {
+            trouble: trouble(running, topic, &it).await?,
+            arn: it.arn,
+            queue: it.endpoint,
+            dead_letter_queue: Some(it.dead_letter_queue).filter(|arn| !arn.is_empty()),
+            raw: it.is_raw,
+            filter_scope: (!it.filter_policy.is_empty()).then(|| scope.to_owned()),
+        });
+    }
+    Ok(shown)
+}
+
+async fn trouble<S: Store>(
+    running: &Running<S>,
+    topic: &TopicArn,
+    subscription: &Subscription,
+) -> Result<Option<SubscriptionTrouble>, Unavailable> {
+    if records::is_pending(subscription) {
+        return Ok(Some(SubscriptionTrouble::Unconfirmed));
+    }
+    let gateway = &**running.node.gateway();
+    let queue = QueueArn::parse(&subscription.endpoint).ok_or("a subscription cannot be read")?;
+    let queue = match gateway.recipient(&queue).await {
+        Err(ServiceError::QueueDoesNotExist) => return Ok(Some(SubscriptionTrouble::NoQueue)),
+        Err(ServiceError::KeyRefused { .. } | ServiceError::KeyUnavailable { .. }) => {
+            return Ok(Some(SubscriptionTrouble::NoKey));
+        }
+        found => found?,
+    };
+    let access = gateway.access_now()?;
+    let verdict = running
+        .gate
+        .authorize_delivery_strictly(gateway, access.revision, topic, &queue);
+    let is_forbidden =
+        access.state == AccessState::Closed && matches!(verdict, Err(AccessError::Denied(_)));
+    Ok(is_forbidden.then_some(SubscriptionTrouble::Forbidden))
+}
