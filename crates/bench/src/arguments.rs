@@ -106,6 +106,15 @@ pub struct Arguments {
     #[arg(long)]
     pub high_throughput: bool,
 
+    /// In the mode send, publish to a topic with so many queues. A message of the report is a publish.
+    #[arg(long, value_name = "QUEUES", conflicts_with_all = ["queue", "groups", "batches"],
+          value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    pub fan_out: Option<u16>,
+
+    /// Deliver in envelopes with signatures of this version, instead of raw.
+    #[arg(long, value_name = "VERSION", requires = "fan_out", value_parser = clap::value_parser!(u8).range(1..=2))]
+    pub enveloped: Option<u8>,
+
     /// Messages sent and not yet deleted, at most, in a pipeline.
     #[arg(long, value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub backlog_max: u64,
@@ -201,6 +210,43 @@ impl Arguments {
             let reason = "--high-throughput is for FIFO queues";
             return Err(Error::Argument(reason.to_owned()));
         }
+        self.check(mode)?;
+        let endpoints = self.parsed_endpoints()?;
+        let is_encrypted = endpoints.iter().any(|endpoint| endpoint.is_encrypted);
+        let tls = is_encrypted.then(|| client_config(self.ca.as_deref()));
+        Ok(Workload {
+            mode,
+            endpoints,
+            tls: tls.transpose()?,
+            credentials: self.credentials()?,
+            queue: self.queue.clone(),
+            producers: self.producers_of(mode, groups),
+            consumers: self.consumers_of(mode),
+            batch,
+            size: self.size as usize,
+            rate: self.rate,
+            duration: self.duration,
+            warm_up: self.warm_up,
+            messages: self.messages,
+            groups,
+            high_throughput: self.high_throughput,
+            fan_out: self.fan_out.unwrap_or(0),
+            signature_version: self.enveloped,
+            backlog_max: self.backlog_max,
+            visibility_timeout: self.visibility_timeout,
+            idle: self.idle,
+            linger: self.linger,
+            server_pids: self.server_pids.clone(),
+            tolerates_errors: self.tolerate_errors,
+            shows_progress: !self.json,
+            timeline: self.timeline,
+        })
+    }
+
+    fn check(&self, mode: Mode) -> Result<(), Error> {
+        if self.fan_out.is_some() && mode != Mode::Send {
+            return Err(Error::Argument("--fan-out is for the mode send".to_owned()));
+        }
         if self.rate.is_some_and(|rate| !(0.001..=1e7).contains(&rate)) {
             let reason = "--rate must lie between 0.001 and 10000000";
             return Err(Error::Argument(reason.to_owned()));
@@ -222,34 +268,7 @@ impl Arguments {
             let reason = "--visibility-timeout must be whole seconds from 1s to 12h";
             return Err(Error::Argument(reason.to_owned()));
         }
-        let endpoints = self.parsed_endpoints()?;
-        let is_encrypted = endpoints.iter().any(|endpoint| endpoint.is_encrypted);
-        let tls = is_encrypted.then(|| client_config(self.ca.as_deref()));
-        Ok(Workload {
-            mode,
-            endpoints,
-            tls: tls.transpose()?,
-            credentials: self.credentials()?,
-            queue: self.queue.clone(),
-            producers: self.producers_of(mode, groups),
-            consumers: self.consumers_of(mode),
-            batch,
-            size: self.size as usize,
-            rate: self.rate,
-            duration: self.duration,
-            warm_up: self.warm_up,
-            messages: self.messages,
-            groups,
-            high_throughput: self.high_throughput,
-            backlog_max: self.backlog_max,
-            visibility_timeout: self.visibility_timeout,
-            idle: self.idle,
-            linger: self.linger,
-            server_pids: self.server_pids.clone(),
-            tolerates_errors: self.tolerate_errors,
-            shows_progress: !self.json,
-            timeline: self.timeline,
-        })
+        Ok(())
     }
 
     /// A group has one sender, so that its order is known.

@@ -41,7 +41,7 @@ pub use crate::backend::{Backend, Failure, Outcome, Receiver, Sender};
 pub use crate::error::Error;
 pub use crate::latency::Latency;
 pub use crate::report::Report;
-use crate::sqs::Sqs;
+use crate::sqs::{Sqs, Topic};
 pub use crate::tag::Tag;
 pub use crate::timeline::Timeline;
 pub use crate::workload::Workload;
@@ -49,7 +49,10 @@ pub use crate::workload::Workload;
 /// Measures, prints, and says by the exit code whether every message was accounted for: 1 when a
 /// message was lost, doubled, disordered or damaged, or when a call failed.
 pub fn run(arguments: Arguments) -> Result<ExitCode, Error> {
-    run_on::<Sqs>(arguments)
+    match arguments.fan_out {
+        Some(_) => run_on::<Topic>(arguments),
+        None => run_on::<Sqs>(arguments),
+    }
 }
 
 /// [`run`] on a system that does not speak SQS.
@@ -73,7 +76,10 @@ pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
 
 /// One report for each mode and batch size, in the order given.
 pub fn measure(arguments: Arguments) -> Result<Vec<Report>, Error> {
-    measure_on::<Sqs>(arguments)
+    match arguments.fan_out {
+        Some(_) => measure_on::<Topic>(arguments),
+        None => measure_on::<Sqs>(arguments),
+    }
 }
 
 fn measure_on<B: Backend>(arguments: Arguments) -> Result<Vec<Report>, Error> {

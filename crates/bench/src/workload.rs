@@ -29,6 +29,10 @@ pub struct Workload {
     /// 0 for a standard queue.
     pub(crate) groups: u64,
     pub(crate) high_throughput: bool,
+    /// Queues behind a topic; 0 if there is no topic.
+    pub(crate) fan_out: u16,
+    /// `None` for raw deliveries.
+    pub(crate) signature_version: Option<u8>,
     pub(crate) backlog_max: u64,
     pub visibility_timeout: Duration,
     pub(crate) idle: Option<Duration>,

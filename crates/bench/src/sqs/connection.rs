@@ -16,8 +16,9 @@ use tokio_rustls::rustls::ClientConfig;
 use super::action::Action;
 use super::answer::{Answer, AnswerError, Head};
 use super::endpoint::Endpoint;
-use super::signature::{CONTENT_TYPE, Signer};
+use super::signature::Signer;
 use super::wire::Wire;
+use crate::workload::Workload;
 
 /// Above every server's hold time and the wait of a long poll.
 const CALL_DEADLINE: Duration = Duration::from_secs(30);
@@ -32,6 +33,16 @@ pub(crate) struct Client {
     pub(crate) signer: Option<Signer>,
     /// Whom to trust; `None` if no endpoint is encrypted.
     pub(crate) tls: Option<Arc<ClientConfig>>,
+}
+
+impl Client {
+    pub(crate) fn new(workload: &Workload) -> Rc<Client> {
+        Rc::new(Client {
+            endpoints: workload.endpoints.clone(),
+            signer: workload.credentials.clone().map(Signer::new),
+            tls: workload.tls.clone(),
+        })
+    }
 }
 
 /// Why a call has no answer; its outcome is unknown unless there was no connection.
@@ -120,11 +131,11 @@ impl Connection {
     fn write_request(&mut self, action: Action, body: &[u8]) {
         let endpoint = &self.client.endpoints[self.endpoint];
         let (path, host, target) = (&endpoint.path, &endpoint.host, action.target());
-        let length = body.len();
+        let (content_type, length) = (action.content_type(), body.len());
         self.request.clear();
         write!(
             self.request,
-            "POST {path} HTTP/1.1\r\nHost: {host}\r\nContent-Type: {CONTENT_TYPE}\r\n\
+            "POST {path} HTTP/1.1\r\nHost: {host}\r\nContent-Type: {content_type}\r\n\
              X-Amz-Target: {target}\r\nUser-Agent: {AGENT}\r\nContent-Length: {length}\r\n"
         )
         .expect("writing to memory cannot fail");

@@ -11,6 +11,7 @@ mod receiver;
 mod scan;
 mod send_request;
 mod signature;
+mod topic;
 mod wire;
 
 use std::rc::Rc;
@@ -20,7 +21,7 @@ pub(crate) use self::endpoint::Endpoint;
 use self::receiver::SqsReceiver;
 use self::send_request::SendRequest;
 pub(crate) use self::signature::Credentials;
-use self::signature::Signer;
+pub(crate) use self::topic::Topic;
 use crate::backend::{Backend, Outcome, Sender};
 use crate::error::Error;
 use crate::tag::Tag;
@@ -36,11 +37,7 @@ impl Backend for Sqs {
     type Receiver = SqsReceiver;
 
     async fn open(workload: &Workload, queue: &str) -> Result<Sqs, Error> {
-        let client = Rc::new(Client {
-            endpoints: workload.endpoints.clone(),
-            signer: workload.credentials.clone().map(Signer::new),
-            tls: workload.tls.clone(),
-        });
+        let client = Client::new(workload);
         let mut connection = Connection::new(client.clone(), 0);
         let url = queue::open(&mut connection, workload, queue).await?;
         Ok(Sqs { client, url })

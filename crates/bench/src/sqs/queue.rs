@@ -1,7 +1,7 @@
 //! The queue that a run uses: found, or made, or made for the run and deleted after it.
 
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::action::Action;
 use super::connection::Connection;
@@ -63,10 +63,10 @@ async fn create(
 }
 
 /// The body of an answer of 200, or what was answered instead. Every endpoint is tried once.
-async fn call(
+pub(super) async fn call(
     connection: &mut Connection,
     action: Action,
-    body: Value,
+    body: impl ToString,
 ) -> Result<Result<Vec<u8>, String>, Error> {
     let body = body.to_string();
     let mut tries = connection.endpoints();
@@ -87,7 +87,7 @@ fn parse_url(action: Action, body: &[u8]) -> Result<String, Error> {
     Ok(answer.queue_url)
 }
 
-fn failed(action: Action, reason: String) -> Error {
+pub(super) fn failed(action: Action, reason: String) -> Error {
     Error::Queue {
         action: action.name(),
         reason,

@@ -12,9 +12,7 @@ use squorum_sigv4::{AmzDate, SigningKey, sha256_hex};
 use super::action::Action;
 use super::endpoint::Endpoint;
 
-pub(crate) const CONTENT_TYPE: &str = "application/x-amz-json-1.0";
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
-const SERVICE: &str = "sqs";
 const DAY_CHARACTERS: usize = 8;
 
 #[derive(Clone)]
@@ -45,8 +43,9 @@ pub(crate) struct Signer {
 #[derive(Debug)]
 struct Moment {
     signed_at: AmzDate,
+    service: &'static str,
     date: String,
-    /// `day/region/sqs/aws4_request`.
+    /// `day/region/service/aws4_request`.
     scope: String,
     key: SigningKey,
 }
@@ -72,10 +71,11 @@ impl Signer {
         let signed_at = AmzDate {
             unix_seconds: since_epoch.as_secs(),
         };
+        let service = action.service();
         let mut cached = self.moment.borrow_mut();
         let moment = match cached.take() {
-            Some(moment) if moment.signed_at == signed_at => moment,
-            earlier => self.moment_at(signed_at, earlier),
+            Some(moment) if (moment.signed_at, moment.service) == (signed_at, service) => moment,
+            earlier => self.moment_at(signed_at, service, earlier),
         };
         let moment = cached.insert(moment);
         let names = if self.credentials.session_token.is_some() {
@@ -85,7 +85,7 @@ impl Signer {
         };
         let request = self.canonical_request(&moment.date, names, endpoint, action, body);
         let (id, region) = (&self.credentials.access_key_id, &self.credentials.region);
-        let signature = moment.key.sign(&request, signed_at, region, SERVICE);
+        let signature = moment.key.sign(&request, signed_at, region, service);
         let scope = &moment.scope;
         let date = &moment.date;
         write!(
@@ -111,6 +111,7 @@ impl Signer {
         body: &[u8],
     ) -> Vec<u8> {
         let (host, path, target) = (&endpoint.host, &endpoint.path, action.target());
+        let content_type = action.content_type();
         let mut request = Vec::with_capacity(512);
         let (token_name, token, token_end) = match &self.credentials.session_token {
             Some(token) => ("x-amz-security-token:", token.as_str(), "\n"),
@@ -118,7 +119,7 @@ impl Signer {
         };
         write!(
             request,
-            "POST\n{path}\n\ncontent-type:{CONTENT_TYPE}\nhost:{host}\nx-amz-date:{date}\n\
+            "POST\n{path}\n\ncontent-type:{content_type}\nhost:{host}\nx-amz-date:{date}\n\
              {token_name}{token}{token_end}x-amz-target:{target}\n\n{names}\n",
         )
         .expect("writing to memory cannot fail");
@@ -126,16 +127,22 @@ impl Signer {
         request
     }
 
-    fn moment_at(&self, signed_at: AmzDate, earlier: Option<Moment>) -> Moment {
+    fn moment_at(
+        &self,
+        signed_at: AmzDate,
+        service: &'static str,
+        earlier: Option<Moment>,
+    ) -> Moment {
         let date = signed_at.to_string();
         let (day, region) = (&date[..DAY_CHARACTERS], &self.credentials.region);
-        let scope = format!("{day}/{region}/{SERVICE}/aws4_request");
+        let scope = format!("{day}/{region}/{service}/aws4_request");
         let key = match earlier {
             Some(earlier) if earlier.scope == scope => earlier.key,
-            _ => SigningKey::derive(&self.credentials.secret_access_key, day, region, SERVICE),
+            _ => SigningKey::derive(&self.credentials.secret_access_key, day, region, service),
         };
         Moment {
             signed_at,
+            service,
             date,
             scope,
             key,

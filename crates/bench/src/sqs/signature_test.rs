@@ -35,14 +35,14 @@ fn signed_by_the_sdk(
     let params = SigningParams::builder()
         .identity(&identity)
         .region(&credentials.region)
-        .name(SERVICE)
+        .name("sqs")
         .time(time)
         .settings(SigningSettings::default())
         .build()
         .unwrap();
     let host = endpoint.host.as_str();
     let headers = [
-        ("content-type", CONTENT_TYPE),
+        ("content-type", "application/x-amz-json-1.0"),
         ("host", host),
         ("x-amz-target", Action::SendMessage.target()),
     ];
