@@ -47,6 +47,16 @@ pub enum SendOutcome {
     Refused,
 }
 
+/// A publish of one message. Each queue has a [`Sent`] of it too, which is never acknowledged: nobody is told
+/// when a copy arrives, nor with which sequence number.
+#[derive(Clone, Debug)]
+pub struct Published {
+    pub tag: Tag,
+    pub queues: Vec<QueueNumber>,
+    /// With the topic's id and sequence number.
+    pub outcome: SendOutcome,
+}
+
 /// A message in an answer that reached its client.
 #[derive(Clone, Debug)]
 pub struct Received {
@@ -120,6 +130,7 @@ pub struct ReceiveUnknown {
 #[derive(Clone, Debug, Default)]
 pub struct History {
     pub sends: Vec<Sent>,
+    pub publishes: Vec<Published>,
     pub receives: Vec<Received>,
     pub changes: Vec<Changed>,
     pub found_nothing: Vec<FoundNothing>,

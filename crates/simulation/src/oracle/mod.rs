@@ -7,6 +7,7 @@ mod delivery;
 mod existence;
 mod fifo;
 mod rule;
+pub(crate) mod topics;
 mod visible;
 
 #[cfg(test)]
@@ -66,6 +67,7 @@ pub fn judge(history: &History, rules: &Rules) -> Vec<Violation> {
     }
     violations.extend(fifo::check(&messages));
     violations.extend(visible::check(history, &messages, rules));
+    violations.extend(topics::check(history, &messages));
     violations.truncate(VIOLATIONS_MAX);
     violations
 }

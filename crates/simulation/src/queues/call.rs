@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use squorum_node::{Gateway, Node, UpgradeError};
+use squorum_topics::{Publication, Publish, Recipient, SubscriptionId, Topics};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, MessageError, Messages, MoveTasks, Queues,
     ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
@@ -10,7 +11,7 @@ use squorum_types::service::{
 use squorum_types::{AccountId, Caller, QueueName, Region};
 use tokio::sync::oneshot;
 
-use super::plan::QueuePlan;
+use super::plan::{QueuePlan, arn_of};
 use crate::door::answer;
 use crate::machine::SimStore;
 
@@ -27,6 +28,13 @@ pub(super) enum Call {
         queue: QueueName,
         entries: Vec<SendEntry>,
         answer: To<PerMessage<SentMessage>>,
+    },
+    Publish {
+        topic_id: u128,
+        /// Without its recipients.
+        publication: Box<Publication>,
+        queues: Vec<QueueName>,
+        answer: To<Vec<SentMessage>>,
     },
     Receive {
         queue: QueueName,
@@ -91,6 +99,29 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                 gateway
                     .send(&caller, &Authorized::unasked(queue), entries)
                     .await
+            })
+            .await;
+        }
+        Call::Publish {
+            topic_id,
+            mut publication,
+            queues,
+            answer: to,
+        } => {
+            answer(to, async {
+                gateway.catch_up().await?;
+                for (number, queue) in (1..).zip(&queues) {
+                    publication.recipients.push(Recipient {
+                        queue: Authorized::unasked(gateway.recipient(&arn_of(queue)).await?),
+                        subscription: SubscriptionId([number; 16]),
+                        is_raw: true,
+                    });
+                }
+                let publish = Publish {
+                    topic_id,
+                    publications: vec![*publication],
+                };
+                gateway.publish(&caller, Authorized::unasked(publish)).await
             })
             .await;
         }

@@ -22,7 +22,7 @@ use self::plan::{DiskLoss, Plan};
 use self::programs::Programs;
 use crate::Trace;
 use crate::door::Door;
-use crate::history::{History, Recorder};
+use crate::history::{History, Published, Recorder, SendOutcome};
 use crate::oracle::{self, Rule, Rules, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
@@ -108,9 +108,14 @@ fn facts(history: &History) -> Vec<(&'static str, u64)> {
     let messages = history.messages();
     let acknowledged = messages.values().filter(|m| m.acknowledged_ms().is_some());
     let deleted = messages.values().filter(|m| m.deleted_ms(0).is_some());
+    let is_published = |it: &&Published| matches!(it.outcome, SendOutcome::Acknowledged { .. });
     vec![
         ("sends", history.sends.len() as u64),
         ("acknowledged", acknowledged.count() as u64),
+        (
+            "published",
+            history.publishes.iter().filter(is_published).count() as u64,
+        ),
         ("receives", history.receives.len() as u64),
         (
             "dead letters",
@@ -272,7 +277,10 @@ fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
         let left = messages.iter().filter(|(_, message)| {
             message.existed_ms().is_some() && message.may_be_deleted_ms().is_none()
         });
-        left.map(|((queue, tag), _)| (*queue, tag.0)).collect()
+        let left = left
+            .map(|(key, _)| *key)
+            .chain(oracle::topics::owed(history, &messages));
+        left.map(|(queue, tag)| (queue, tag.0)).collect()
     })
 }
 

@@ -5,6 +5,7 @@ mod counter;
 mod mover;
 mod operator;
 mod producer;
+mod publisher;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -21,6 +22,7 @@ use self::counter::Counter;
 use self::mover::Mover;
 use self::operator::Operator;
 use self::producer::Producer;
+use self::publisher::Publisher;
 use super::Shared;
 use super::call::{Call, To};
 use crate::door::Answer;
@@ -71,6 +73,7 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     others.spawn(Counter::new(base(1)).run());
     others.spawn(Mover::new(base(2)).run());
     others.spawn(Operator::new(base(0)).run());
+    producers.spawn(Publisher::new(base(1)).run());
     while let Some(ended) = producers.join_next().await {
         ended?;
     }

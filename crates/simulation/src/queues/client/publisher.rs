@@ -1,0 +1,112 @@
+//! Publishes to a FIFO topic, which all queues subscribe to, and to a standard one. A FIFO publish of unknown
+//! outcome is made again under its deduplication id, and now and then one that was acknowledged, too.
+
+use squorum_proto::topic::Notification;
+use squorum_topics::Publication;
+use squorum_types::{DeduplicationHash, MessageId};
+
+use super::{Call, Client, PATIENCE, Seen};
+use crate::history::{Published, SendOutcome, Sent, Tag};
+use crate::queues::body;
+
+/// No producer has these tags, and they name no tenant.
+const FIRST_TAG: u64 = 99;
+const TAG_STEP: usize = 500;
+const GROUPS: u64 = 4;
+
+pub(super) struct Publisher {
+    client: Client,
+    topic_id: u128,
+}
+
+impl Publisher {
+    pub(super) fn new(mut client: Client) -> Publisher {
+        let topic_id = client.random.next_u64().into();
+        Publisher { client, topic_id }
+    }
+
+    pub(super) async fn run(mut self) {
+        for tag in (FIRST_TAG..).step_by(TAG_STEP).map(Tag) {
+            if self.client.is_healed() {
+                return;
+            }
+            self.client
+                .pause(2 * self.client.shared.plan.send_pause_ms_max)
+                .await;
+            if self.client.random.once_in(4) {
+                self.attempt(tag, None).await;
+                continue;
+            }
+            let group = format!("group {}", self.client.random.below(GROUPS));
+            while !self.attempt(tag, Some(&group)).await && !self.client.random.once_in(6) {}
+            if self.client.random.once_in(6) {
+                self.attempt(tag, Some(&group)).await;
+            }
+        }
+    }
+
+    /// Publishes once; with a group, to the FIFO topic. True if it was acknowledged.
+    async fn attempt(&mut self, tag: Tag, group: Option<&str>) -> bool {
+        let client = &mut self.client;
+        let mut queues = client.sources();
+        queues.retain(|queue| group.is_some() || !client.is_fifo(*queue));
+        let names = queues
+            .iter()
+            .map(|queue| client.queue_name(*queue))
+            .collect();
+        let id = MessageId(u128::from(client.random.next_u64()).to_be_bytes());
+        let make = |answer| Call::Publish {
+            topic_id: self.topic_id + u128::from(group.is_some()),
+            publication: Box::new(publication(id, tag, group)),
+            queues: names,
+            answer,
+        };
+        let (seen, during) = client.call(PATIENCE, make).await;
+        let (outcome, of_copies) = match &seen {
+            Seen::Done(sent) => (
+                SendOutcome::Acknowledged {
+                    id: sent[0].id,
+                    sequence: sent[0].sequence_number,
+                },
+                SendOutcome::Unknown,
+            ),
+            Seen::Unknown => (SendOutcome::Unknown, SendOutcome::Unknown),
+            Seen::Refused => (SendOutcome::Refused, SendOutcome::Refused),
+        };
+        client.note(format_args!("publisher: {}: {outcome:?}", tag.0));
+        client.shared.recorder.record(|history| {
+            history.sends.extend(queues.iter().map(|&queue| Sent {
+                queue,
+                tag,
+                group: group.filter(|_| client.is_fifo(queue)).map(str::to_owned),
+                during,
+                outcome: of_copies.clone(),
+            }));
+            history.publishes.push(Published {
+                tag,
+                queues,
+                outcome,
+            });
+        });
+        matches!(seen, Seen::Done(_))
+    }
+}
+
+fn publication(id: MessageId, tag: Tag, group: Option<&str>) -> Publication {
+    let deduplication_id = group.map(|_| tag.0.to_string());
+    Publication {
+        id,
+        notification: Notification {
+            message: body::of(tag),
+            ..Notification::default()
+        },
+        attributes: Default::default(),
+        group_id: group.unwrap_or_default().to_owned(),
+        deduplication_hash: deduplication_id
+            .as_ref()
+            .map(|id| DeduplicationHash::new(None, id)),
+        deduplication_id: deduplication_id.unwrap_or_default(),
+        trace_header: String::new(),
+        recipients: Vec::new(),
+    }
+}
