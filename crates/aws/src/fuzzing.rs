@@ -3,6 +3,7 @@
 //! sends, in the protocol that the client speaks, and never answers a client's fault with 5xx.
 
 mod iam;
+mod sns;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -34,6 +35,7 @@ mod fake;
 /// A front end without connections, before a service that should answer at once.
 #[allow(missing_debug_implementations, reason = "only tests have one")]
 pub struct Subject<S> {
+    service: Arc<S>,
     front_end: FrontEnd<S>,
     figures: Arc<RequestFigures>,
     runtime: tokio::runtime::Runtime,
@@ -47,8 +49,10 @@ impl<S: Backend> Subject<S> {
             .enable_time()
             .build();
         let gate = Arc::new(Gate::new(Arc::default(), AuditLog::off()));
+        let service = Arc::new(service);
         let subject = Subject {
-            front_end: FrontEnd::new(Arc::new(service), gate, entropy, None),
+            front_end: FrontEnd::new(Arc::clone(&service), gate, entropy, None),
+            service,
             figures: Arc::new(RequestFigures::new()),
             runtime: runtime.expect("a runtime"),
         };
@@ -150,23 +154,27 @@ impl<S: Backend> Subject<S> {
     /// `None` if the request waits, as a long poll does: then its client hangs up.
     fn answer(&self, head: &Parts, body: Bytes) -> Option<(u16, Bytes)> {
         let _context = self.runtime.enter();
-        let localhost = [127, 0, 0, 1];
-        let from = From {
-            is_refused: false,
-            origin: Origin {
-                address: localhost.into(),
-                endpoint: None,
-                network: None,
-                is_secure: false,
-            },
-            local: (localhost, 9324).into(),
-        };
+        let from = from_localhost();
         let mut open = self.figures.begin(None);
         let answer = self.front_end.respond(head, &body, &from, "id", &mut open);
         match pin!(answer).poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(answer) => Some((answer.status, answer.body)),
             Poll::Pending => None,
         }
+    }
+}
+
+fn from_localhost() -> From {
+    let localhost = [127, 0, 0, 1];
+    From {
+        is_refused: false,
+        origin: Origin {
+            address: localhost.into(),
+            endpoint: None,
+            network: None,
+            is_secure: false,
+        },
+        local: (localhost, 9324).into(),
     }
 }
 
@@ -243,6 +251,11 @@ mod tests {
     #[test]
     fn forms_of_iam_that_are_kept() {
         replay("iam_query", |_, input| iam_query(input));
+    }
+
+    #[test]
+    fn forms_of_sns_that_are_kept() {
+        replay("sns", Subject::sns);
     }
 
     #[test]

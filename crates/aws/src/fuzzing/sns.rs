@@ -1,0 +1,77 @@
+#![allow(clippy::expect_used, reason = "only tests get here")]
+
+use std::sync::LazyLock;
+
+use http::Request;
+use squorum_identities::Change;
+use squorum_proto::topic::SigningKey;
+use squorum_topics::{FilterPolicy, Filterable, Signer, records};
+
+use super::{Subject, from_localhost};
+use crate::backend::Backend;
+
+/// Lines of one input that are answered.
+const LINES_MAX: usize = 8;
+/// What each input finds, and what its forms mean unless they say something else.
+const BEFORE: [&str; 2] = [
+    "Action=CreateTopic&Name=t&Attributes.entry.1.key=SignatureVersion&Attributes.entry.1.value=2",
+    "Action=Subscribe&Attributes.entry.1.key=RawMessageDelivery&Attributes.entry.1.value=true",
+];
+const DEFAULTS: &str = "Version=2010-03-31&TopicArn=arn:aws:sns:us-east-1:000000000000:t&Protocol=sqs&\
+    Endpoint=arn:aws:sqs:us-east-1:000000000000:orders&ResourceArn=arn:aws:sns:us-east-1:000000000000:t";
+
+static KEY: LazyLock<SigningKey> = LazyLock::new(|| Signer::generate().expect("a key"));
+
+impl<S: Backend> Subject<S> {
+    /// A filter policy and bodies, one a line; or forms of SNS, one a line.
+    pub fn sns(&self, input: &[u8]) {
+        let lines: Vec<_> = input.split(|byte| *byte == b'\n').take(LINES_MAX).collect();
+        match input.first() {
+            Some(b'{') => filter(&String::from_utf8_lossy(lines[0]), &lines[1..]),
+            _ => self.runtime.block_on(self.answer_forms(&lines)),
+        }
+    }
+
+    async fn answer_forms(&self, forms: &[&[u8]]) {
+        let key = Change::default().overwrite(&records::signing_key(), &*KEY);
+        self.service.change(key).await.expect("a record");
+        let request =
+            Request::post("/").header("Content-Type", "application/x-www-form-urlencoded");
+        let (head, ()) = request.body(()).expect("a request").into_parts();
+        let (from, mut subscription) = (from_localhost(), String::new());
+        for form in BEFORE.map(str::as_bytes).iter().chain(forms) {
+            let body = [
+                format!("{DEFAULTS}&SubscriptionArn={subscription}&").as_bytes(),
+                form,
+            ]
+            .concat()
+            .into();
+            let mut open = self.figures.begin(None);
+            let answer = self
+                .front_end
+                .respond(&head, &body, &from, "id", &mut open)
+                .await;
+            let text = String::from_utf8_lossy(&answer.body);
+            assert!(
+                answer.status < 500 && text.starts_with('<'),
+                "{}: {text}",
+                answer.status
+            );
+            if let Some((_, rest)) = text.split_once("<SubscriptionArn>") {
+                subscription = rest.chars().take_while(|it| *it != '<').collect();
+            }
+        }
+    }
+}
+
+/// What is stored of a policy takes the same messages.
+fn filter(text: &str, bodies: &[&[u8]]) {
+    let Ok(Some(policy)) = FilterPolicy::parse(text) else {
+        return;
+    };
+    let stored = FilterPolicy::parse(&FilterPolicy::compact(text));
+    let stored = stored.ok().flatten().expect("the same policy");
+    for body in bodies.iter().map(|body| Filterable::of_body(body)) {
+        assert_eq!(policy.takes(&body), stored.takes(&body));
+    }
+}
