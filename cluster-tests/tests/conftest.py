@@ -16,6 +16,7 @@ from squorum_tests.nodes.node import Node, binary
 from squorum_tests.nodes.released import unpack_program
 from squorum_tests.sqs import access_keys, client, encryption
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.topic import Topic, sns_at
 
 LOG_LINES_SHOWN = 40
 NODES: pytest.StashKey[list[Node]] = pytest.StashKey()
@@ -185,3 +186,18 @@ def fifo(sqs, unique):
         return Queue(sqs, created["QueueUrl"])
 
     return make
+
+
+@pytest.fixture
+def sns(node):
+    return sns_at(node.endpoint)
+
+
+@pytest.fixture
+def topic(sns, unique):
+    return Topic(sns, unique())
+
+
+@pytest.fixture
+def fifo_topic(sns, unique):
+    return Topic(sns, unique(".fifo"))

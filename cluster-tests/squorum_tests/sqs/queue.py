@@ -17,6 +17,10 @@ class Queue:
     def name(self) -> str:
         return self.url.rsplit("/", 1)[1]
 
+    @property
+    def arn(self) -> str:
+        return self.attributes("QueueArn")["QueueArn"]
+
     def send(self, body: str = "body", group: str | None = None, id: str | None = None, **more):
         """`group` and `id` are MessageGroupId and MessageDeduplicationId."""
         if group is not None:

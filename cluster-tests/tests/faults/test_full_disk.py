@@ -7,10 +7,12 @@ from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.full_disk import BODY_BYTES, fill, refusal_of, seconds_until_taken
 from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX, fill_and_drain
 from squorum_tests.nodes.node import Node
+from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, drain, tag_of
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.topic import RAW, Topic, sns_at
 
 ROUNDS = size(1, 20)
 DISK_BYTES = 192 << 20
@@ -68,3 +70,19 @@ def test_a_node_goes_on_and_starts_on_a_full_disk(node_on_disk):
     assert filled.taken <= received
     large.purge()
     assert seconds_until_taken(small) <= TAKEN_AGAIN_SECONDS_MAX
+
+
+@pytest.mark.sns("3.7")
+def test_a_queue_that_fills_the_disk_throttles_its_topic(node_on_disk):
+    full, other = make(node_on_disk, "full"), make(node_on_disk, "other")
+    topic = Topic(sns_at(node_on_disk.endpoint), "t")
+    topic.subscribe(other, **RAW)
+    topic.subscribe(full, **RAW)
+    fill([node_on_disk.endpoint], full, "filler")
+    taken = 0
+    while (code := code_of(lambda: topic.publish(body_of("m", 100_000)))) is None:
+        taken += 1
+    assert code == "Throttled"
+    full.delete_queue()
+    wait_for(lambda: code_of(topic.publish) is None)
+    wait_for(lambda: other.counters() == (taken + 1, 0, 0))

@@ -15,6 +15,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 
 AFTER_SECONDS = 5.0
 
@@ -83,3 +84,14 @@ def test_what_was_stored_can_be_secured(open_stored, name):
     sqs = client.of_service("sqs", node.endpoint, root)
     check_queues(sqs, contents)
     check_messages(sqs, node, contents)
+
+
+def test_a_stored_queue_subscribes_once_the_update_is_finished(open_stored):
+    _, cluster = open_stored("one")
+    sns = sns_at(cluster.endpoints[0])
+    assert code_of(lambda: Topic(sns, "t.fifo")) == "InvalidState"
+    finish(cluster)
+    topic, orders = Topic(sns, "t.fifo"), queue_at(cluster.endpoints[0], "orders.fifo")
+    topic.subscribe(orders, **RAW)
+    topic.publish("from the topic", "new", "new")
+    assert "from the topic" in orders.all_bodies()

@@ -25,6 +25,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.scenarios import assert_unnoticed, one_name, wait_for_sends
@@ -136,6 +137,7 @@ def test_the_released_program_comes_back_before_the_update_is_finished(
         refused = cluster.command(0, "upgrade", "finish")
         assert refused.returncode == 1
         assert f"node {older} runs an older version" in refused.stderr
+        assert code_of(lambda: Topic(sns_at(cluster.endpoints[0]), "t")) == "InvalidState"
         change_program(cluster, 0, released_program)
         kill_leaders(cluster, queue)
         for index in (0, 2):

@@ -41,6 +41,11 @@ def sqs(node):
 
 
 @pytest.fixture
+def sns(node):
+    return client.of_service("sns", node.endpoint, ROOT)
+
+
+@pytest.fixture
 def iam(node):
     return client.of_service("iam", node.endpoint, ROOT)
 

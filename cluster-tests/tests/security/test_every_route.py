@@ -206,6 +206,8 @@ ROUTES = {
     ("GET", "/queues"): True,
     ("GET", "/queues/{account}/{name}"): True,
     ("GET", "/queues/{account}/{name}/messages"): True,
+    ("GET", "/topics"): True,
+    ("GET", "/topics/{account}/{name}"): True,
     ("POST", "/nodes"): True,
     ("POST", "/upgrade"): True,
     ("GET", "/access"): False,

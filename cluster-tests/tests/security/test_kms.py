@@ -19,6 +19,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.topic import RAW, Topic, sns_at
 
 # `scripts/install-test-tools` puts it beside this environment.
 SERVER = Path(sys.prefix).parent / "key-service/bin/moto_server"
@@ -114,6 +115,15 @@ def test_a_queue_names_a_key_of_the_service(node, service):
     queue.send("b")
     assert sorted(queue.all_bodies()) == ["a", "b"]
     service.resume()
+
+
+def test_a_topic_seals_each_copy_by_the_key_of_its_queue(node, service):
+    topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node, "dead")
+    keyed = queue_at(node, "keyed", KmsMasterKeyId=service.make_key())
+    for queue in (keyed, queue_at(node, "locked", KmsMasterKeyId="alias/unknown")):
+        topic.subscribe(queue, RedrivePolicy={"deadLetterTargetArn": dead.arn}, **RAW)
+    topic.publish()
+    assert keyed.bodies() == dead.bodies() == ["m"]
 
 
 class RefusingService(http.server.BaseHTTPRequestHandler):
