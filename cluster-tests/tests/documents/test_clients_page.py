@@ -63,6 +63,7 @@ def versions() -> dict[str, str]:
         ("[aiobotocore]", ["aiobotocore"]),
         ("[Dramatiq](#dramatiq), dramatiq-sqs", ["dramatiq", "dramatiq-sqs"]),
         ("[TaskIQ](#taskiq), taskiq-aio-sqs", ["taskiq", "taskiq-aio-sqs"]),
+        ("[tomodachi]", ["tomodachi"]),
         ("[Airflow]", ["apache-airflow-core", "apache-airflow-providers-amazon"]),
     ],
 )
