@@ -1,4 +1,4 @@
-"""Events for two consumers: a publisher sends each to both queues, dies in between, starts again.
+"""Events for two consumers: a publisher tells each to a topic, dies, starts again.
 
 export AWS_ENDPOINT_URL=http://localhost:9324
 export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
@@ -6,6 +6,7 @@ python fan_out.py
 """
 
 import argparse
+import json
 import signal
 import sqlite3
 import subprocess
@@ -43,15 +44,32 @@ def create_database(path: Path, events: int) -> sqlite3.Connection:
     return database
 
 
+def subscribe(sns, sqs, topic_arn: str, queue_url: str) -> None:
+    """Raw: consumers get the event, without SNS's JSON around it. A closed cluster needs the policy."""
+    answer = sqs.get_queue_attributes(QueueUrl=queue_url, AttributeNames=["QueueArn"])
+    queue_arn = answer["Attributes"]["QueueArn"]
+    statement = {
+        "Effect": "Allow",
+        "Principal": {"Service": "sns.amazonaws.com"},
+        "Action": "sqs:SendMessage",
+        "Resource": queue_arn,
+        "Condition": {"ArnEquals": {"aws:SourceArn": topic_arn}},
+    }
+    policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+    sqs.set_queue_attributes(QueueUrl=queue_url, Attributes={"Policy": policy})
+    raw = {"RawMessageDelivery": "true"}
+    sns.subscribe(TopicArn=topic_arn, Protocol="sqs", Endpoint=queue_arn, Attributes=raw)
+
+
 def start(program: str, *arguments: str) -> subprocess.Popen:
     return subprocess.Popen([sys.executable, str(HERE / program), *arguments])
 
 
-def publish(path: Path, queue_urls: list[str], die_at: int) -> None:
+def publish(path: Path, topic_arn: str, die_at: int) -> None:
     """The first publisher dies; a supervisor starts the next."""
     more = ["--die-at", str(die_at)]
     for _ in range(PUBLISHER_STARTS_MAX):
-        exit_code = start("publisher.py", str(path), *queue_urls, *more).wait()
+        exit_code = start("publisher.py", str(path), topic_arn, *more).wait()
         if exit_code == 0:
             return
         if exit_code != -signal.SIGKILL:
@@ -77,31 +95,38 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--events", type=int, default=30)
     parser.add_argument("--database", type=Path, help="a new SQLite file")
-    parser.add_argument("--keep", action="store_true", help="leave the queues, to look at them")
+    parser.add_argument(
+        "--keep", action="store_true", help="leave topic and queues, to look at them"
+    )
     options = parser.parse_args()
     path = options.database or Path(tempfile.mkdtemp(prefix="fan-out-")) / "events.sqlite"
     database = create_database(path, options.events)
 
-    sqs = boto3.client("sqs")
+    sns, sqs = boto3.client("sns"), boto3.client("sqs")
     run = uuid.uuid4().hex[:8]
     attributes = {"VisibilityTimeout": str(VISIBILITY_TIMEOUT_SECONDS)}
     queue_urls = [
         sqs.create_queue(QueueName=f"{name}-{run}", Attributes=attributes)["QueueUrl"]
         for name in CONSUMERS
     ]
+    topic_arn = sns.create_topic(Name=f"events-{run}")["TopicArn"]
+    for queue_url in queue_urls:
+        subscribe(sns, sqs, topic_arn, queue_url)
     consumers = [
         start("consumer.py", name, queue_url, str(path))
         for name, queue_url in zip(CONSUMERS, queue_urls, strict=True)
     ]
     try:
-        publish(path, queue_urls, die_at=options.events // 2)
+        publish(path, topic_arn, die_at=options.events // 2)
         wait_until_empty(sqs, queue_urls)
     finally:
         for consumer in consumers:
             consumer.terminate()
         exit_codes = [consumer.wait() for consumer in consumers]
-    for queue_url in [] if options.keep else queue_urls:
-        sqs.delete_queue(QueueUrl=queue_url)
+    if not options.keep:
+        sns.delete_topic(TopicArn=topic_arn)
+        for queue_url in queue_urls:
+            sqs.delete_queue(QueueUrl=queue_url)
     right = set(exit_codes) == {0}
     for name in CONSUMERS:
         query = "SELECT event FROM effects WHERE consumer = ? ORDER BY event"

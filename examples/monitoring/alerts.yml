@@ -19,6 +19,14 @@ groups:
           summary: "Messages of {{ $labels.queue }} wait for {{ $value | humanizeDuration }}"
           description: "Its consumers are gone or too slow. `squorum queue show {{ $labels.queue }}` tells which, and who sends."
 
+      - alert: SquorumTopicDrops
+        expr: sum by (account, region, topic) (increase(squorum_topic_notifications_dropped_total[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A queue does not take the messages of {{ $labels.topic }}"
+          description: "`squorum topic show {{ $labels.topic }}` and the nodes' logs tell which, and why."
+
       - alert: SquorumDeadLetters
         expr: sum by (account, region, queue) (increase(squorum_queue_dead_letters_total[15m])) > 0
         labels:
