@@ -160,12 +160,13 @@ pub fn read_outbox_targets<V: View>(
     Ok(waiting.collect())
 }
 
-/// What waits for one shard, in the order of the numbers: up to `count` messages, and no more after
-/// they make `bytes`.
+/// What waits for one shard, in the order of the numbers and `from` one on: up to `count` messages, and no
+/// more after they make `bytes`.
 pub fn read_outbox<V: View>(
     view: &V,
     shard: ShardId,
     target: ShardId,
+    from: u64,
     count: usize,
     bytes: usize,
 ) -> Result<Vec<Transfer>, StoreError> {
@@ -175,7 +176,7 @@ pub fn read_outbox<V: View>(
     };
     let mut transfers = Vec::new();
     let (mut gathered, mut copied) = (0, 0);
-    for number in (head.first_number..head.next_number).take(count) {
+    for number in (head.first_number.max(from)..head.next_number).take(count) {
         if gathered.max(copied / COPY_FACTOR) >= bytes {
             break;
         }

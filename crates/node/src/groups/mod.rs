@@ -8,6 +8,7 @@
 //!                             RecentOutcomes: of the latest commands
 //! ```
 
+mod arrivals;
 mod board;
 mod digests;
 mod directory;
@@ -18,6 +19,7 @@ mod recent_outcomes;
 mod shard_state;
 mod stored_level;
 
+pub(crate) use self::arrivals::Arrivals;
 pub(crate) use self::board::{Board, BoardTotals, Claim};
 pub(crate) use self::digests::Digests;
 pub(crate) use self::directory::Directory;
@@ -25,5 +27,5 @@ pub(crate) use self::identities::IdentityCache;
 pub(crate) use self::meta_state::{AppliedCommand, MetaState, News};
 pub(crate) use self::parts::GroupParts;
 pub(crate) use self::recent_outcomes::RecentOutcomes;
-pub(crate) use self::shard_state::{Outcomes, Settled, ShardState};
+pub(crate) use self::shard_state::{Outcomes, ShardState};
 pub(crate) use self::stored_level::StoredLevel;

@@ -1,6 +1,5 @@
 //! A shard as the consensus layer runs it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -16,15 +15,13 @@ use squorum_store::{Overlay, Store, StoreError};
 use squorum_types::{PartitionId, ShardId};
 use tokio::sync::watch;
 
+use super::arrivals::Arrivals;
 use super::board::Board;
 use super::digests::Digests;
 use crate::figures::Figures;
 
 /// Outcomes of an entry's commands, in their order.
 pub(crate) type Outcomes = Vec<CommandOutcome>;
-
-/// For each target shard: all transfers below this number have arrived.
-pub(crate) type Settled = BTreeMap<ShardId, u64>;
 
 /// Applies entries to a [`Shard`] and tells the board what they did.
 #[derive(Debug)]
@@ -38,7 +35,7 @@ pub(crate) struct ShardState {
     figures: Arc<Figures>,
     /// Messages in the outbox.
     transfers: watch::Sender<u64>,
-    settled: watch::Sender<Settled>,
+    arrivals: Arrivals,
     feature_level: watch::Sender<u32>,
     /// Of the entries since the last commit.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
@@ -58,7 +55,7 @@ impl ShardState {
         publish_stored(store, id, &shard, &board)?;
         Ok(ShardState {
             transfers: watch::Sender::new(shard.transfers_waiting()),
-            settled: watch::Sender::new(shard.transfers_settled().collect()),
+            arrivals: Arrivals::default(),
             feature_level: watch::Sender::new(shard.feature_level()),
             id,
             limits,
@@ -75,8 +72,8 @@ impl ShardState {
         self.transfers.subscribe()
     }
 
-    pub(crate) fn watch_settled(&self) -> watch::Receiver<Settled> {
-        self.settled.subscribe()
+    pub(crate) fn arrivals(&self) -> Arrivals {
+        self.arrivals.clone()
     }
 
     pub(crate) fn watch_feature_level(&self) -> watch::Receiver<u32> {
@@ -92,9 +89,8 @@ impl ShardState {
         let (waiting, level) = (self.shard.transfers_waiting(), self.shard.feature_level());
         self.transfers
             .send_if_modified(|known| std::mem::replace(known, waiting) != waiting);
-        let settled: Settled = self.shard.transfers_settled().collect();
-        if *self.settled.borrow() != settled {
-            self.settled.send_replace(settled);
+        for (target, below) in self.shard.transfers_settled() {
+            self.arrivals.note(target, below);
         }
         self.feature_level
             .send_if_modified(|known| std::mem::replace(known, level) != level);

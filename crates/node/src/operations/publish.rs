@@ -5,21 +5,20 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
+use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{self as proto, TransferReference};
 use squorum_store::Store;
 use squorum_topics::{FEATURE_LEVEL, Publication, Publish, Recipient, notification};
 use squorum_types::service::{SentMessage, ServiceError};
-use squorum_types::{PartitionId, ShardId, tenant_of};
+use squorum_types::{PartitionId, tenant_of};
 use tokio::time::timeout;
 
 use super::sealing::SealingKey;
 use super::send::answered_id;
 use crate::error::unavailable;
-use crate::groups::Settled;
 use crate::operations::Gateway;
-use crate::proposals::{ShardHandle, Terms, unexpected};
+use crate::proposals::{Terms, unexpected};
 use crate::routing;
 
 /// A publish waits so long for its copies to arrive: longer than an election takes. They arrive all the same.
@@ -59,13 +58,14 @@ impl<S: Store> Gateway<S> {
         };
         let home = &self.shards[home];
         let applied = home
-            .session
+            .publish_session
             .propose_with(Operation::Publish(command), terms)
             .await?;
         let Kind::Published(published) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
-        arrived(home, &published.transfers).await;
+        // Programs look into queues at once.
+        let _ = timeout(ARRIVAL_TIMEOUT, home.arrivals.of(&published.transfers)).await;
         let sent = publish.publications.iter().zip(&published.messages);
         let sent = sent.map(|(publication, sent)| {
             Ok(SentMessage {
@@ -191,14 +191,4 @@ fn check_size(bytes: usize) -> Result<(), ServiceError> {
                     .to_owned(),
         }),
     }
-}
-
-/// Waits until the targets have answered for these transfers: programs look into queues at once.
-async fn arrived(home: &ShardHandle, transfers: &[TransferReference]) {
-    let have_arrived = |settled: &Settled| {
-        transfers.iter().all(|transfer| {
-            settled.get(&ShardId(transfer.target_shard as u16)) > Some(&transfer.number)
-        })
-    };
-    let _ = timeout(ARRIVAL_TIMEOUT, home.settled.clone().wait_for(have_arrived)).await;
 }

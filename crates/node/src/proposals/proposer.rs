@@ -7,22 +7,24 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use squorum_cluster::{Stamper, stopped};
 use squorum_consensus::{Group, ProposeError};
+use squorum_proto::queue::outcome::Kind;
 use squorum_queue::CommandOutcome;
 use squorum_types::{PartitionId, Timestamp};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use super::draft::{Admitted, Draft, is_large};
 use super::gathering::Gathering;
 use super::outcome::Applied;
 use crate::figures::Figures;
-use crate::groups::{Board, Outcomes};
+use crate::groups::{Arrivals, Board, Outcomes};
 
 /// Batches that wait, at most; who comes then waits for room.
 const BATCHES_MAX: usize = 256;
@@ -32,10 +34,15 @@ const BATCHES_MAX: usize = 256;
 /// message sent after a quiet hour would count as an hour old, and what is due then would be late.
 const SILENCE_MS: u64 = 30_000;
 
+/// The answer to publishes waits so long for their parcels. The gateway's next ones wait with it, also those
+/// for shards that have a leader.
+const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(100);
+
 /// Where batches for a shard go on the node that leads it.
 #[derive(Clone, Debug)]
 pub(crate) struct ProposerHandle {
     submissions: mpsc::Sender<Submission>,
+    arrivals: Arrivals,
 }
 
 #[derive(Debug)]
@@ -53,7 +60,21 @@ impl ProposerHandle {
         let handed_over = self.submissions.send(submission).await;
         handed_over.map_err(|_| SubmitError::Stopped)?;
         // A proposer that ends may have proposed it.
-        answer.await.unwrap_or(Err(SubmitError::OutcomeUnknown))
+        let mut answers = answer.await.unwrap_or(Err(SubmitError::OutcomeUnknown))?;
+        let _ = timeout(ARRIVAL_TIMEOUT, self.await_parcels(&mut answers)).await;
+        Ok(answers)
+    }
+
+    /// Takes transfers out of the answers as they arrive: this node hears of that first.
+    async fn await_parcels(&self, answers: &mut [Submitted]) {
+        for answer in answers {
+            if let Submitted::Applied(applied) = answer
+                && let Kind::Published(published) = &mut applied.kind
+            {
+                self.arrivals.of(&published.transfers).await;
+                published.transfers.clear();
+            }
+        }
     }
 }
 
@@ -95,6 +116,7 @@ impl Proposer {
     pub(crate) fn new(
         group: Group<Outcomes>,
         board: Board,
+        arrivals: Arrivals,
         stamper: Stamper,
         figures: Arc<Figures>,
     ) -> (Proposer, ProposerHandle) {
@@ -109,7 +131,13 @@ impl Proposer {
             last: TermTime::default(),
         };
         let submissions = sender;
-        (proposer, ProposerHandle { submissions })
+        (
+            proposer,
+            ProposerHandle {
+                submissions,
+                arrivals,
+            },
+        )
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {

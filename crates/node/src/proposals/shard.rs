@@ -15,7 +15,7 @@ use super::proposer::{Proposer, ProposerHandle};
 use super::route::Route;
 use super::sends_under_way::SendsUnderWay;
 use super::session::{Session, SessionHandle};
-use crate::groups::{Board, Digests, GroupParts, Outcomes, Settled, ShardState};
+use crate::groups::{Arrivals, Board, Digests, GroupParts, Outcomes, ShardState};
 
 /// A shard's handle. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -26,13 +26,15 @@ pub(crate) struct ShardHandle {
     pub(crate) digests: Digests,
     /// Messages that wait for other shards, as this replica has it.
     pub(crate) transfers: watch::Receiver<u64>,
-    pub(crate) settled: watch::Receiver<Settled>,
+    pub(crate) arrivals: Arrivals,
     /// The feature level that this replica has: what it allows may be proposed, by whoever leads.
     pub(crate) feature_level: watch::Receiver<u32>,
     /// For other nodes' gateways, if this node leads.
     pub(crate) proposer: ProposerHandle,
     /// For this node's gateway, whoever leads.
     pub(crate) session: SessionHandle,
+    /// The same for publishes. Their answers wait for other shards, and nothing else shall wait with them.
+    pub(crate) publish_session: SessionHandle,
     pub(crate) sends: SendsUnderWay,
 }
 
@@ -58,11 +60,12 @@ impl ShardHandle {
             Arc::clone(&parts.figures),
         )?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
-        let settled = state.watch_settled();
+        let arrivals = state.arrivals();
         let group = parts.start_group(GroupId::of_shard(id), state).await?;
         let (run, proposer) = Proposer::new(
             group.clone(),
             board.clone(),
+            arrivals.clone(),
             stamper.clone(),
             Arc::clone(&parts.figures),
         );
@@ -75,18 +78,22 @@ impl ShardHandle {
             view: parts.view.clone(),
             figures: Arc::clone(&parts.figures),
         };
-        let (run, session) = Session::new(route, Arc::clone(&parts.entropy));
-        tasks.spawn(run.run(shutdown.clone()));
+        let mut start_session = || {
+            let (run, session) = Session::new(route.clone(), Arc::clone(&parts.entropy));
+            tasks.spawn(run.run(shutdown.clone()));
+            session
+        };
         Ok(ShardHandle {
             group,
             board,
             stamper,
             digests,
             transfers,
-            settled,
+            arrivals,
             feature_level,
             proposer,
-            session,
+            session: start_session(),
+            publish_session: start_session(),
             sends: SendsUnderWay::default(),
         })
     }

@@ -21,6 +21,7 @@ use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
 use tokio::sync::watch;
+use tokio::time::timeout;
 
 use crate::error::{failed_read, unavailable};
 use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
@@ -29,6 +30,8 @@ use crate::traffic::Traffic;
 /// Transfers of one round to one target shard, at most; a single larger message goes alone.
 const TRANSFERS_MAX: usize = 256;
 const BYTES_MAX: usize = 256 * 1024;
+/// The truncation of parcels waits so long for more of them. Nobody waits for it, and it costs an entry.
+const LINGER: Duration = Duration::from_millis(50);
 /// Pause after a round that failed.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
@@ -100,43 +103,86 @@ impl<S: Store> Pump<S> {
         target
     }
 
+    /// Has the target accept what waits, and truncates that. Several rounds of parcels share a truncation.
     async fn transfer(&self, target: ShardId) -> Result<(), ServiceError> {
-        let transfers = read_outbox(&self.store, self.shard, target, TRANSFERS_MAX, BYTES_MAX);
-        let transfers = transfers.map_err(failed_read)?;
+        let mut transfers = self.read(target, 0)?;
         let Some(first) = transfers.first().map(|transfer| transfer.number) else {
             return Ok(());
         };
-        let queues: BTreeSet<QueueId> = transfers
-            .iter()
-            .flat_map(targets_of)
-            .map(|partition| QueueId(partition.queue))
-            .collect();
-        let dead_letters = count_dead_letters(&transfers);
+        loop {
+            let dead_letters = count_dead_letters(&transfers);
+            let are_parcels = transfers.iter().all(|transfer| transfer.parcel.is_some());
+            let Transferred { below, gone } = self.bring(target, first, transfers).await?;
+            self.handle(self.shard)?.arrivals.note(target, below);
+            if are_parcels
+                && below < first + TRANSFERS_MAX as u64
+                && let Ok(more) = timeout(LINGER, self.next(target, below)).await
+            {
+                transfers = more?;
+                continue;
+            }
+            let target_shard = target.0.into();
+            let truncate = Operation::TruncateOutbox(TruncateOutbox {
+                target_shard,
+                below,
+                gone,
+            });
+            self.propose(self.shard, truncate).await?;
+            self.note(dead_letters);
+            return Ok(());
+        }
+    }
+
+    fn read(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
+        read_outbox(
+            &self.store,
+            self.shard,
+            target,
+            from,
+            TRANSFERS_MAX,
+            BYTES_MAX,
+        )
+        .map_err(failed_read)
+    }
+
+    /// Waits for transfers `from` this number on.
+    async fn next(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
+        let mut waiting = self.handle(self.shard)?.transfers.clone();
+        loop {
+            waiting.mark_unchanged();
+            let transfers = self.read(target, from)?;
+            if !transfers.is_empty() {
+                return Ok(transfers);
+            }
+            waiting
+                .changed()
+                .await
+                .map_err(|_| unavailable("node is stopping"))?;
+        }
+    }
+
+    /// One round. What is below `settled_below` was truncated, so it was acted on.
+    async fn bring(
+        &self,
+        target: ShardId,
+        settled_below: u64,
+        transfers: Vec<Transfer>,
+    ) -> Result<Transferred, ServiceError> {
         let accept = AcceptTransfers {
             source_shard: self.shard.0.into(),
-            // What is below was truncated, so it was acted on.
-            settled_below: first,
+            settled_below,
             transfers,
         };
-        let transferred = match self.accept(target, accept.clone()).await? {
-            Some(transferred) => transferred,
-            None => {
-                for queue in queues {
-                    self.make_known(target, queue).await?;
-                }
-                let again = self.accept(target, accept).await?;
-                again.ok_or(unavailable("queue is not known to the shard yet"))?
-            }
-        };
-        let truncate = TruncateOutbox {
-            target_shard: target.0.into(),
-            below: transferred.below,
-            gone: transferred.gone,
-        };
-        let truncate = Operation::TruncateOutbox(truncate);
-        self.propose(self.shard, truncate).await?;
-        self.note(dead_letters);
-        Ok(())
+        if let Some(transferred) = self.accept(target, accept.clone()).await? {
+            return Ok(transferred);
+        }
+        let partitions = accept.transfers.iter().flat_map(targets_of);
+        let queues = BTreeSet::from_iter(partitions.map(|partition| QueueId(partition.queue)));
+        for queue in queues {
+            self.make_known(target, queue).await?;
+        }
+        let again = self.accept(target, accept).await?;
+        again.ok_or(unavailable("queue is not known to the shard yet"))
     }
 
     fn note(&self, dead_letters: BTreeMap<QueueId, usize>) {

@@ -62,7 +62,7 @@ fn publish(
 }
 
 fn waiting(story: &Story, shard: u16) -> Vec<proto::Transfer> {
-    read_outbox(&story.replica.store, SHARD, ShardId(shard), 100, 1 << 20).unwrap()
+    read_outbox(&story.replica.store, SHARD, ShardId(shard), 0, 100, 1 << 20).unwrap()
 }
 
 /// How many recipients each parcel for a shard has.

@@ -284,7 +284,7 @@ impl Run {
         let store = &self.replicas[1].store;
         let targets = read_outbox_targets(store, SHARD).unwrap().into_keys();
         let stored = targets.map(|target| {
-            let transfers = read_outbox(store, SHARD, target, usize::MAX, usize::MAX);
+            let transfers = read_outbox(store, SHARD, target, 0, usize::MAX, usize::MAX);
             (target, transfers.unwrap())
         });
         let waiting = self.model.outbox.waiting.iter();

@@ -324,7 +324,7 @@ impl World {
             .into_keys();
         let waiting: Vec<_> = targets
             .map(|target| {
-                let transfers = read_outbox(store, ShardId(source), target, count, 10_000);
+                let transfers = read_outbox(store, ShardId(source), target, 0, count, 10_000);
                 (target, transfers.unwrap())
             })
             .collect();

@@ -1,0 +1,58 @@
+//! Which of a shard's transfers have reached their targets.
+
+use std::collections::BTreeMap;
+
+use squorum_proto::queue::TransferReference;
+use squorum_types::ShardId;
+use tokio::sync::watch;
+
+/// A leader hears of arrivals from its pump; the others by the truncation that follows. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Arrivals {
+    below: watch::Sender<BTreeMap<u32, u64>>,
+}
+
+impl Arrivals {
+    /// The target has answered for all transfers below this number.
+    pub(crate) fn note(&self, target: ShardId, number: u64) {
+        self.below.send_if_modified(|below| {
+            let known = below.entry(target.0.into()).or_default();
+            std::mem::replace(known, number.max(*known)) < number
+        });
+    }
+
+    /// Returns when all of these have arrived, which may be never.
+    pub(crate) async fn of(&self, transfers: &[TransferReference]) {
+        let have_arrived = |below: &BTreeMap<u32, u64>| {
+            transfers
+                .iter()
+                .all(|it| below.get(&it.target_shard) > Some(&it.number))
+        };
+        // Its sender is here.
+        let _ = self.below.subscribe().wait_for(have_arrived).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn every_target_has_to_answer_and_late_news_takes_nothing_back() {
+        let arrivals = Arrivals::default();
+        let transfers = [1, 2].map(|target_shard| TransferReference {
+            target_shard,
+            number: 7,
+        });
+        let have_arrived = || arrivals.of(&transfers).now_or_never().is_some();
+        arrivals.note(ShardId(1), 8);
+        assert!(!have_arrived());
+        arrivals.note(ShardId(2), 7);
+        assert!(!have_arrived());
+        arrivals.note(ShardId(2), 8);
+        arrivals.note(ShardId(1), 3);
+        assert!(have_arrived());
+    }
+}
