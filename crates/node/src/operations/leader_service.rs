@@ -120,10 +120,11 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
 
     async fn confirm_meta(
         &self,
-        _request: Request<ConfirmMetaRequest>,
+        request: Request<ConfirmMetaRequest>,
     ) -> Result<Response<ConfirmMetaResponse>, Status> {
         let deadline = Instant::now() + TIMEOUT;
-        let result = match self.gateway()?.meta.confirm_here(deadline).await {
+        let request = request.into_inner();
+        let result = match self.gateway()?.meta.confirm_here(request, deadline).await {
             Ok(index) => confirm_meta_response::Result::LogIndex(index),
             Err(leader) => confirm_meta_response::Result::NotLeader(not_leader_message(leader)),
         };

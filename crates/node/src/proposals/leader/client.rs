@@ -127,9 +127,9 @@ impl LeaderClient {
     pub(crate) async fn confirm_meta(
         &self,
         leader: NodeId,
+        request: ConfirmMetaRequest,
         deadline: Instant,
     ) -> Result<u64, SubmitError> {
-        let request = ConfirmMetaRequest {};
         let rpc = |mut client: Client| async move { client.confirm_meta(request).await };
         match self.ask(leader, deadline, rpc).await?.result {
             Some(confirm_meta_response::Result::LogIndex(index)) => Ok(index),

@@ -3,21 +3,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_consensus::ReadError;
+use squorum_proto::gateway::ConfirmMetaRequest;
 use squorum_store::Store;
+use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout_at};
 
 use super::MetaHandle;
 use crate::error::unavailable;
-use crate::proposals::HOLD;
+use crate::proposals::{HOLD, SubmitError};
 
 /// Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Confirmed {
     at: watch::Sender<Option<Instant>>,
-    /// Held by the caller who asks a quorum for all who wait.
-    turn: Arc<Mutex<()>>,
+    /// When a caller last began to catch up, with success. Held by the one who does so for all who wait.
+    turn: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Confirmed {
@@ -34,18 +37,70 @@ impl Confirmed {
 }
 
 impl<S: Store> MetaHandle<S> {
-    /// As [`confirm`](Self::confirm), but all callers who come during one confirmation share the next.
+    /// Waits until this replica has everything that was acknowledged before the call.
+    pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
+        let begun = Instant::now();
+        let (request, deadline) = (ConfirmMetaRequest { by_lease: false }, begun + HOLD);
+        self.until(deadline, || self.confirm_once(request, deadline))
+            .await?;
+        self.confirmed.note(begun);
+        Ok(())
+    }
+
+    /// As [`confirm`](Self::confirm), but cheap enough for every request: the leader's lease will do, and all
+    /// callers who come during one confirmation share the next.
     pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
-        let asked_at = Some(Instant::now());
+        let asked_at = Instant::now();
+        let (request, deadline) = (ConfirmMetaRequest { by_lease: true }, asked_at + HOLD);
         let confirm = async {
-            let _turn = self.confirmed.turn.lock().await;
-            if *self.confirmed.at.borrow() > asked_at {
-                return Ok(());
+            let mut last = self.confirmed.turn.lock().await;
+            if *last <= Some(asked_at) {
+                let begun = Instant::now();
+                Box::pin(self.until(deadline, || self.confirm_once(request, deadline))).await?;
+                *last = Some(begun);
             }
-            Box::pin(self.confirm()).await
+            Ok(())
         };
-        let confirmed = timeout_at(Instant::now() + HOLD, confirm).await;
+        let confirmed = timeout_at(deadline, confirm).await;
         confirmed.unwrap_or(Err(unavailable("no leader could be reached")))
+    }
+
+    async fn confirm_once(
+        &self,
+        request: ConfirmMetaRequest,
+        deadline: Instant,
+    ) -> Result<(), SubmitError> {
+        let leader = self.leader(deadline).await?;
+        if leader == self.group.node() {
+            let confirmed = self.confirm_here(request, deadline).await;
+            return confirmed
+                .map(|_| ())
+                .map_err(|leader| SubmitError::NotLeader { leader });
+        }
+        let index = self.leaders.confirm_meta(leader, request, deadline).await?;
+        self.applied(index, deadline).await
+    }
+
+    /// Confirms that this node leads; answers up to where it has applied the log.
+    /// `Err` names the leader instead, if it is known.
+    pub(crate) async fn confirm_here(
+        &self,
+        request: ConfirmMetaRequest,
+        deadline: Instant,
+    ) -> Result<u64, Option<NodeId>> {
+        if request.by_lease
+            && self.group.can_serve_locally()
+            && let Some(applied) = self.group.applied_index()
+            // Else a follower may have applied more, and have told a client of it.
+            && Some(applied) >= self.group.last_log_index()
+        {
+            return Ok(applied);
+        }
+        let confirmed = self.group.confirm_leadership(deadline).await;
+        confirmed.map_err(|error| match error {
+            ReadError::NotLeader { leader } => leader,
+            ReadError::NoQuorum | ReadError::Stopped => None,
+        })
     }
 
     /// Returns when this replica has everything that was acknowledged longer than `age` ago: at once, unless it

@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message;
 use squorum_cluster::{ClusterView, Stamper};
-use squorum_consensus::{Group, ReadError};
+use squorum_consensus::Group;
 use squorum_meta::{
     CALL_MEMORY_MS, Cluster, Command, Outcome, QueueKey, RequestId, WorkItem, WorkKind, read,
 };
@@ -253,39 +253,6 @@ impl<S: Store> MetaHandle<S> {
             self.directory.insert(key.clone(), info, missing);
         }
         Ok(info)
-    }
-
-    /// Waits until this replica has everything that was acknowledged before the call.
-    pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
-        let begun = Instant::now();
-        let deadline = begun + HOLD;
-        self.until(deadline, || self.confirm_once(deadline)).await?;
-        self.confirmed.note(begun);
-        Ok(())
-    }
-
-    async fn confirm_once(&self, deadline: Instant) -> Result<(), SubmitError> {
-        let leader = self.leader(deadline).await?;
-        if leader == self.group.node() {
-            let confirmed = self.confirm_here(deadline).await;
-            return confirmed
-                .map(|_| ())
-                .map_err(|leader| SubmitError::NotLeader { leader });
-        }
-        let index = self.leaders.confirm_meta(leader, deadline).await?;
-        self.applied(index, deadline).await
-    }
-
-    /// Confirms with a quorum that this node leads; answers up to where it has applied the log.
-    /// `Err` names the leader instead, if it is known.
-    pub(crate) async fn confirm_here(&self, deadline: Instant) -> Result<u64, Option<NodeId>> {
-        self.group
-            .confirm_leadership(deadline)
-            .await
-            .map_err(|error| match error {
-                ReadError::NotLeader { leader } => leader,
-                ReadError::NoQuorum | ReadError::Stopped => None,
-            })
     }
 
     pub(crate) fn list(
