@@ -23,6 +23,9 @@ use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
 
+/// Messages that one search in a group finds: the others of a full receive, and the head after them.
+const READ_AHEAD: usize = 10;
+
 /// A group that a receive takes messages from.
 #[derive(Debug)]
 pub(crate) struct Served {
@@ -172,24 +175,17 @@ impl Partition {
         let row_key = self.keys.message_group(group_id);
         let mut group = self.group(step, group_id)?;
         group.count -= 1;
-        let known_next = self.successors.after(seq);
-        self.successors.left(seq);
         if group.head_seq == seq {
             self.make_unavailable(step, &mut group);
             if group.count == 0 {
-                self.successors.emptied(group_id);
+                self.successors.emptied(group_id, seq);
                 step.txn.delete(row_key);
                 return Ok(());
             }
-            group.head_seq = match known_next {
-                Some(next) if self.is_in_group(step.txn, group_id, next)? => next,
-                _ => {
-                    let next = self.group_seqs(step.txn, group_id, seq + 1, 1)?;
-                    *next.first().ok_or_else(|| corrupt("group count"))?
-                }
-            };
+            group.head_seq = self.next_in_group(step.txn, group_id, seq)?;
             self.offer(step, group_id, &mut group)?;
         }
+        self.successors.left(seq);
         rows::put(step.txn, row_key, &group);
         Ok(())
     }
@@ -265,7 +261,7 @@ impl Partition {
 
     /// The first `count` messages of a group that has as many.
     fn first_of_group<V: View>(
-        &self,
+        &mut self,
         view: &V,
         group_id: &str,
         head_seq: u64,
@@ -274,35 +270,33 @@ impl Partition {
         let mut seqs = vec![head_seq];
         let mut last = head_seq;
         while seqs.len() < count {
-            match self.successors.after(last) {
-                Some(next) if self.is_in_group(view, group_id, next)? => last = next,
-                _ => return self.group_seqs(view, group_id, head_seq, count),
-            }
+            last = self.next_in_group(view, group_id, last)?;
             seqs.push(last);
         }
         Ok(seqs)
     }
 
-    fn is_in_group<V: View>(&self, view: &V, group_id: &str, seq: u64) -> Result<bool, StoreError> {
-        view.contains(&self.keys.group_message(group_id, seq))
-    }
-
-    fn group_seqs<V: View>(
-        &self,
+    /// The message behind `seq` in a group that has one. A search finds some more, for those who ask next.
+    fn next_in_group<V: View>(
+        &mut self,
         view: &V,
         group_id: &str,
-        from: u64,
-        count: usize,
-    ) -> Result<Vec<u64>, StoreError> {
-        let range = self.keys.group_messages_from(group_id, from);
+        seq: u64,
+    ) -> Result<u64, StoreError> {
+        if let Some(next) = self.successors.after(seq)
+            && view.contains(&self.keys.group_message(group_id, next))?
+        {
+            return Ok(next);
+        }
+        let range = self.keys.group_messages_from(group_id, seq + 1);
         let mut cursor = view.scan(&range.start..&range.end)?;
-        let mut seqs = Vec::with_capacity(count);
-        while seqs.len() < count {
-            let Some((key, _)) = cursor.next()? else {
-                break;
-            };
+        let mut seqs = vec![seq];
+        while seqs.len() <= READ_AHEAD
+            && let Some((key, _)) = cursor.next()?
+        {
             seqs.push(trailing_seq(key).ok_or_else(|| corrupt("group message key"))?);
         }
-        Ok(seqs)
+        self.successors.found(&seqs);
+        seqs.get(1).copied().ok_or_else(|| corrupt("group count"))
     }
 }

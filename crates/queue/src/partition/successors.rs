@@ -19,9 +19,7 @@ pub(super) struct Successors {
 impl Successors {
     /// A message joins its group, behind all others.
     pub(super) fn joined(&mut self, group_id: &str, seq: u64) {
-        if self.len() >= LINKS_MAX {
-            *self = Successors::default();
-        }
+        self.make_room();
         if let Some(last) = self.last.get_mut(group_id) {
             self.next.insert(std::mem::replace(last, seq), seq);
         } else {
@@ -29,7 +27,20 @@ impl Successors {
         }
     }
 
-    /// The message that followed this one when it joined.
+    /// A search found these messages of a group next to each other. None can come between them later.
+    pub(super) fn found(&mut self, seqs: &[u64]) {
+        self.make_room();
+        self.next
+            .extend(seqs.windows(2).map(|pair| (pair[0], pair[1])));
+    }
+
+    fn make_room(&mut self) {
+        if self.len() >= LINKS_MAX {
+            *self = Successors::default();
+        }
+    }
+
+    /// The message that followed this one when it joined, or at the last search.
     pub(super) fn after(&self, seq: u64) -> Option<u64> {
         self.next.get(&seq).copied()
     }
@@ -38,8 +49,9 @@ impl Successors {
         self.next.remove(&seq);
     }
 
-    /// The group has no messages any more.
-    pub(super) fn emptied(&mut self, group_id: &str) {
+    /// The group's only message has left.
+    pub(super) fn emptied(&mut self, group_id: &str, seq: u64) {
+        self.left(seq);
         self.last.remove(group_id);
     }
 
@@ -63,7 +75,7 @@ mod tests {
             [Some(3), None, Some(4), None]
         );
         successors.left(1);
-        successors.emptied("b");
+        successors.emptied("b", 2);
         successors.joined("b", 5);
         assert_eq!([1, 2].map(|seq| successors.after(seq)), [None, None]);
     }

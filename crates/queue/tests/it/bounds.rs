@@ -140,3 +140,29 @@ fn in_a_full_house_the_session_that_was_silent_for_longest_makes_room() {
     assert!(story.opens(2), "still there");
     assert!(!story.opens(1));
 }
+
+/// A restart forgets which message follows which, and a scan is the dearest thing that a store does.
+#[test]
+fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
+    let fifo = proto::QueueSettings {
+        fifo: true,
+        ..Default::default()
+    };
+    for batch in [1, 10] {
+        let mut story = Story::with(|limits| limits.window_entries_total = 1_000, fifo.clone());
+        story.send_in(NOBODY, "group", 110);
+        story.replica.restart();
+        let mut scans_for = |messages| {
+            story.replica.scans.set(0);
+            for _ in 0..messages / batch {
+                let (_, deliveries) = story.receive(batch, 30_000);
+                assert_eq!(deliveries.len(), batch as usize);
+                story.delete(deliveries);
+            }
+            story.replica.scans.get()
+        };
+        // The first ones load the indexes.
+        scans_for(10);
+        assert_eq!(scans_for(90), 9, "in batches of {batch}");
+    }
+}

@@ -1,9 +1,13 @@
 //! One replica of the shard on a store of its own, with caches of its own size.
 
+use std::cell::Cell;
+use std::ops::Range;
+
+use bytes::Bytes;
 use squorum_proto::queue as proto;
 use squorum_queue::{Applied, Limits, Shard, shard_range};
-use squorum_store::memory::MemoryStore;
-use squorum_store::{Cursor, Overlay, Store, View, WriteBatch, digest_range};
+use squorum_store::memory::{MemoryCursor, MemoryStore};
+use squorum_store::{Cursor, Overlay, Store, StoreError, View, WriteBatch, digest_range};
 use squorum_types::ShardId;
 
 use crate::model::Rules;
@@ -62,6 +66,27 @@ pub(crate) struct Replica {
     limits: Limits,
     pub(crate) store: MemoryStore,
     pub(crate) shard: Shard,
+    /// Of the store, by entries.
+    pub(crate) scans: Cell<usize>,
+}
+
+/// A store, and how often it was scanned.
+struct Counted<'a>(&'a MemoryStore, &'a Cell<usize>);
+
+impl View for Counted<'_> {
+    type Cursor<'a>
+        = MemoryCursor
+    where
+        Self: 'a;
+
+    fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        self.0.get(key)
+    }
+
+    fn scan(&self, range: Range<&[u8]>) -> Result<MemoryCursor, StoreError> {
+        self.1.update(|scans| scans + 1);
+        self.0.scan(range)
+    }
 }
 
 impl Replica {
@@ -77,6 +102,7 @@ impl Replica {
             limits,
             store,
             shard,
+            scans: Cell::default(),
         }
     }
 
@@ -85,7 +111,8 @@ impl Replica {
         &mut self,
         entries: impl IntoIterator<Item = (&'a proto::Entry, bool)>,
     ) -> Vec<(Applied, u64)> {
-        let mut overlay = Overlay::new(&self.store);
+        let store = Counted(&self.store, &self.scans);
+        let mut overlay = Overlay::new(&store);
         let mut applied = Vec::new();
         for (entry, wants_bodies) in entries {
             let effects = self.shard.apply(&mut overlay, entry, wants_bodies).unwrap();
