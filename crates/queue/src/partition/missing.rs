@@ -3,32 +3,64 @@
 //! A row that is missing costs the most to look for: the search goes through every layer of the store.
 //! What is known here depends on what the replica did lately, and only spares searches.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
-/// Positions of one table that are kept, at most.
-const POSITIONS_MAX: usize = 8 * 1024;
+/// Words of one table that are kept, at most.
+const WORDS_MAX: usize = 8 * 1024;
+const WORD_BITS: u64 = u64::BITS as u64;
 
-/// Some of the positions that have no row in a table.
+/// Some of the positions that have no row in a table. They lie close together, so each is a bit of a word.
 #[derive(Debug, Default)]
-pub(super) struct Missing(BTreeSet<u64>);
+pub(super) struct Missing(BTreeMap<u64, u64>);
 
 impl Missing {
     pub(super) fn note(&mut self, seq: u64) {
-        if self.0.len() < POSITIONS_MAX {
-            self.0.insert(seq);
+        if self.0.len() < WORDS_MAX {
+            *self.0.entry(seq / WORD_BITS).or_default() |= bit(seq);
         }
     }
 
     /// The row is written, or nobody will look for it.
     pub(super) fn forget(&mut self, seq: u64) {
-        self.0.remove(&seq);
+        if let Entry::Occupied(mut word) = self.0.entry(seq / WORD_BITS) {
+            *word.get_mut() &= !bit(seq);
+            if *word.get() == 0 {
+                word.remove();
+            }
+        }
     }
 
     pub(super) fn contains(&self, seq: u64) -> bool {
-        self.0.contains(&seq)
+        let word = self.0.get(&(seq / WORD_BITS));
+        word.is_some_and(|word| word & bit(seq) != 0)
     }
 
     pub(super) fn len(&self) -> usize {
         self.0.len()
+    }
+}
+
+fn bit(seq: u64) -> u64 {
+    1 << (seq % WORD_BITS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn positions_share_words_and_leave_nothing_behind() {
+        let mut missing = Missing::default();
+        for seq in [0, 1, 63, 64] {
+            missing.note(seq);
+        }
+        missing.forget(1);
+        let known = Vec::from_iter((0..200).filter(|seq| missing.contains(*seq)));
+        assert_eq!((known, missing.len()), (vec![0, 63, 64], 2));
+        for seq in [0, 63, 64, 65] {
+            missing.forget(seq);
+        }
+        assert_eq!(missing.len(), 0);
     }
 }
