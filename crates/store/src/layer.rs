@@ -1,174 +1,114 @@
 //! Changes that lie over a view and hide its rows.
 
-use std::cmp::Ordering;
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+mod cursor;
+mod table;
+
 use std::fmt;
-use std::ops::{Bound, Deref, Range};
+use std::ops::Bound;
 
 use bytes::Bytes;
 
-use crate::{Change, Cursor, Key, Row, StoreError, Write};
+pub use self::cursor::LayerCursor;
+use self::table::Table;
+use crate::{Key, Write};
 
-/// What a row takes in the map beside its key and value, about.
-const ROW_BYTES: usize = 192;
+/// A key begins with the four bytes of its group's id and one of its table.
+const TABLE_PREFIX_BYTES: usize = 5;
+/// Rows that a small layer has room for from the start: those of a few commands.
+const SMALL_ROWS: usize = 28;
 
 /// One change for each row: what all writes to it come to.
 #[derive(Clone, Default)]
 pub struct Layer {
-    changes: BTreeMap<Key, Change>,
+    /// By their numbers, in order.
+    tables: Vec<(u64, Table)>,
+    /// All rows count as those of one table.
+    is_small: bool,
+    size: Size,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Size {
+    rows: usize,
     bytes: usize,
 }
 
 impl Layer {
-    pub(crate) fn write(&mut self, Write { key, change }: Write) {
-        let row_bytes = ROW_BYTES + key.len();
-        self.bytes += change.bytes();
-        let mut entry = match self.changes.entry(key) {
-            Entry::Occupied(entry) => entry,
-            Entry::Vacant(entry) => {
-                self.bytes += row_bytes;
-                entry.insert(change);
-                return;
-            }
-        };
-        // The first change tells whether the view below may have the row.
-        let is_new = matches!(entry.get(), Change::Insert(_));
-        let before = match change {
-            Change::Put(value) | Change::Insert(value) if is_new => {
-                entry.insert(Change::Insert(value))
-            }
-            Change::Put(value) | Change::Insert(value) => entry.insert(Change::Put(value)),
-            Change::Delete if is_new => {
-                self.bytes -= row_bytes;
-                entry.remove()
-            }
-            Change::Delete => entry.insert(Change::Delete),
-        };
-        self.bytes -= before.bytes();
+    /// For few rows and a short life: a map for each table would cost more than it saves.
+    pub(crate) fn small() -> Layer {
+        Layer {
+            tables: vec![(0, Table::with_capacity(SMALL_ROWS))],
+            is_small: true,
+            size: Size::default(),
+        }
+    }
+
+    pub(crate) fn write(&mut self, write: Write) {
+        let number = self.table_of(&write.key);
+        let position = self.position(number).unwrap_or_else(|position| {
+            self.tables.insert(position, (number, Table::default()));
+            position
+        });
+        self.tables[position].1.write(write, &mut self.size);
     }
 
     /// `Some(None)` for a row that is deleted, `None` if only the view below can tell.
-    pub(crate) fn get(&self, key: &Key) -> Option<Option<Bytes>> {
-        Some(self.changes.get(key)?.value().cloned())
+    pub(crate) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
+        let (_, table) = &self.tables[self.position(self.table_of(key)).ok()?];
+        Some(table.get(key)?.value().cloned())
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.changes.len()
+        self.size.rows
     }
 
     /// Its memory, about.
     pub(crate) fn bytes(&self) -> usize {
-        self.bytes
+        self.size.bytes
     }
 
-    /// The changes from a key on, in key order.
-    pub(crate) fn writes_from(&self, start: Bound<&Key>) -> impl Iterator<Item = Write> {
-        let changes = self.changes.range((start, Bound::Unbounded));
-        changes.map(|(key, change)| Write::new(key.clone(), change.clone()))
+    /// The change with the lowest key from `start` on and below `end`.
+    fn first(&self, start: Bound<&Key>, end: &Key) -> Option<Write> {
+        let numbers = match start {
+            Bound::Included(key) | Bound::Excluded(key) => self.table_of(key)..=self.table_of(end),
+            Bound::Unbounded => 0..=self.table_of(end),
+        };
+        let tables = self.tables.iter();
+        let mut tables = tables.filter(|(number, _)| numbers.contains(number));
+        let first = tables.find_map(|(_, table)| table.first(start));
+        first.filter(|write| write.key < *end)
     }
 
+    /// The changes in key order.
+    pub(crate) fn sorted_writes(&self) -> impl Iterator<Item = Write> {
+        let tables = self.tables.iter();
+        tables.flat_map(|(_, table)| table.sorted_writes())
+    }
+
+    /// The changes in an order that differs between processes.
     pub(crate) fn into_writes(self) -> impl Iterator<Item = Write> {
-        let changes = self.changes.into_iter();
-        changes.map(|(key, change)| Write { key, change })
+        let tables = self.tables.into_iter();
+        tables.flat_map(|(_, table)| table.into_writes())
+    }
+
+    /// A higher key never has a lower number.
+    #[inline]
+    fn table_of(&self, key: &[u8]) -> u64 {
+        let byte = |index| u64::from(key.get(index).copied().unwrap_or(0));
+        match self.is_small {
+            true => 0,
+            false => (0..TABLE_PREFIX_BYTES).fold(0, |number, index| number << 8 | byte(index)),
+        }
+    }
+
+    #[inline]
+    fn position(&self, number: u64) -> Result<usize, usize> {
+        self.tables.binary_search_by_key(&number, |table| table.0)
     }
 }
 
 impl fmt::Debug for Layer {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "Layer({} changes)", self.len())
-    }
-}
-
-/// Where the current row of a [`LayerCursor`] comes from.
-#[derive(Debug)]
-enum At {
-    Start,
-    Base,
-    Layer(Key, Bytes),
-    End,
-}
-
-/// Merges the rows of a base with the changes over it: puts win, deletes hide.
-///
-/// Unless `at` is `Start`, the base stands on its first row that was not passed yet, or on the
-/// current row if `at` is `Base`.
-#[derive(Debug)]
-pub struct LayerCursor<L, C> {
-    base: C,
-    /// Side by side: each has higher keys than the one before.
-    layers: Vec<L>,
-    /// The first change that was not passed yet.
-    next: Option<Write>,
-    end: Key,
-    at: At,
-}
-
-impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
-    /// `base` is a new cursor of the same range.
-    pub(crate) fn new(base: C, layers: Vec<L>, range: &Range<&[u8]>) -> Self {
-        let mut cursor = LayerCursor {
-            base,
-            layers,
-            next: None,
-            end: range.end.into(),
-            at: At::Start,
-        };
-        cursor.seek(Bound::Included(&range.start.into()));
-        cursor
-    }
-
-    fn seek(&mut self, start: Bound<&Key>) {
-        let mut layers = self.layers.iter();
-        let first = layers.find_map(|layer| layer.writes_from(start).next());
-        self.next = first.filter(|write| write.key < self.end);
-    }
-}
-
-impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
-    fn advance(&mut self) -> Result<bool, StoreError> {
-        match self.at {
-            At::Start | At::Base => {
-                self.base.advance()?;
-            }
-            At::Layer(..) => {}
-            At::End => return Ok(false),
-        }
-        // Each round that does not return takes one of the changes.
-        loop {
-            let order = match (self.base.row(), &self.next) {
-                (Some((key, _)), Some(write)) => key.cmp(&write.key),
-                (Some(_), None) => Ordering::Less,
-                (None, _) => Ordering::Greater,
-            };
-            let Some(Write { key, change }) = self.next.take_if(|_| order.is_ge()) else {
-                self.at = if order.is_lt() { At::Base } else { At::End };
-                return Ok(order.is_lt());
-            };
-            if order.is_eq() {
-                self.base.advance()?;
-            }
-            self.seek(Bound::Excluded(&key));
-            if let Change::Put(value) | Change::Insert(value) = change {
-                self.at = At::Layer(key, value);
-                return Ok(true);
-            }
-        }
-    }
-
-    fn row(&self) -> Option<Row<'_>> {
-        match &self.at {
-            At::Base => self.base.row(),
-            At::Layer(key, value) => Some((key, value)),
-            At::Start | At::End => None,
-        }
-    }
-
-    fn value_bytes(&self) -> Option<Bytes> {
-        match &self.at {
-            At::Base => self.base.value_bytes(),
-            At::Layer(_, value) => Some(value.clone()),
-            At::Start | At::End => None,
-        }
     }
 }

@@ -11,10 +11,9 @@ use std::ops::Range;
 use bytes::Bytes;
 
 use crate::digest::WriteDigest;
-use crate::{Change, Layer, LayerCursor, StoreError, Txn, View, Write, WriteBatch};
+use crate::{Change, Layer, LayerCursor, Store, StoreError, Txn, View, Write, WriteBatch};
 
-/// A transaction over `base`. Nothing reaches the base before [`into_batch`](Self::into_batch) is
-/// committed.
+/// A transaction over `base`. Nothing reaches the base before a commit.
 pub struct Overlay<'v, V> {
     base: &'v V,
     pending: Layer,
@@ -25,7 +24,7 @@ impl<'v, V: View> Overlay<'v, V> {
     pub fn new(base: &'v V) -> Self {
         Self {
             base,
-            pending: Layer::default(),
+            pending: Layer::small(),
             digest: WriteDigest::default(),
         }
     }
@@ -48,8 +47,17 @@ impl<'v, V: View> Overlay<'v, V> {
     /// The last write to each key, in key order.
     pub fn into_batch(self) -> WriteBatch {
         let mut batch = WriteBatch::with_capacity(self.pending.len());
-        batch.extend(self.pending.into_writes());
+        batch.extend(self.pending.sorted_writes());
         batch
+    }
+}
+
+impl<S: Store> Overlay<'_, S> {
+    /// Commits the writes to the base, as one batch.
+    pub fn commit(self) -> Result<(), StoreError> {
+        let mut batch = WriteBatch::with_capacity(self.pending.len());
+        batch.extend(self.pending.into_writes());
+        self.base.commit(batch)
     }
 }
 
@@ -79,14 +87,14 @@ impl<V: View> View for Overlay<'_, V> {
         Self: 'a;
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        match self.pending.get(&key.into()) {
+        match self.pending.get(key) {
             Some(value) => Ok(value),
             None => self.base.get(key),
         }
     }
 
     fn glance(&self, key: &[u8]) -> Option<Option<Bytes>> {
-        let pending = self.pending.get(&key.into());
+        let pending = self.pending.get(key);
         pending.or_else(|| self.base.glance(key))
     }
 

@@ -85,7 +85,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
             }
         }
         txn.put_bytes(applied_key(self.group), codec::encode_applied(&applied));
-        self.store.commit(txn.into_batch())?;
+        txn.commit()?;
         self.state.committed(last.index());
         self.publication.publish(applied);
         for (responder, reply) in answers {

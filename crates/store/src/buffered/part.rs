@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::{Key, Layer, LayerCursor};
+use crate::{Layer, LayerCursor};
 
 /// Groups with higher ids share the last part.
 pub(super) const PARTS: usize = 65;
@@ -23,8 +23,7 @@ pub(super) struct Part {
 
 impl Part {
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
-        let key = Key::from(key);
-        self.young.get(&key).or_else(|| self.spilled.get(&key))
+        self.young.get(key).or_else(|| self.spilled.get(key))
     }
 }
 

@@ -1,6 +1,5 @@
 //! Commits what the buffer held to the base, one spill after the other.
 
-use std::ops::Bound;
 use std::panic;
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
@@ -77,7 +76,7 @@ fn commit<S: Store>(base: &S, parts: Vec<Part>) -> Result<(), StoreError> {
     }
     let mut batch = WriteBatch::with_capacity(rows);
     for part in parts {
-        batch.extend(part.young.writes_from(Bound::Unbounded));
+        batch.extend(part.young.sorted_writes());
     }
     base.commit(batch)
 }

@@ -84,9 +84,7 @@ impl<S: Subject> Run<S> {
                 check_read(&overlay, &model, &mut self.random);
             }
         }
-        store
-            .commit(overlay.into_batch())
-            .expect("commit on a healthy store");
+        overlay.commit().expect("commit on a healthy store");
         self.since.push(model.clone());
         self.model = model;
     }

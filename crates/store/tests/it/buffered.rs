@@ -1,10 +1,13 @@
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::thread;
 
 use bytes::Bytes;
 use squorum_store::conformance::{self, Subject};
 use squorum_store::memory::{Fault, MemoryStore, Operation};
-use squorum_store::{Buffered, Change, Cursor, Key, SpillOn, Store, View, Write, WriteBatch};
+use squorum_store::{
+    Buffered, Change, Cursor, Key, Random, SpillOn, Store, View, Write, WriteBatch,
+};
 
 struct BufferedTwin {
     store: Buffered<MemoryStore>,
@@ -160,4 +163,29 @@ fn readers_see_one_moment_while_groups_commit_and_spill() {
             assert_eq!(counts, [groups.len(); 3]);
         }
     });
+}
+
+/// A table's keys are put in order by its first scan, and have to follow every write after it.
+#[test]
+fn scans_between_writes_see_all_tables_in_order() {
+    println!("SQUORUM_SEED={}", crate::seed());
+    let mut random = Random::new(crate::seed());
+    let (store, mut model) = (buffered(4_000), BTreeSet::new());
+    let mut random_key = || key(1, (random.below(3) << 24 | random.below(12)) as u32);
+    for _ in 0..2_000 {
+        let key = random_key();
+        let change = match model.remove(&key) {
+            true => (key, Change::Delete),
+            false => {
+                model.insert(key.clone());
+                insert(key)
+            }
+        };
+        store.commit(batch([change])).unwrap();
+        let (start, end) = (random_key(), random_key());
+        let mut cursor = store.scan(&start..&end).unwrap();
+        let found = std::iter::from_fn(|| cursor.next().unwrap().map(|(key, _)| Key::from(key)));
+        let expected = model.iter().filter(|key| (&start..&end).contains(key));
+        assert_eq!(Vec::from_iter(found), Vec::from_iter(expected.cloned()));
+    }
 }

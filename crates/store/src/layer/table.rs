@@ -1,0 +1,94 @@
+//! A layer's changes to one table.
+//!
+//! Nearly all rows are asked for by their keys, and a hash finds them several times faster than a tree.
+//! So the keys of a table are put in order only when somebody scans it, and are kept so from then on.
+
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeSet, HashMap};
+use std::ops::Bound;
+use std::sync::OnceLock;
+
+use foldhash::fast::RandomState;
+
+use super::Size;
+use crate::{Change, Key, Write};
+
+/// What a row takes in the map beside its key and value, about.
+const ROW_BYTES: usize = 192;
+
+#[derive(Clone, Default)]
+pub(super) struct Table {
+    changes: HashMap<Key, Change, RandomState>,
+    /// The keys of `changes`.
+    order: OnceLock<BTreeSet<Key>>,
+}
+
+impl Table {
+    pub(super) fn with_capacity(rows: usize) -> Table {
+        Table {
+            changes: HashMap::with_capacity_and_hasher(rows, RandomState::default()),
+            order: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn write(&mut self, Write { key, change }: Write, size: &mut Size) {
+        let row_bytes = ROW_BYTES + key.len();
+        size.bytes += change.bytes();
+        let mut entry = match self.changes.entry(key) {
+            Entry::Occupied(entry) => entry,
+            Entry::Vacant(entry) => {
+                (size.rows, size.bytes) = (size.rows + 1, size.bytes + row_bytes);
+                if let Some(order) = self.order.get_mut() {
+                    order.insert(entry.key().clone());
+                }
+                entry.insert(change);
+                return;
+            }
+        };
+        // The first change tells whether the view below may have the row.
+        let is_new = matches!(entry.get(), Change::Insert(_));
+        let before = match change {
+            Change::Put(value) | Change::Insert(value) if is_new => {
+                entry.insert(Change::Insert(value))
+            }
+            Change::Put(value) | Change::Insert(value) => entry.insert(Change::Put(value)),
+            Change::Delete if is_new => {
+                (size.rows, size.bytes) = (size.rows - 1, size.bytes - row_bytes);
+                if let Some(order) = self.order.get_mut() {
+                    order.remove(entry.key());
+                }
+                entry.remove()
+            }
+            Change::Delete => entry.insert(Change::Delete),
+        };
+        size.bytes -= before.bytes();
+    }
+
+    #[inline]
+    pub(super) fn get(&self, key: &[u8]) -> Option<&Change> {
+        self.changes.get(key)
+    }
+
+    /// The change with the lowest key from `start` on.
+    pub(super) fn first(&self, start: Bound<&Key>) -> Option<Write> {
+        let keys = || self.changes.keys().cloned().collect();
+        let mut later = self
+            .order
+            .get_or_init(keys)
+            .range::<Key, _>((start, Bound::Unbounded));
+        let key = later.next()?;
+        Some(Write::new(key.clone(), self.changes[key].clone()))
+    }
+
+    pub(super) fn sorted_writes(&self) -> impl Iterator<Item = Write> {
+        let mut changes = Vec::from_iter(&self.changes);
+        changes.sort_unstable_by_key(|(key, _)| *key);
+        let changes = changes.into_iter();
+        changes.map(|(key, change)| Write::new(key.clone(), change.clone()))
+    }
+
+    pub(super) fn into_writes(self) -> impl Iterator<Item = Write> {
+        let changes = self.changes.into_iter();
+        changes.map(|(key, change)| Write { key, change })
+    }
+}
