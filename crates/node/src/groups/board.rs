@@ -28,7 +28,7 @@ pub(crate) struct Board {
 struct Shared {
     // Held for short, bounded work; never across an await, and no claim is dropped under it.
     inner: Mutex<Inner>,
-    /// The earliest due time may have changed.
+    /// Something may be due earlier. A later time wakes nobody: under load nearly every entry brings one.
     due_changed: Notify,
 }
 
@@ -99,13 +99,13 @@ impl Board {
         background_work: bool,
     ) {
         let mut inner = self.shared.inner.lock();
-        let first_due = inner.due.first().copied();
+        let first_due = inner.first_due();
         for (partition, status) in statuses {
             inner.set(partition, status.unwrap_or_default());
             self.wake(&mut inner, partition);
         }
         inner.background_work = background_work;
-        if inner.due.first().copied() != first_due || background_work {
+        if inner.first_due() < first_due || background_work {
             self.shared.due_changed.notify_one();
         }
     }
@@ -275,13 +275,17 @@ impl Board {
         self.shared.inner.lock().background_work
     }
 
-    /// Returns when the earliest due time may have changed since the last call.
+    /// Returns when something may be due earlier than at the last call.
     pub(crate) async fn due_changed(&self) {
         self.shared.due_changed.notified().await;
     }
 }
 
 impl Inner {
+    fn first_due(&self) -> Timestamp {
+        self.due.first().map_or(Timestamp(u64::MAX), |(at, _)| *at)
+    }
+
     fn set(&mut self, partition: PartitionId, status: PartitionStatus) {
         let slot = self.partitions.entry(partition).or_default();
         let old = std::mem::replace(&mut slot.status, status);
