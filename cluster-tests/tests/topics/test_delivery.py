@@ -6,6 +6,7 @@ import re
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.nodes.load import load
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import Queue, md5, sha256
@@ -201,3 +202,11 @@ def test_the_bench_finds_all_copies(node):
     arguments = ("send", "--fan-out", "3", "--messages", "200", "--endpoint", node.endpoint)
     done = Cluster([node]).command(0, "bench", *arguments)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_bench_sends_to_each_queue_without_a_topic(make_node):
+    node = make_node()
+    node.start()
+    report = load("send", node, fan_out=3, without_topic=None, messages=200)
+    assert (report["sent"], report["errors"]) == (200, 0)
+    assert node.metric("squorum_requests", action="SendMessage") == 600

@@ -115,6 +115,10 @@ pub struct Arguments {
     #[arg(long, value_name = "VERSION", requires = "fan_out", value_parser = clap::value_parser!(u8).range(1..=2))]
     pub enveloped: Option<u8>,
 
+    /// Send to one queue of the fan-out after the other, as a program without a topic has to.
+    #[arg(long, requires = "fan_out", conflicts_with = "enveloped")]
+    pub without_topic: bool,
+
     /// Messages sent and not yet deleted, at most, in a pipeline.
     #[arg(long, value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub backlog_max: u64,

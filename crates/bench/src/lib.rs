@@ -41,7 +41,7 @@ pub use crate::backend::{Backend, Failure, Outcome, Receiver, Sender};
 pub use crate::error::Error;
 pub use crate::latency::Latency;
 pub use crate::report::Report;
-use crate::sqs::{Sqs, Topic};
+use crate::sqs::{Sqs, Topic, WithoutTopic};
 pub use crate::tag::Tag;
 pub use crate::timeline::Timeline;
 pub use crate::workload::Workload;
@@ -50,6 +50,7 @@ pub use crate::workload::Workload;
 /// message was lost, doubled, disordered or damaged, or when a call failed.
 pub fn run(arguments: Arguments) -> Result<ExitCode, Error> {
     match arguments.fan_out {
+        Some(_) if arguments.without_topic => run_on::<WithoutTopic>(arguments),
         Some(_) => run_on::<Topic>(arguments),
         None => run_on::<Sqs>(arguments),
     }
@@ -77,6 +78,7 @@ pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
 /// One report for each mode and batch size, in the order given.
 pub fn measure(arguments: Arguments) -> Result<Vec<Report>, Error> {
     match arguments.fan_out {
+        Some(_) if arguments.without_topic => measure_on::<WithoutTopic>(arguments),
         Some(_) => measure_on::<Topic>(arguments),
         None => measure_on::<Sqs>(arguments),
     }

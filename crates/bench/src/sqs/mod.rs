@@ -13,6 +13,7 @@ mod send_request;
 mod signature;
 mod topic;
 mod wire;
+mod without_topic;
 
 use std::rc::Rc;
 
@@ -22,6 +23,7 @@ use self::receiver::SqsReceiver;
 use self::send_request::SendRequest;
 pub(crate) use self::signature::Credentials;
 pub(crate) use self::topic::Topic;
+pub(crate) use self::without_topic::WithoutTopic;
 use crate::backend::{Backend, Outcome, Sender};
 use crate::error::Error;
 use crate::tag::Tag;
