@@ -28,10 +28,13 @@ PYTEST_ARGS ?=
 WAITING_TESTS := cluster-tests/tests/acceptance
 # Each has nodes on addresses of its own. At full size they measure, and need the machine for themselves.
 FAULT_TESTS := $(addprefix cluster-tests/tests/,cluster faults released)
+# They compare rates of different moments, which a test beside them would change.
+LONE_TESTS := cluster-tests/tests/faults/test_memory.py
 FAULT_PROCESSES = $(if $(SQUORUM_LONG),0,2)
 define TEST_CLUSTERS
 $(PYTHON) -m pytest $(WAITING_TESTS) --numprocesses 4 $(PYTEST_ARGS)
-$(PYTHON) -m pytest $(FAULT_TESTS) --numprocesses $(FAULT_PROCESSES) $(PYTEST_ARGS)
+$(PYTHON) -m pytest $(FAULT_TESTS) --ignore=$(LONE_TESTS) --numprocesses $(FAULT_PROCESSES) $(PYTEST_ARGS)
+$(PYTHON) -m pytest $(LONE_TESTS) $(PYTEST_ARGS)
 $(PYTHON) -m pytest cluster-tests $(addprefix --ignore=,$(WAITING_TESTS) $(FAULT_TESTS)) \
 	--numprocesses $(FAULT_PROCESSES) --dist loadfile $(PYTEST_ARGS)
 endef

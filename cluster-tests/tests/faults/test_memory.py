@@ -93,4 +93,4 @@ def test_backlog_costs_no_memory(make_node, groups):
     drain_rate, slowest = drained["messages_per_second"], min(empty_rates)
     print(f"drain {drain_rate:.0f}/s, empty pipeline {slowest:.0f}/s, RSS {after:.0f} MiB")
     assert after <= budget + GROWTH_MAX_MIB
-    assert drain_rate >= slowest / 2
+    assert drain_rate >= slowest / 2, drained
