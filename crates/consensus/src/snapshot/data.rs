@@ -39,10 +39,10 @@ impl SnapshotData {
         }
     }
 
-    pub(super) fn prepared(header: SnapshotHeader, rows: Replacement) -> SnapshotData {
+    pub(super) fn prepared(header: SnapshotHeader, rows: OnDisk<Replacement>) -> SnapshotData {
         SnapshotData {
             header,
-            content: Content::Prepared(OnDisk::new(rows)),
+            content: Content::Prepared(rows),
         }
     }
 

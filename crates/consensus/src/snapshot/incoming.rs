@@ -4,6 +4,7 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
+use super::on_disk::OnDisk;
 use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotStore, chunk};
 use crate::options::ApplyOn;
 
@@ -31,7 +32,7 @@ impl IncomingSnapshot {
                 // What the thread has in hand, and one more.
                 let (chunks, incoming) = mpsc::channel(1);
                 let store = Arc::clone(&store);
-                let prepare = move || prepare(&*store, Box::new(Incoming(incoming)));
+                let prepare = move || prepare(&*store, Box::new(Incoming(incoming)), apply_on);
                 let prepared = tokio::task::spawn_blocking(prepare);
                 Way::Thread { chunks, prepared }
             }
@@ -76,7 +77,10 @@ impl IncomingSnapshot {
                     },
                 }
             }
-            Way::Memory(chunks) => prepare(&*self.store, Box::new(Kept(chunks.into_iter()))),
+            Way::Memory(chunks) => {
+                let chunks = Box::new(Kept(chunks.into_iter()));
+                prepare(&*self.store, chunks, ApplyOn::Caller)
+            }
         }
     }
 }
@@ -84,11 +88,12 @@ impl IncomingSnapshot {
 fn prepare(
     store: &dyn SnapshotStore,
     chunks: Box<dyn ChunkSource>,
+    apply_on: ApplyOn,
 ) -> Result<SnapshotData, SnapshotError> {
     let (header, rows) = store.prepare(SnapshotData::new(chunks)?)?;
     // This leaves the last step little to flush of what others wrote meanwhile.
     store.flush()?;
-    Ok(SnapshotData::prepared(header, rows))
+    Ok(SnapshotData::prepared(header, OnDisk::new(rows, apply_on)))
 }
 
 struct Incoming(mpsc::Receiver<Bytes>);

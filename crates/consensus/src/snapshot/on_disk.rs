@@ -1,23 +1,62 @@
 use tokio::runtime::Handle;
 
+use crate::options::ApplyOn;
+
 /// A value whose files are deleted when it is dropped. Deleting takes some file systems a second
-/// for each gibibyte, so a thread for blocking work does it.
-pub(super) struct OnDisk<T: Send + 'static>(Option<T>);
+/// for each gibibyte, so a thread for blocking work does it, unless no threads may be used.
+pub(super) struct OnDisk<T: Send + 'static> {
+    what: Option<T>,
+    apply_on: ApplyOn,
+}
 
 impl<T: Send + 'static> OnDisk<T> {
-    pub(super) fn new(what: T) -> OnDisk<T> {
-        OnDisk(Some(what))
+    pub(super) fn new(what: T, apply_on: ApplyOn) -> OnDisk<T> {
+        let what = Some(what);
+        OnDisk { what, apply_on }
     }
 
     pub(super) fn into_inner(mut self) -> T {
-        self.0.take().expect("only here and on drop")
+        self.what.take().expect("only here and on drop")
     }
 }
 
 impl<T: Send + 'static> Drop for OnDisk<T> {
     fn drop(&mut self) {
-        if let (Some(what), Ok(runtime)) = (self.0.take(), Handle::try_current()) {
+        if self.apply_on == ApplyOn::OwnThread
+            && let (Some(what), Ok(runtime)) = (self.what.take(), Handle::try_current())
+        {
             runtime.spawn_blocking(move || drop(what));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::sync::mpsc;
+    use std::thread::{self, ThreadId};
+    use std::time::Duration;
+
+    use super::*;
+
+    struct Files(mpsc::Sender<ThreadId>);
+
+    impl Drop for Files {
+        fn drop(&mut self) {
+            self.0.send(thread::current().id()).unwrap();
+        }
+    }
+
+    fn deleting_thread(apply_on: ApplyOn) -> ThreadId {
+        let (deleted, thread) = mpsc::channel();
+        drop(OnDisk::new(Files(deleted), apply_on));
+        thread.recv_timeout(Duration::from_secs(60)).unwrap()
+    }
+
+    #[tokio::test]
+    async fn another_thread_deletes_only_where_threads_may_be_used() {
+        assert_ne!(deleting_thread(ApplyOn::OwnThread), thread::current().id());
+        assert_eq!(deleting_thread(ApplyOn::Caller), thread::current().id());
     }
 }
