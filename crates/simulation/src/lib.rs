@@ -37,6 +37,7 @@ pub mod queues;
 mod replicas;
 mod report;
 pub mod seams;
+pub mod threads;
 mod trace;
 pub mod world;
 

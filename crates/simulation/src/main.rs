@@ -3,13 +3,14 @@
 mod campaign;
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 
 use anyhow::ensure;
 use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::{Trace, assertions, ledger, queues};
+use squorum_simulation::{Trace, assertions, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
 
 use self::campaign::{Campaign, Seeds, regressions};
@@ -60,7 +61,18 @@ impl Layer {
     }
 }
 
-fn main() -> anyhow::Result<()> {
+fn main() -> ExitCode {
+    match simulate() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            // A backtrace would say nothing, and push the failed seeds out of sight.
+            eprintln!("{error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn simulate() -> anyhow::Result<()> {
     ensure!(
         cfg!(tokio_unstable),
         "build with RUSTFLAGS='--cfg tokio_unstable': tokio is not deterministic otherwise"
@@ -104,10 +116,11 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         .init();
     let trace = Trace::new(arguments.trace);
     assertions::watch(seed, trace.clone());
-    let report = match arguments.layer {
+    let mut report = match arguments.layer {
         Layer::Groups => ledger::run(seed, trace),
         Layer::Queues => queues::run(seed, trace),
     };
+    report.violations.extend(threads::violation());
     println!("{report}");
     if !report.violations.is_empty() {
         std::process::exit(1);

@@ -35,6 +35,8 @@ pub enum Rule {
     Start,
     /// A process ends only when it is made to
     Process,
+    /// A simulated node starts no thread, so that its run can be replayed
+    Threads,
     /// What the code asserts of itself holds
     Assertion,
 }
