@@ -8,7 +8,9 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from botocore.exceptions import ClientError
 
+from squorum_tests.nodes.leaders import wait_for_meta_leader
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
@@ -65,6 +67,24 @@ def test_a_change_holds_at_once_through_every_node(cluster):
     # Of those who subscribe at the same time none is lost, and none is there twice.
     in_parallel(lambda n: topics[n % 3].subscribe(queue_arn(f"more{n % 8}")), 24)
     assert len(topics[0].subscriptions()) == 18
+
+
+def test_a_leader_that_is_cut_off_says_nothing_stale(cluster):
+    """Its lease, by which it answers without asking, ends before another leader changes anything."""
+    cluster.wait_until_well()
+    wait_for(cluster.is_balanced)
+    leader = wait_for_meta_leader(cluster)
+    stale = Topic(sns_at(cluster.endpoints[leader]), "t")
+    patient = client.make(cluster.endpoints[cluster.others(leader)[0]], None, service="sns")
+    current = Topic(patient, "t")
+    cluster.isolate(leader)
+    current.set(DisplayName="changed")
+    with pytest.raises(ClientError) as refusal:
+        stale.attributes()
+    assert refusal.value.response["ResponseMetadata"]["HTTPStatusCode"] == 503
+    cluster.heal()
+    cluster.wait_until_well()
+    assert stale.attributes()["DisplayName"] == "changed"
 
 
 class Publishers:

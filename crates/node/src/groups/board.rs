@@ -314,6 +314,8 @@ impl Inner {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
+    use futures::FutureExt;
+
     use super::*;
 
     const PARTITION: PartitionId = PartitionId {
@@ -370,6 +372,25 @@ mod tests {
         assert!(board.claim(PARTITION, Timestamp(0)).is_none());
         drop(first.try_recv().unwrap());
         assert!(board.claim(PARTITION, Timestamp(0)).is_some());
+    }
+
+    #[test]
+    fn only_an_earlier_time_wakes_the_ticker() {
+        let board = Board::default();
+        let wakes = |due_ms: Option<u64>| {
+            let status = PartitionStatus {
+                next_due: due_ms.map(Timestamp),
+                ..PartitionStatus::default()
+            };
+            board.update(vec![(PARTITION, Some(status))], false);
+            board.due_changed().now_or_never().is_some()
+        };
+        assert!(wakes(Some(20)));
+        assert!(!wakes(Some(20)));
+        assert!(!wakes(Some(30)));
+        assert!(wakes(Some(10)));
+        assert!(!wakes(None));
+        assert!(wakes(Some(40)));
     }
 
     #[test]
