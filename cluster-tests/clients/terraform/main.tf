@@ -1,4 +1,4 @@
-# Terraform's AWS provider with Squorum behind IAM, STS and SQS:
+# Terraform's AWS provider with Squorum behind IAM, STS, SQS and SNS:
 #
 #   export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
 #   terraform apply -var endpoint=http://localhost:9324
@@ -19,6 +19,7 @@ provider "aws" {
 
   endpoints {
     iam = var.endpoint
+    sns = var.endpoint
     sqs = var.endpoint
     sts = var.endpoint
   }

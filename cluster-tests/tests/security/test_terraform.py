@@ -1,4 +1,4 @@
-"""Terraform makes users, keys, policies, roles and the policy of a queue, finds them as it made them,
+"""Terraform makes users, keys, policies, roles, queues and topics, finds them as it made them,
 and takes them away. It runs in the network of a node, from where nothing else can be reached."""
 
 import json
@@ -12,6 +12,7 @@ from squorum_tests.programs import clients
 from squorum_tests.size import LONG
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.identities import session_of
 from squorum_tests.sqs.queue import Queue, code_of
 
@@ -28,7 +29,8 @@ def terraform(request, tmp_path):
     if shutil.which("terraform") is None or not PLUGINS:
         pytest.skip("needs terraform, and SQUORUM_TERRAFORM_PLUGINS: a mirror with hashicorp/aws")
     place = request.getfixturevalue("closed_cluster").places[0]
-    shutil.copy(clients.PROGRAMS / "terraform/main.tf", tmp_path)
+    for configuration in (clients.PROGRAMS / "terraform").glob("*.tf"):
+        shutil.copy(configuration, tmp_path)
     environment = {
         **clients.environment(""),
         **ROOT.environment,
@@ -68,6 +70,31 @@ def test_it_makes_what_it_is_told(closed_cluster, terraform):
     sts = client.of_service("sts", endpoint, worker)
     session = session_of(sts.assume_role(RoleArn=made["purger"], RoleSessionName="purge"))
     Queue(client.of_service("sqs", endpoint, session), url).purge()
+    check_topics(terraform, endpoint, worker)
     terraform("destroy", "-no-color", "-auto-approve")
     assert code_of(queue.receive) == "InvalidClientTokenId"
     assert client.of_service("iam", endpoint, ROOT).list_users()["Users"] == []
+    assert client.of_service("sns", endpoint, ROOT).list_topics()["Topics"] == []
+
+
+def check_topics(terraform, endpoint: str, worker: AccessKey) -> None:
+    """The worker may publish by the topic's policy alone. A filter is changed in place."""
+    sqs, sns = (client.of_service(name, endpoint, ROOT) for name in ("sqs", "sns"))
+    billing, ledger = (
+        Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
+        for name in ("billing", "ledger.fifo")
+    )
+    topics = f"arn:aws:sns:{REGION}:{ACCOUNT}"
+
+    def billed() -> list[str]:
+        publisher = client.of_service("sns", endpoint, worker)
+        for kind in ("order", "refund"):
+            message = json.dumps({"event": {"kind": kind}})
+            publisher.publish(TopicArn=f"{topics}:events", Message=message)
+        return [json.loads(body)["event"]["kind"] for body in billing.bodies(VisibilityTimeout=900)]
+
+    assert billed() == ["order"]
+    terraform("apply", "-no-color", "-auto-approve", "-var=billed_kind=refund")
+    assert billed() == ["refund"]
+    sns.publish(TopicArn=f"{topics}:payments.fifo", Message="paid", MessageGroupId="g")
+    assert [json.loads(body)["Message"] for body in ledger.bodies()] == ["paid"]
