@@ -1,10 +1,10 @@
-//! The kernel schedules a second thread, so that no seed decides what it does.
+//! A run with a second thread cannot be replayed: the kernel schedules it, and no seed does.
 
 use std::thread;
 
 use crate::oracle::{Rule, Violation};
 
-/// A violation if this process has ever had a second thread. Answers only once.
+/// A violation if this process has ever had a second thread. Call it once: it starts one itself.
 ///
 /// Under the simulated clock tokio's threads end as soon as they are idle, so none would be left to
 /// count. But the standard library numbers all threads: the next one tells how many there were.
