@@ -50,11 +50,13 @@ impl<S: Store> Encrypter<S> {
             self.encryption.require();
             return Ok(());
         }
-        if !gateway.meta.group.can_serve_locally() || !self.all_encrypt() {
+        if !self.all_encrypt() {
             *calm_since = None;
             return Ok(());
         }
-        if calm_since.get_or_insert_with(Instant::now).elapsed() < CALM {
+        // Every node keeps the timer, so that an election or a lapsed lease does not restart it.
+        let is_due = calm_since.get_or_insert_with(Instant::now).elapsed() >= CALM;
+        if !is_due || !gateway.meta.group.can_serve_locally() {
             return Ok(());
         }
         let begun = Record::new(PeerEncryption {
