@@ -64,7 +64,7 @@ cluster-destroy: ## stop the three nodes and delete their data
 .PHONY: build
 build: ## install what the build needs and build the release binaries
 	@scripts/install-build-tools
-	cargo build $(SELECTION) --bins
+	scripts/cargo build $(SELECTION) --bin squorum
 
 .PHONY: package
 package: build ## build packages into dist/: Debian, pip, image, tarball (with a binary of their own: half an hour)

@@ -5,7 +5,6 @@ mod campaign;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::ensure;
 use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -73,10 +72,6 @@ fn main() -> ExitCode {
 }
 
 fn simulate() -> anyhow::Result<()> {
-    ensure!(
-        cfg!(tokio_unstable),
-        "build with RUSTFLAGS='--cfg tokio_unstable': tokio is not deterministic otherwise"
-    );
     let arguments = Arguments::parse();
     match (arguments.seed, &arguments.seeds) {
         (Some(seed), _) => run(seed, &arguments),
@@ -106,7 +101,8 @@ fn run_many(seeds: &Seeds, arguments: &Arguments) -> anyhow::Result<()> {
 
 /// Runs a seed in this process, where everything is the seed's: the process has run nothing before.
 fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
-    // Hash maps, election timeouts and whatever else asks the kernel for randomness.
+    // Seeds everything that asks the kernel for randomness: hash maps, election timeouts, and the
+    // generators with which tokio orders the branches of `select!`.
     mad_turmoil::rand::set_rng(StdRng::seed_from_u64(seed));
     let _clocks = mad_turmoil::time::SimClocksGuard::init();
     tracing_subscriber::fmt()

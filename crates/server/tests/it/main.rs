@@ -1,6 +1,8 @@
-//! What needs the real state store together with the consensus layer.
+//! Tests of the binary, and of the consensus layer on the real state store.
 
 #![allow(clippy::unwrap_used, missing_docs)]
+
+mod allocator;
 
 use squorum_store_rocksdb::{Options, RocksStore};
 

@@ -93,3 +93,18 @@ fn a_flipped_bit_is_found_when_the_row_is_read() {
     let error = store.check().unwrap_err();
     assert!(matches!(error, StoreError::Corruption(_)), "{error:?}");
 }
+
+/// The bindings are generated from the bundled headers, whichever library is linked.
+#[test]
+fn the_linked_library_has_the_version_of_the_bindings() {
+    let directory = tempfile::tempdir().unwrap();
+    filled(directory.path());
+    let options = std::fs::read_to_string(&names(directory.path(), "OPTIONS-")[0]).unwrap();
+    let mut lines = options.lines();
+    let linked = lines.find_map(|line| line.trim().strip_prefix("rocksdb_version="));
+
+    let lock = include_str!("../../../../Cargo.lock");
+    let (_, package) = lock.split_once("name = \"librocksdb-sys\"\n").unwrap();
+    let locked = package.split(['+', '"']).nth(2).unwrap();
+    assert_eq!(linked, Some(locked));
+}
