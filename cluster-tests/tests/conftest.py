@@ -13,7 +13,7 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.nodes.released import unpack_program
+from squorum_tests.nodes.released import FIRST_RELEASE
 from squorum_tests.sqs import access_keys, client, encryption
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import Topic, sns_at
@@ -97,9 +97,9 @@ def make_node(request, tmp_path):
 
 
 @pytest.fixture(scope="session")
-def released_program(tmp_path_factory):
-    """Of the first release, as `program` of a node or a cluster. Without it the test is skipped."""
-    return unpack_program(tmp_path_factory.mktemp("released"))
+def released_program():
+    """The binary of version 0.1.0, to be passed as `program` to a node or a cluster."""
+    return FIRST_RELEASE.binary()
 
 
 @pytest.fixture

@@ -1,44 +1,77 @@
-"""What was released: programs, which later ones live beside, and data directories, which they open.
+"""Released versions: their binaries, and the data directories that they wrote.
 
-The directories are kept in `cluster-tests/released`. The programs are too large for that: they are
-in a folder that SQUORUM_RELEASED names, beside the project if it does not.
+`cluster-tests/released/releases.txt` lists the releases. The data directories are checked in beside
+it. The binaries are too large for that, so `scripts/install-released` unpacks or builds them.
 """
 
+import functools
 import json
 import os
+import re
 import subprocess
+from dataclasses import dataclass
 from pathlib import Path
-
-import pytest
 
 from squorum_tests.repository import ROOT
 
-FIRST_RELEASE = "f63a9f0"
-# Of this version, once an update is finished.
-FEATURE_LEVEL = 4
-STORED = ROOT / "cluster-tests/released"
+DIRECTORY = ROOT / "cluster-tests/released"
+INSTALLER = ROOT / "scripts/install-released"
+# The feature level that introduced each feature.
+AUTHENTICATION_LEVEL = 3
+TOPICS_LEVEL = 4
 
 
-def unpack_program(directory: Path, release: str = FIRST_RELEASE) -> Path:
-    """Where there is none the test is skipped, but not in CI."""
-    folder = Path(os.environ.get("SQUORUM_RELEASED") or ROOT / "../shared/released")
-    packed = folder / release / "squorum.zst"
-    if not packed.exists():
-        reason = f"no released program at {packed}; SQUORUM_RELEASED says where they are"
-        if os.environ.get("CI") == "true":
-            pytest.fail(reason)
-        pytest.skip(reason)
-    program = directory / f"squorum-{release}"
-    subprocess.run(["zstd", "-dqf", str(packed), "-o", str(program)], check=True)
-    program.chmod(0o755)
-    return program
+@dataclass(frozen=True)
+class Release:
+    """One row of `releases.txt`."""
+
+    version: str
+    commit: str
+    feature_level: int
+    data_sets: tuple[str, ...]
+
+    def __str__(self) -> str:
+        return self.version
+
+    def binary(self) -> Path:
+        """Returns the cached binary, installing it first if necessary."""
+        return _install(self.version)
+
+    def unpack(self, data_set: str, directory: Path) -> tuple[dict, list[Path]]:
+        """Returns the manifest of a data set and the data directories of its nodes."""
+        source = DIRECTORY / self.commit[:7]
+        directory.mkdir(parents=True)
+        archive = source / f"{data_set}.tar.zst"
+        subprocess.run(["tar", "--zstd", "--sparse", "-xf", archive, "-C", directory], check=True)
+        manifest = json.loads((source / f"{data_set}.json").read_text())
+        return manifest, sorted(directory.iterdir())
 
 
-def unpack_stored(name: str, directory: Path, release: str = FIRST_RELEASE) -> tuple[dict, list]:
-    """What is in them, and the data directories of the nodes."""
-    packed = STORED / release / f"{name}.tar.zst"
-    directory.mkdir(parents=True)
-    unpack = ["tar", "--zstd", "--sparse", "-xf", str(packed), "-C", str(directory)]
-    subprocess.run(unpack, check=True)
-    contents = json.loads((STORED / release / f"{name}.json").read_text())
-    return contents, sorted(directory.iterdir())
+@functools.cache
+def _install(version: str) -> Path:
+    # The script locks the cache, so parallel test processes can call it.
+    subprocess.run([INSTALLER, version], check=True)
+    cache = os.environ.get("SQUORUM_RELEASED_CACHE") or Path.home() / ".cache/squorum/released"
+    return Path(cache).resolve() / version / "squorum"
+
+
+def _read_releases() -> list[Release]:
+    lines = (DIRECTORY / "releases.txt").read_text().splitlines()
+    rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
+    return [
+        Release(version, commit, int(level), tuple(data_sets.split(",")))
+        for version, commit, level, data_sets in rows
+    ]
+
+
+def _read_feature_level() -> int:
+    source = ROOT / "crates/types/src/feature_level.rs"
+    match = re.search(r"^pub const FEATURE_LEVEL: u32 = (\d+);", source.read_text(), re.MULTILINE)
+    assert match, f"{source} does not define FEATURE_LEVEL"
+    return int(match[1])
+
+
+RELEASES = _read_releases()
+FIRST_RELEASE = RELEASES[0]
+# The feature level of the build under test, which a cluster uses after `squorum upgrade finish`.
+FEATURE_LEVEL = _read_feature_level()

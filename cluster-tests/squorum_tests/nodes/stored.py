@@ -1,33 +1,61 @@
-"""Whether all is there that a released program stored: see `cluster-tests/released/README.md`."""
+"""Checks of the data sets `one` and `three`, which `cluster-tests/released/README.md` describes."""
 
 import json
 import re
+import time
 from collections import defaultdict
+from collections.abc import Iterable
+from typing import Any
 
+from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node
 from squorum_tests.sqs.queue import Queue
 
+JOBS, TENANT_MESSAGES, FIFO_MESSAGES = 200, 30, 60
 ORDER_GROUPS, FAST_GROUPS = 4, 7
-LATER = {"15 minutes": 900, "ten days": 864_000}
+DELAY_SECONDS = {"15 minutes": 900, "ten days": 864_000}
+RECEIVE_DEADLINE_SECONDS = 60.0
 
 
-def queue(sqs, name: str) -> Queue:
+def queue(sqs: Any, name: str) -> Queue:
     return Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
 
 
-def check_queues(sqs, contents: dict) -> None:
-    """Names, attributes with the counts of messages, tags. Changes nothing."""
-    expected = contents["queues"]
-    names = [url.rsplit("/", 1)[1] for url in sqs.list_queues()["QueueUrls"]]
-    assert sorted(names) == sorted(expected)
+def queue_names(sqs: Any) -> list[str]:
+    return sorted(url.rsplit("/", 1)[1] for url in sqs.list_queues()["QueueUrls"])
+
+
+def receive_exactly(source: Queue, count: int, delete: bool = False) -> list[dict]:
+    """Waits for `count` messages and checks that no further message is available."""
+    messages: list[dict] = []
+    deadline = time.monotonic() + RECEIVE_DEADLINE_SECONDS
+    while (batch := source.receive(wait=1)) or len(messages) < count:
+        messages += batch
+        progress = f"received {len(messages)} messages from {source.name}, expected {count}"
+        assert len(messages) <= count, progress
+        assert time.monotonic() < deadline, progress
+        if delete:
+            for message in batch:
+                source.delete(message)
+    return messages
+
+
+def bodies(messages: list[dict]) -> list[str]:
+    return sorted(message["Body"] for message in messages)
+
+
+def check_queues(sqs: Any, manifest: dict) -> None:
+    """Checks names, attributes, message counts and tags without changing anything."""
+    expected = manifest["queues"]
+    assert queue_names(sqs) == sorted(expected)
     for name, stored in expected.items():
         found = queue(sqs, name)
-        assert found.attributes() == as_answered(stored["attributes"]), name
+        assert found.attributes() == normalized(stored["attributes"]), name
         tags = sqs.list_queue_tags(QueueUrl=found.url).get("Tags", {})
         assert tags == stored["tags"], name
 
 
-def as_answered(attributes: dict[str, str]) -> dict[str, str]:
-    """The first release told a redrive policy as it was given. AWS writes it anew."""
+def normalized(attributes: dict[str, str]) -> dict[str, str]:
+    """Version 0.1.0 returned a redrive policy verbatim. Later versions normalize it, like AWS."""
     if "RedrivePolicy" not in attributes:
         return attributes
     given = json.loads(attributes["RedrivePolicy"])
@@ -38,85 +66,81 @@ def as_answered(attributes: dict[str, str]) -> dict[str, str]:
     return {**attributes, "RedrivePolicy": json.dumps(policy, separators=(",", ":"))}
 
 
-def check_messages(sqs, node, contents: dict) -> None:
-    """Sends what must be known as sent already, then receives all messages."""
+def check_messages(sqs: Any, node: Node, manifest: dict) -> None:
+    """Checks deduplication, then receives and checks every message."""
     check_deduplication(sqs)
-    check_jobs(sqs, contents)
+    check_jobs(sqs, manifest)
     check_tenants(sqs, node)
-    check_orders(sqs, contents)
+    check_orders(sqs, manifest)
     check_fast(sqs)
 
 
-def check_deduplication(sqs) -> None:
+def check_deduplication(sqs: Any) -> None:
     orders, fast = queue(sqs, "orders.fifo"), queue(sqs, "fast.fifo")
     before = orders.counters(), fast.counters()
-    # The first one was deleted since.
+    # Order 0 has been deleted, but its deduplication ID must still be known.
     for number in (0, 5):
         orders.send("again", group=f"c{number % ORDER_GROUPS}", id=f"o{number}")
     fast.send("fast 8", group=f"c{8 % FAST_GROUPS}")
     assert (orders.counters(), fast.counters()) == before
 
 
-def check_jobs(sqs, contents: dict) -> None:
-    """Those that were received once before are dead letters now."""
-    found = {}
-    jobs, dead = queue(sqs, "jobs"), queue(sqs, "jobs-dead")
-    while messages := jobs.receive(wait=1):
-        found.update({number_of(message): message for message in messages})
-    poisoned = contents["poison_received_once"]
-    assert sorted(found) == sorted(set(range(200)) - {number_of_body(body) for body in poisoned})
-    for number, message in found.items():
-        given = message["MessageAttributes"]
-        assert given["n"] == {"StringValue": str(number), "DataType": "Number"}
-        assert given["b"]["BinaryValue"] == bytes([0, 255, number % 10])
-    assert sorted(dead.all_bodies()) == sorted(poisoned)
+def check_jobs(sqs: Any, manifest: dict) -> None:
+    """Messages that were already received once must move to the dead-letter queue."""
+    poisoned = manifest["poison_received_once"]
+    expected = sorted(set(range(JOBS)) - {number_of_body(body) for body in poisoned})
+    messages = receive_exactly(queue(sqs, "jobs"), len(expected))
+    assert sorted(map(number_of, messages)) == expected
+    for message in messages:
+        number, attributes = number_of(message), message["MessageAttributes"]
+        assert attributes["n"] == {"StringValue": str(number), "DataType": "Number"}
+        assert attributes["b"]["BinaryValue"] == bytes([0, 255, number % 10])
+    assert bodies(receive_exactly(queue(sqs, "jobs-dead"), len(poisoned))) == sorted(poisoned)
 
 
-def check_tenants(sqs, node) -> None:
-    tenants = queue(sqs, "tenants")
-    bodies = tenants.all_bodies()
-    assert sorted(bodies) == sorted(f"tenant {number}" for number in range(30))
-    status, text = node.admin_get("/queues/000000000000/tenants/messages?state=delayed")
+def check_tenants(sqs: Any, node: Node) -> None:
+    visible = receive_exactly(queue(sqs, "tenants"), TENANT_MESSAGES)
+    assert bodies(visible) == sorted(f"tenant {number}" for number in range(TENANT_MESSAGES))
+    path = "/queues/000000000000/tenants/messages?state=delayed"
+    status, text = node.admin_get(path, ADMIN_DEADLINE_SECONDS)
     assert status == 200, text
     messages = json.loads(text)["messages"]
-    waits = [m["VisibleAt"] - int(m["Attributes"]["SentTimestamp"]) for m in messages]
-    assert sorted(round(wait / 1000) for wait in waits) == sorted(LATER.values())
+    delays = [m["VisibleAt"] - int(m["Attributes"]["SentTimestamp"]) for m in messages]
+    assert sorted(round(delay / 1000) for delay in delays) == sorted(DELAY_SECONDS.values())
 
 
-def check_orders(sqs, contents: dict) -> None:
-    """A group whose message is in flight waits until that is deleted by its handle."""
+def check_orders(sqs: Any, manifest: dict) -> None:
+    """A group stays blocked until its in-flight messages are deleted with the stored handles."""
     orders = queue(sqs, "orders.fifo")
-    held = [number_of(message) for message in contents["held_orders"]]
-    gone = {number_of_body(contents["deleted_order"]), *held}
-    (blocked,) = {number % ORDER_GROUPS for number in held}
-    rest = received_by_group(orders)
-    assert blocked not in rest
-    for message in contents["held_orders"]:
+    held = [number_of(message) for message in manifest["held_orders"]]
+    gone = {number_of_body(manifest["deleted_order"]), *held}
+    expected = by_group((n for n in range(FIFO_MESSAGES) if n not in gone), ORDER_GROUPS)
+    (group,) = by_group(held, ORDER_GROUPS)
+    blocked = {group: expected.pop(group)}
+    check_groups(orders, expected)
+    for message in manifest["held_orders"]:
         orders.delete(message)
-    rest.update(received_by_group(orders))
-    numbers = [number for number in range(60) if number not in gone]
-    assert rest == by_group(numbers, ORDER_GROUPS)
+    check_groups(orders, blocked)
 
 
-def check_fast(sqs) -> None:
-    assert received_by_group(queue(sqs, "fast.fifo")) == by_group(range(60), FAST_GROUPS)
+def check_fast(sqs: Any) -> None:
+    check_groups(queue(sqs, "fast.fifo"), by_group(range(FIFO_MESSAGES), FAST_GROUPS))
 
 
-def received_by_group(fifo: Queue) -> dict[int, list[int]]:
-    """Receives and deletes what comes; the numbers of each group in their order."""
+def check_groups(fifo: Queue, expected: dict[str, list[int]]) -> list[dict]:
+    """Consumes the available messages and checks the order within each group. Returns them."""
+    messages = receive_exactly(fifo, sum(map(len, expected.values())), delete=True)
     found = defaultdict(list)
-    while messages := fifo.receive(wait=1):
-        for message in messages:
-            group = int(message["Attributes"]["MessageGroupId"].removeprefix("c"))
-            found[group].append(number_of(message))
-            fifo.delete(message)
-    return dict(found)
+    for message in messages:
+        found[message["Attributes"]["MessageGroupId"]].append(number_of(message))
+    assert dict(found) == expected
+    return messages
 
 
-def by_group(numbers, groups: int) -> dict[int, list[int]]:
+def by_group(numbers: Iterable[int], groups: int, prefix: str = "c") -> dict[str, list[int]]:
     found = defaultdict(list)
     for number in numbers:
-        found[number % groups].append(number)
+        found[f"{prefix}{number % groups}"].append(number)
     return dict(found)
 
 

@@ -1,5 +1,6 @@
 """The rows of docs/reliability.md about what machines do to nodes: disks, clocks, copies, updates."""
 
+from squorum_tests.nodes.released import RELEASES
 from squorum_tests.reports.row import Row, Section, account, users
 from squorum_tests.reports.runs import Runs
 
@@ -96,8 +97,8 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "Copies, updates, logs",
-        "Users send and receive meanwhile, as above. Updates begin with the first release on all "
-        "nodes; leaders are killed while both versions run, and after the update.",
+        "Users send and receive meanwhile, as above. Upgrades start with a released version on all "
+        "nodes; leaders are killed while both versions run, and after the upgrade.",
         (
             *(
                 Row(
@@ -108,17 +109,18 @@ SECTIONS_OF_MACHINES = (
                 )
                 for state, test in (("ran", "running"), ("were stopped", "stopped"))
             ),
-            Row(
-                "nodes are updated one by one",
-                "released-update-nodes-go-over-one-by-one",
-                UPDATE_BAR,
-                users,
-            ),
-            Row(
-                "the same, and the first release comes back before the end",
-                "released-update-the-released-program-comes-back-before-the-update-is-finished",
-                UPDATE_BAR,
-                users,
+            *(
+                Row(
+                    f"{check} {release.version}",
+                    f"released-upgrade-{test}-{release.version.replace('.', '-')}",
+                    UPDATE_BAR,
+                    users,
+                )
+                for release in RELEASES
+                for check, test in (
+                    ("rolling upgrade from", "rolling-upgrade"),
+                    ("rollback before `upgrade finish` to", "rollback-before-finish"),
+                )
             ),
             Row(
                 "`SQUORUM_LOG=debug`",

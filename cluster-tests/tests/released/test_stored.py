@@ -1,97 +1,116 @@
-"""Data directories of released programs open in this build, with everything in them."""
-
-import datetime
-import time
+"""The build under test opens the data directories of every release and finds all of their data."""
 
 import pytest
-from botocore.compat import get_current_datetime
 
-from squorum_tests.faults.wall_clock import WallClock
-from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
-from squorum_tests.nodes.released import FEATURE_LEVEL, unpack_stored
+from squorum_tests.nodes import stored_secured as secured
+from squorum_tests.nodes.released import (
+    AUTHENTICATION_LEVEL,
+    FEATURE_LEVEL,
+    RELEASES,
+    TOPICS_LEVEL,
+)
 from squorum_tests.nodes.securing import root_keys, run_secure, secure
-from squorum_tests.nodes.stored import check_messages, check_queues
+from squorum_tests.nodes.stored import bodies, check_messages, check_queues, queue, receive_exactly
+from squorum_tests.nodes.stored_cluster import stored_cluster
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 
-AFTER_SECONDS = 5.0
+
+def each_release_with(*data_sets: str):
+    cases = [(r, name) for r in RELEASES for name in data_sets if name in r.data_sets]
+    return pytest.mark.parametrize(("release", "data_set"), cases, ids=str)
 
 
 @pytest.fixture
-def open_stored(make_node, tmp_path, monkeypatch):
-    """Starts nodes on what was stored, soon after that by their clocks, and by those of clients."""
-
-    def open_directories(name: str) -> tuple[dict, Cluster]:
-        contents, directories = unpack_stored(name, tmp_path / name)
-        ahead_seconds = contents["written_ms"] / 1000 + AFTER_SECONDS - time.time()
-        clock = WallClock(tmp_path / "clock")
-        clock.set(ahead_seconds)
-        ahead = datetime.timedelta(seconds=ahead_seconds)
-        monkeypatch.setattr(
-            "botocore.auth.get_current_datetime", lambda: get_current_datetime() + ahead
-        )
-        alone = len(directories) == 1
-        peers = [()] if alone else peers_on_loopback(len(directories))
-        nodes = []
-        for directory, arguments in zip(directories, peers, strict=True):
-            nodes.append(make_node(data_dir=directory, arguments=arguments))
-            nodes[-1].environment.update(clock.environment)
-        cluster = Cluster(nodes)
-        cluster.start()
-        return contents, cluster
-
-    return open_directories
+def stored(release, data_set, make_node, tmp_path):
+    """The build under test, running on the data set at the feature level of the release."""
+    with stored_cluster(release, data_set, tmp_path / "stored", make_node) as cluster:
+        assert_feature_level(cluster, release.feature_level)
+        yield cluster
 
 
-def finish(cluster: Cluster) -> None:
-    cluster.wait_until_well()
-    upgraded = cluster.command(0, "upgrade", "finish")
-    assert upgraded.returncode == 0, upgraded.stderr
+def assert_feature_level(cluster, level: int) -> None:
+    assert cluster.nodes[-1].status()["feature_level"] == level
 
 
-@pytest.mark.parametrize(("name", "finished"), [("one", False), ("one", True), ("three", True)])
-def test_everything_is_there(open_stored, name, finished):
-    """Also once the update is finished, and after a start with what that has written."""
-    contents, cluster = open_stored(name)
-    if finished:
-        finish(cluster)
-        for node in cluster.nodes:
-            assert node.stop() == 0
-        cluster.start()
-    node = cluster.nodes[-1]
-    assert node.status()["feature_level"] == (FEATURE_LEVEL if finished else 1)
-    sqs = client.sqs(node.endpoint)
-    check_queues(sqs, contents)
-    check_messages(sqs, node, contents)
+def check_queues_and_messages(cluster, sqs) -> None:
+    check_queues(sqs, cluster.manifest)
+    check_messages(sqs, cluster.nodes[-1], cluster.manifest)
 
 
-@pytest.mark.parametrize("name", ["one", "three"])
-def test_what_was_stored_can_be_secured(open_stored, name):
-    """Once the update is finished; everything is there for the root, and for nobody else."""
-    contents, cluster = open_stored(name)
-    refused = run_secure(cluster, "--prepare")
-    assert refused.returncode == 1
-    assert "squorum upgrade finish" in refused.stderr
-    finish(cluster)
-    root = root_keys(secure(cluster))[ACCOUNT]
-    node = cluster.nodes[-1]
+@each_release_with("one")
+def test_data_is_intact_before_the_upgrade_is_finished(stored, release):
+    check_queues_and_messages(stored, client.sqs(stored.endpoints[-1]))
+    assert_feature_level(stored, release.feature_level)
+
+
+@each_release_with("one", "three")
+def test_data_is_intact_after_the_upgrade_is_finished(stored):
+    stored.finish_upgrade()
+    stored.restart()
+    assert_feature_level(stored, FEATURE_LEVEL)
+    check_queues_and_messages(stored, client.sqs(stored.endpoints[-1]))
+
+
+@each_release_with("one")
+def test_release_reads_what_this_build_wrote(stored, release):
+    endpoint = stored.endpoints[-1]
+    queue_at(endpoint, "new").send("written by this build")
+    stored.restart(release.binary())
+    sqs = client.sqs(endpoint)
+    assert bodies(receive_exactly(queue(sqs, "new"), 1)) == ["written by this build"]
+    check_messages(sqs, stored.nodes[-1], stored.manifest)
+
+
+@each_release_with("one", "three")
+def test_authentication_can_be_enabled(stored, release):
+    if release.feature_level < AUTHENTICATION_LEVEL:
+        rejected = run_secure(stored, "--prepare")
+        assert rejected.returncode == 1
+        assert "squorum upgrade finish" in rejected.stderr
+    stored.finish_upgrade()
+    root = root_keys(secure(stored))[ACCOUNT]
+    node = stored.nodes[-1]
     node.proves_ownership = True
-    stranger = client.of_service("sqs", node.endpoint, ANY)
-    assert code_of(stranger.list_queues) == "InvalidClientTokenId"
-    sqs = client.of_service("sqs", node.endpoint, root)
-    check_queues(sqs, contents)
-    check_messages(sqs, node, contents)
+    unknown = client.of_service("sqs", node.endpoint, ANY)
+    assert code_of(unknown.list_queues) == "InvalidClientTokenId"
+    check_queues_and_messages(stored, client.of_service("sqs", node.endpoint, root))
 
 
-def test_a_stored_queue_subscribes_once_the_update_is_finished(open_stored):
-    _, cluster = open_stored("one")
-    sns = sns_at(cluster.endpoints[0])
-    assert code_of(lambda: Topic(sns, "t.fifo")) == "InvalidState"
-    finish(cluster)
-    topic, orders = Topic(sns, "t.fifo"), queue_at(cluster.endpoints[0], "orders.fifo")
+@each_release_with("one")
+def test_stored_queue_can_subscribe_to_a_topic(stored, release):
+    sns = sns_at(stored.endpoints[0])
+    if release.feature_level < TOPICS_LEVEL:
+        assert code_of(lambda: Topic(sns, "t.fifo")) == "InvalidState"
+    stored.finish_upgrade()
+    topic, orders = Topic(sns, "t.fifo"), queue_at(stored.endpoints[0], "orders.fifo")
     topic.subscribe(orders, **RAW)
     topic.publish("from the topic", "new", "new")
     assert "from the topic" in orders.all_bodies()
+
+
+@pytest.mark.parametrize("stage", ["unfinished", "rolled-back", "finished"])
+@each_release_with("secured")
+def test_secured_cluster_is_intact(stored, release, stage):
+    """Checks the stored messages together with new ones that the build under test has published."""
+    published = secured.STORED_MESSAGES + 4
+    secured.publish(stored, range(secured.STORED_MESSAGES, published))
+    if stage == "rolled-back":
+        stored.restart(release.binary())
+    elif stage == "finished":
+        stored.finish_upgrade()
+        stored.restart()
+    assert_feature_level(stored, FEATURE_LEVEL if stage == "finished" else release.feature_level)
+
+    secured.check_master_key(stored)
+    secured.check_authentication(stored)
+    secured.check_user(stored)
+    secured.check_topics(stored)
+    secured.check_deliveries(stored, published)
+    secured.check_role(stored)
+    secured.check_session_expiry(stored)
+    stored.stop()
+    secured.check_no_plaintext(stored)
