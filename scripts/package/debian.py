@@ -26,13 +26,13 @@ Description: {summary}
 
 def build(release: Release, directory: Path) -> Path:
     architecture = ARCHITECTURES[release.machine]
-    package = directory / f"squorum_{release.version}_{architecture}.deb"
+    package = directory / f"squorum_{release.debian_version}_{architecture}.deb"
     with tempfile.TemporaryDirectory() as temporary:
         root = Path(temporary) / "root"
         lay_out(release, root)
         size = sum(path.stat().st_size for path in root.rglob("*") if path.is_file())
         control = CONTROL.format(
-            version=release.version,
+            version=release.debian_version,
             architecture=architecture,
             kibibytes=size // 1024,
             summary=SUMMARY,

@@ -4,8 +4,6 @@ shell, no package manager, nothing pulled, and no engine to build it."""
 import hashlib
 import io
 import json
-import re
-import subprocess
 import sys
 import tarfile
 from datetime import UTC, datetime
@@ -45,7 +43,7 @@ SETTINGS = {
 def build(release: Release, directory: Path, tag: str = "squorum:latest") -> Path:
     architecture = ARCHITECTURES[release.machine]
     path = directory / f"squorum-{release.version}-image-{architecture}.tar"
-    layer = packed(release.binary)
+    layer = packed(release)
     layer_id = hashlib.sha256(layer).hexdigest()
     made = datetime.fromtimestamp(int(release.binary.stat().st_mtime), UTC)
     settings = {
@@ -65,14 +63,13 @@ def build(release: Release, directory: Path, tag: str = "squorum:latest") -> Pat
     return path
 
 
-def packed(binary: Path) -> bytes:
+def packed(release: Release) -> bytes:
     """The image's files as the only layer."""
     file = io.BytesIO()
     with tarfile.open(fileobj=file, mode="w") as layer:
-        add(layer, "usr/local/bin/squorum", binary.read_bytes(), 0o755)
-        # The loader has no cache in there and finds them by its default path, where they are here.
-        for library in libraries(binary):
-            add(layer, str(library).lstrip("/"), library.read_bytes(), 0o755)
+        add(layer, "usr/local/bin/squorum", release.binary.read_bytes(), 0o755)
+        for path, library in libraries(release).items():
+            add(layer, str(path).lstrip("/"), library.read_bytes(), 0o755)
         for name, text in FILES.items():
             add(layer, name, text.encode())
         data = tarfile.TarInfo(DATA)
@@ -82,10 +79,14 @@ def packed(binary: Path) -> bytes:
     return file.getvalue()
 
 
-def libraries(binary: Path) -> list[Path]:
-    """Empty for one that is linked statically."""
-    told = subprocess.run(["ldd", binary], capture_output=True, text=True)
-    return [Path(path) for path in re.findall(r"(/\S+)", told.stdout)]
+def libraries(release: Release) -> dict[Path, Path]:
+    """Maps each path in the image to the library that is copied there.
+
+    The image has no loader cache, so all libraries go into libc's directory, which the loader
+    searches by default. The loader itself is requested by its absolute path and keeps it.
+    """
+    found = release.libraries()
+    return {found["libc.so.6"].parent / name: library for name, library in found.items()}
 
 
 def add(archive: tarfile.TarFile, name: str, content: bytes, mode: int = 0o644) -> None:

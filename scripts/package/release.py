@@ -2,6 +2,8 @@
 
 import os
 import platform
+import re
+import subprocess
 import tomllib
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,6 +28,31 @@ class Release:
         manifest = tomllib.loads((ROOT / "Cargo.toml").read_text())
         version = manifest["workspace"]["package"]["version"]
         return Release(binary, version, platform.machine())
+
+    @property
+    def debian_version(self) -> str:
+        """A tilde sorts a pre-release before its release: 0.3.0~dev."""
+        return self.version.replace("-", "~", 1)
+
+    @property
+    def python_version(self) -> str:
+        """The normalized form of PEP 440: 0.3.0.dev0, 0.3.0rc1."""
+        match = re.fullmatch(r"([\d.]+)(?:-(dev|alpha|beta|rc)\.?(\d*))?", self.version)
+        if match is None:
+            raise SystemExit(f"version {self.version} has no equivalent in a Python package")
+        release, phase, number = match.groups()
+        if phase is None:
+            return release
+        phases = {"dev": ".dev", "alpha": "a", "beta": "b", "rc": "rc"}
+        return f"{release}{phases[phase]}{number or 0}"
+
+    def libraries(self) -> dict[str, Path]:
+        """The shared libraries that the binary loads, by the name that it requests them with."""
+        listing = subprocess.run(["ldd", self.binary], capture_output=True, text=True).stdout
+        if missing := re.findall(r"(\S+) => not found", listing):
+            raise SystemExit(f"{self.binary} needs {', '.join(missing)}; run `make build` again")
+        found = re.findall(r"^\s*(?:(\S+) => )?(/.*) \(0x", listing, re.MULTILINE)
+        return {name or path: Path(path) for name, path in found}
 
 
 def documents() -> list[Path]:

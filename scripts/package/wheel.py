@@ -15,11 +15,12 @@ PLAIN = 0o100644
 
 def build(release: Release, directory: Path) -> Path:
     tag = f"py3-none-{PLATFORM.format(machine=release.machine)}"
-    name = f"squorum-{release.version}"
+    version = release.python_version
+    name = f"squorum-{version}"
     path = directory / f"{name}-{tag}.whl"
     metadata = (
         "Metadata-Version: 2.1\n"
-        f"Name: squorum\nVersion: {release.version}\nSummary: {SUMMARY}\nLicense: {LICENSE}\n"
+        f"Name: squorum\nVersion: {version}\nSummary: {SUMMARY}\nLicense: {LICENSE}\n"
         "Description-Content-Type: text/markdown\n\n" + (ROOT / "README.md").read_text()
     )
     kind = f"Wheel-Version: 1.0\nGenerator: squorum\nRoot-Is-Purelib: false\nTag: {tag}\n"

@@ -46,8 +46,9 @@ class Checkout:
         self.git("init")
         self.commits = {version: self.commit(version) for version in VERSIONS}
         shutil.copy(INSTALLER, self.root / "scripts")
-        (self.root / "scripts/cargo").touch(0o755)
-        (self.root / "scripts/cargo").write_text(CARGO_STUB)
+        for name, stub in {"cargo": CARGO_STUB, "find-rocksdb": printing("/prebuilt")}.items():
+            (self.root / "scripts" / name).touch(0o755)
+            (self.root / "scripts" / name).write_text(stub)
         table = self.root / "cluster-tests/released/releases.txt"
         table.parent.mkdir(parents=True)
         rows = [f"{version} {commit} 1 one\n" for version, commit in self.commits.items()]
@@ -103,7 +104,8 @@ def test_builds_each_release_once_from_its_own_commit(checkout):
     assert "building Squorum 1.0.0" in checkout.install()
     assert checkout.installed() == ["built 1.0.0", "built 2.0.0"]
     assert checkout.install() == ""
-    assert checkout.builds() == ["build --release --locked --workspace --bin squorum"] * 2
+    build = "rustc --release --locked -p squorum-server --bin squorum"
+    assert checkout.builds() == [f"{build} -- -C link-arg=-Wl,-rpath,/prebuilt"] * 2
 
 
 def test_prefers_a_prebuilt_binary_that_runs(checkout):

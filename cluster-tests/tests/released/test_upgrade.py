@@ -51,8 +51,7 @@ def cluster(make_cluster, release):
     """A running cluster of the release, whose nodes have a raised scheduling priority.
 
     Other tests may saturate the CPUs. At normal priority, leaders then lose their 200 ms leases so
-    often that clients see long pauses, and the cluster never switches to mandatory TLS, which
-    requires the meta leader to keep its lease for ten seconds.
+    often that clients see long pauses.
     """
     cluster = make_cluster(program=release.binary())
     for node in cluster.nodes:
