@@ -1,6 +1,9 @@
 """Memory is bounded by what is in flight, not by the backlog: a million messages sent and left
 cost less than 40 MiB over the fixed budget, three millions no more, a hundred thousand FIFO groups
-the same; and the backlog drains quickly and restarts quickly."""
+the same. A node with a backlog restarts quickly.
+
+At full size, on an idle machine, the backlog must also drain at least half as fast as messages pass
+through an empty queue. The short form compares no rates, because other tests run beside it."""
 
 import pytest
 
@@ -40,7 +43,7 @@ def visible(node, queue: str) -> int:
 
 def empty_rate(node, queue: str, common: dict) -> float:
     """Messages a second through a queue that stays empty."""
-    empty = load("pipeline", node, queue, duration=size(3, 10), **common)
+    empty = load("pipeline", node, queue, duration=10, **common)
     assert_clean(empty)
     return empty["messages_per_second"]
 
@@ -58,7 +61,7 @@ def test_backlog_costs_no_memory(make_node, groups):
     budget = fresh + MEMTABLE_MIB + BLOCK_CACHE_MIB + LOG_TAIL_MIB
     queue = "backlog.fifo" if groups else "backlog"
     common = {"batch": 10} | ({"groups": groups} if groups else {})
-    empty_rates = [empty_rate(own_node, "p" + queue, common)]
+    drain_rate_min = empty_rate(own_node, "p" + queue, common) / 2 if LONG else None
     idle = resident_mib(own_node)
 
     sent = load("send", own_node, queue, messages=MESSAGES, **common)
@@ -81,16 +84,12 @@ def test_backlog_costs_no_memory(make_node, groups):
     print(f"ready after {ready_seconds:.3f} s")
     assert ready_seconds <= bar
 
-    if not LONG:
-        # What the machine's disk carried some time ago, it need not carry any more.
-        empty_rates.append(empty_rate(own_node, "before" + queue, common))
     drained = load("drain", own_node, queue, messages=MESSAGES, **common)
     assert_clean(drained)
     assert visible(own_node, queue) == 0
     after = resident_mib(own_node)
-    if not LONG:
-        empty_rates.append(empty_rate(own_node, "after" + queue, common))
-    drain_rate, slowest = drained["messages_per_second"], min(empty_rates)
-    print(f"drain {drain_rate:.0f}/s, empty pipeline {slowest:.0f}/s, RSS {after:.0f} MiB")
+    drain_rate = drained["messages_per_second"]
+    print(f"drain {drain_rate:.0f}/s, RSS {after:.0f} MiB")
     assert after <= budget + GROWTH_MAX_MIB
-    assert drain_rate >= slowest / 2, drained
+    if drain_rate_min is not None:
+        assert drain_rate >= drain_rate_min, drained
