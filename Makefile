@@ -1,7 +1,7 @@
 # The commands of the project; `make help` lists them.
 #
 # Build, lint and tests share one profile (release), one selection of packages (the workspace) and
-# one target directory, so that RocksDB, 20 CPU-minutes of C++, compiles once.
+# one target directory, so that every crate is compiled once. scripts/cargo selects the RocksDB library.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -12,7 +12,7 @@ MAKEFLAGS += --no-print-directory
 export CARGO_TARGET_DIR ?= $(HOME)/.cache/squorum/target
 export SQUORUM_VENV ?= $(HOME)/.cache/squorum/venv
 export SQUORUM_BINARY ?= $(CARGO_TARGET_DIR)/release/squorum
-export PATH := $(HOME)/.cargo/bin:$(PATH)
+export PATH := $(HOME)/.cargo/bin:$(PATH):$(HOME)/.cache/squorum/tools/bin
 
 SELECTION := --release --locked --workspace
 PYTHON := $(SQUORUM_VENV)/bin/python
@@ -23,21 +23,9 @@ PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
 ARGS ?=
 # How many nodes `make bench` measures.
 NODES ?= 1
-PYTEST_ARGS ?=
-# Most of them wait for time to pass, so that several run at once.
-WAITING_TESTS := cluster-tests/tests/acceptance
-# Each has nodes on addresses of its own. At full size they measure, and need the machine for themselves.
-FAULT_TESTS := $(addprefix cluster-tests/tests/,cluster faults released)
-# They compare rates of different moments, which a test beside them would change.
-LONE_TESTS := cluster-tests/tests/faults/test_memory.py
-FAULT_PROCESSES = $(if $(SQUORUM_LONG),0,2)
-define TEST_CLUSTERS
-$(PYTHON) -m pytest $(WAITING_TESTS) --numprocesses 4 $(PYTEST_ARGS)
-$(PYTHON) -m pytest $(FAULT_TESTS) --ignore=$(LONE_TESTS) --numprocesses $(FAULT_PROCESSES) $(PYTEST_ARGS)
-$(PYTHON) -m pytest $(LONE_TESTS) $(PYTEST_ARGS)
-$(PYTHON) -m pytest cluster-tests $(addprefix --ignore=,$(WAITING_TESTS) $(FAULT_TESTS)) \
-	--numprocesses $(FAULT_PROCESSES) --dist loadfile $(PYTEST_ARGS)
-endef
+# The areas that `make test-long` runs, separated by spaces. The default is all of them.
+AREA ?=
+export PYTEST_ARGS ?=
 
 .PHONY: help
 help: ## list the commands
@@ -67,35 +55,22 @@ build: ## install what the build needs and build the release binaries
 	scripts/cargo build $(SELECTION) --bin squorum
 
 .PHONY: package
-package: build ## build packages into dist/: Debian, pip, image, tarball (with a binary of their own: half an hour)
+package: ## build packages into dist/: Debian, pip, image, tarball (with their own binary; about an hour)
+	@scripts/install-build-tools
 	@scripts/build-distribution
 	@SQUORUM_BINARY=$(CARGO_TARGET_DIR)/distribution/squorum python3 scripts/package dist
 
+.PHONY: test-quick
+test-quick: ## run the unit tests and the API's acceptance tests; needs neither root nor Docker
+	@python3 scripts/tiers quick $(AREA)
+
 .PHONY: test
-test: ## run every test, long campaigns in their short form
-	@scripts/install-build-tools
-	@scripts/install-test-tools
-	@scripts/install-clients
-	cargo nextest run $(SELECTION)
-	$(PYTHON) crates/log/mutants/run
-	@scripts/simulate
-	cargo build $(SELECTION) --bins
-	$(TEST_CLUSTERS)
+test: ## run a short form of every kind of test
+	@python3 scripts/tiers standard $(AREA)
 
 .PHONY: test-long
-test-long: export SQUORUM_LONG := 1
-test-long: ## run every test, every campaign at its full size (hours)
-	@scripts/install-build-tools
-	@scripts/install-test-tools
-	@scripts/install-clients
-	cargo clippy --release --locked --manifest-path $(PEER_LOAD_MANIFEST) -- -D warnings
-	cargo nextest run $(SELECTION) --profile long
-	@scripts/simulate
-	$(PYTHON) crates/log/mutants/run
-	$(PYTHON) crates/queue/tests/mutants/run
-	$(PYTHON) crates/simulation/mutants/run
-	cargo build $(SELECTION) --bins
-	$(TEST_CLUSTERS)
+test-long: ## run every campaign at full size and every client, which takes hours (AREA=disks for one area)
+	@python3 scripts/tiers long $(AREA)
 
 .PHONY: test-clients
 test-clients: build ## run every client of docs/clients.md against open nodes, and over TLS against closed ones
@@ -109,6 +84,7 @@ reliability: export SQUORUM_LONG := 1
 reliability: export SQUORUM_REPORT_DIR := $(CURDIR)/docs/reliability
 reliability: build ## run the rows of docs/reliability.md at full size and keep the runs (an hour)
 	@scripts/install-test-tools
+	@scripts/install-released
 	$(PYTHON) -m pytest cluster-tests --squorum-measured $(PYTEST_ARGS) || status=$$?; \
 	$(MAKE) reliability-page; exit $${status:-0}
 
@@ -146,23 +122,32 @@ bench: build ## measure send and pipeline, batch 1 and 10, on fresh nodes (NODES
 	@scripts/with-nodes $(NODES) squorum bench send pipeline --batch 1,10 $(ARGS)
 
 .PHONY: verify
-verify: ## check format, lints, types, dependencies and licences; changes no file
-	@scripts/install-build-tools
-	@scripts/install-verify-tools
+verify: lint clippy ## run `make lint` and `make clippy`; changes no file
+
+.PHONY: lint
+lint: ## check formats, Python lints and types, workflows, dependencies and licences
 	cargo fmt --all --check
 	cargo fmt --manifest-path $(RUST_CLIENT) --check
 	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST) --check
-	cargo clippy $(SELECTION) --all-targets -- -D warnings
-	cargo deny --locked check bans licenses sources
+	@scripts/install-verify-tools
 	$(SQUORUM_VENV)/bin/ruff format --check $(PYTHON_SOURCES)
 	$(SQUORUM_VENV)/bin/ruff check $(PYTHON_SOURCES)
+	@if command -v actionlint >/dev/null; then echo actionlint; actionlint .github/workflows/*.yml; \
+	else echo "Skipped the check of the workflows: install actionlint or micromamba."; fi
+	cargo deny --locked check bans licenses sources
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
+	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
+
+.PHONY: clippy
+clippy: ## check the Rust lints
+	@scripts/install-build-tools
+	scripts/cargo clippy $(SELECTION) --all-targets -- -D warnings
 
 .PHONY: fix
 fix: ## write what `make verify` would complain about, as far as tools can
 	@scripts/install-build-tools
 	@scripts/install-verify-tools
-	cargo clippy $(SELECTION) --all-targets --fix --allow-dirty --allow-staged
+	scripts/cargo clippy $(SELECTION) --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 	cargo fmt --manifest-path $(RUST_CLIENT)
 	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST)

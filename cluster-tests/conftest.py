@@ -4,6 +4,9 @@ tests measure, and adds the options that choose what the tests run against, and 
 import pytest
 
 pytest.register_assert_rewrite("squorum_tests")
+
+from squorum_tests.size import LONG  # noqa: E402 (must follow the registration)
+
 pytest_plugins = ["squorum_tests.reports.figures"]
 
 
@@ -33,13 +36,17 @@ def pytest_addoption(parser):
 
 
 def pytest_collection_modifyitems(config, items):
-    """What is left out was not installed, and is not said to be skipped."""
-    if not config.getoption("--squorum-every-client"):
-        items[:] = [item for item in items if item.get_closest_marker("every_client") is None]
+    """Skips the tests of the long tier, with reasons for the summary of `make test`."""
+    for item in items:
+        if item.get_closest_marker("every_client") and not config.option.squorum_every_client:
+            reason = "the client is installed only by `make test-long AREA=clients`"
+            item.add_marker(pytest.mark.skip(reason=reason))
+        elif (mark := item.get_closest_marker("long")) and not LONG:
+            item.add_marker(pytest.mark.skip(reason=f"{mark.args[0]}; `make test-long` runs this"))
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish(session, exitstatus):
-    """`make test` runs pytest for each part: a selection by `-k` may be about one of them alone."""
+    """`make test-long` runs pytest once for each area, and `-k` may match nothing in some."""
     if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.config.getoption("keyword"):
         session.exitstatus = pytest.ExitCode.OK

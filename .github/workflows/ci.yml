@@ -61,8 +61,6 @@ jobs:
           path: |
             ~/.cache/squorum
             /usr/local/cargo/registry
-            /usr/local/cargo/bin/cargo-deny
-            /usr/local/cargo/bin/cargo-nextest
           key: bookworm-${{ runner.arch }}-${{ hashFiles('Cargo.toml', '**/Cargo.lock', '**/requirements*.txt', 'cluster-tests/released/releases.txt', 'scripts/cargo', 'scripts/install-*') }}
           restore-keys: bookworm-${{ runner.arch }}-
 
@@ -76,6 +74,4 @@ jobs:
           path: |
             ~/.cache/squorum
             /usr/local/cargo/registry
-            /usr/local/cargo/bin/cargo-deny
-            /usr/local/cargo/bin/cargo-nextest
           key: ${{ steps.cache.outputs.cache-primary-key }}

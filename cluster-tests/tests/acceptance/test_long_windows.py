@@ -5,7 +5,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from squorum_tests.size import LONG
 from squorum_tests.sqs.queue import refused
 
 IN_FLIGHT_MAX = 120_000
@@ -14,7 +13,7 @@ THREADS = 8
 
 pytestmark = [
     pytest.mark.one_protocol,
-    pytest.mark.skipif(not LONG, reason="only with SQUORUM_LONG=1"),
+    pytest.mark.long("takes minutes"),
     pytest.mark.timeout(1200),
 ]
 

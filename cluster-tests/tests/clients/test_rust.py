@@ -5,7 +5,7 @@ import pytest
 from squorum_tests.programs import clients, tour
 from squorum_tests.programs.stream import leaves_a_node_that_hangs, survives_two_deaths
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [pytest.mark.timeout(900), pytest.mark.every_client]
 DIRECTORY = clients.PROGRAMS / "rust"
 PROGRAM = clients.built("squorum-rust-client")
 

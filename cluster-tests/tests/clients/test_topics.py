@@ -29,7 +29,10 @@ PROGRAMS = {
 }
 
 
-@pytest.mark.parametrize("which", PROGRAMS)
+@pytest.mark.parametrize(
+    "which",
+    [pytest.param(n, marks=pytest.mark.every_client if n == "rust" else ()) for n in PROGRAMS],
+)
 def test_fan_out(node, queue, unique, which):
     folder, program, aws = PROGRAMS[which]
     raw, enveloped = (

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from squorum_tests.faults.wall_clock import WallClock
-from squorum_tests.size import LONG, size
+from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
 
@@ -83,7 +83,7 @@ def test_machines_sleep(clocks, figures):
     assert all(abs(seconds) <= OFF_SECONDS_MAX for seconds in off.values()), off
 
 
-@pytest.mark.skipif(not LONG, reason="takes minutes: SQUORUM_LONG=1")
+@pytest.mark.long("takes minutes")
 @pytest.mark.parametrize(
     ("ahead_seconds", "steps", "dead"),
     [

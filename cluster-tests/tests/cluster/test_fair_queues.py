@@ -14,7 +14,7 @@ import pytest
 
 from squorum_tests.programs.background import wait_for
 from squorum_tests.reports.runs import TOO_BUSY
-from squorum_tests.size import LONG, size
+from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.workloads.tenants import Handled, Hands, Processors, Senders, flood, p99
 
@@ -89,7 +89,7 @@ def test_backlog_of_another_tenant_is_not_in_the_way(balanced_cluster):
     assert p99(fair.passed) < PASSED_MAX
 
 
-@pytest.mark.skipif(not LONG, reason="takes minutes: SQUORUM_LONG=1")
+@pytest.mark.long("takes minutes")
 @pytest.mark.timeout(3600)
 def test_flood_does_not_hold_up_quiet_tenants(balanced_cluster, figures):
     rounds = []

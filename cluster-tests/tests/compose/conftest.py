@@ -40,5 +40,24 @@ def cluster(request, tmp_path, image):
         request.node.stash[CLUSTER] = cluster
         cluster.start()
         yield cluster
-        unexpected = cluster.unexpected_errors()
+        assert_no_errors(cluster)
+
+
+@pytest.fixture(scope="module")
+def cluster_of_module(tmp_path_factory, image):
+    with ComposeCluster(tmp_path_factory.mktemp("compose"), image) as cluster:
+        cluster.start()
+        yield cluster
+
+
+@pytest.fixture
+def shared_cluster(request, cluster_of_module):
+    """Three containers that the tests of a module share. A test must leave them running."""
+    request.node.stash[CLUSTER] = cluster_of_module
+    yield cluster_of_module
+    assert_no_errors(cluster_of_module)
+
+
+def assert_no_errors(cluster: ComposeCluster) -> None:
+    unexpected = cluster.unexpected_errors()
     assert not unexpected, "unexpected error lines:\n" + "\n".join(unexpected)

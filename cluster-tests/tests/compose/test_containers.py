@@ -23,6 +23,15 @@ OF_THE_IMAGE = re.compile(
 LISTENING, ESTABLISHED = "0A", "01"
 RESTART_DEADLINE_SECONDS = 60.0
 
+# One process runs all of these tests, so that they share one cluster.
+pytestmark = pytest.mark.xdist_group("containers")
+
+
+@pytest.fixture
+def cluster(shared_cluster):
+    shared_cluster.wait_until_well()
+    return shared_cluster
+
 
 def test_image_holds_the_binary_and_its_libraries_only(image, tmp_path):
     archive = tmp_path / "image.tar"

@@ -53,7 +53,9 @@ def test_a_new_difference_has_no_verdict():
         assert verdicts.without_verdict("moto", found) == found
 
 
-@pytest.mark.skipif(not peers.is_installed("moto"), reason="`make compare-servers` installs it")
+@pytest.mark.skipif(
+    not peers.is_installed("moto"), reason="moto is installed only by `make test-long AREA=api`"
+)
 def test_what_differs_at_moto_is_known(node, tmp_path):
     ours = comparison.told(node.endpoint)
     with peers.running("moto", tmp_path) as endpoint:

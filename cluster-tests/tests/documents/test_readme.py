@@ -7,13 +7,12 @@ import subprocess
 import pytest
 
 from squorum_tests.repository import ROOT
-from squorum_tests.size import LONG
 
 SECONDS_MAX = 9_000
 
 
 @pytest.mark.timeout(SECONDS_MAX)
-@pytest.mark.skipif(not LONG, reason="compiles everything; test_commands.py has the short form")
+@pytest.mark.long("compiles everything; test_commands.py has the short form")
 def test_followed_to_the_letter():
     followed = subprocess.run(
         [ROOT / "scripts/follow-readme"], stdout=subprocess.PIPE, text=True, timeout=SECONDS_MAX

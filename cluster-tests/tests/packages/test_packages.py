@@ -23,12 +23,32 @@ UNIT = ROOT / "packages/squorum.service"
 SETTINGS = ROOT / "packages/squorum.toml"
 
 
+# One process runs all of these tests, so that the packages are built once.
+pytestmark = pytest.mark.xdist_group("packages")
+
+
 @pytest.fixture(scope="session")
 def packages(tmp_path_factory) -> Path:
+    """Packages of the development binary, or in the long tier of the binary that is released."""
     directory = tmp_path_factory.mktemp("packages")
-    environment = {**os.environ, "SQUORUM_BINARY": str(binary("squorum", "SQUORUM_BINARY"))}
+    packaged = binary("squorum", "SQUORUM_BINARY")
+    environment = dict(os.environ)
+    if LONG:
+        packaged = packaged.parents[1] / "distribution/squorum"
+    else:
+        environment["DPKG_DEB_COMPRESSOR_LEVEL"] = "0"
+    environment["SQUORUM_BINARY"] = str(packaged)
     run([sys.executable, ROOT / "scripts/package", directory], env=environment)
     return directory
+
+
+def test_debian_version_sorts_before_the_next_release(packages):
+    (package,) = packages.glob("*.deb")
+    packaged = run(["dpkg-deb", "--field", package, "Version"]).strip()
+    reported = run([binary("squorum", "SQUORUM_BINARY"), "--version"]).split()[1]
+    release, _, phase = reported.partition("-")
+    assert packaged.startswith(release)
+    run(["dpkg", "--compare-versions", packaged, "lt" if phase else "eq", release])
 
 
 def run(command: list, **more) -> str:
@@ -144,7 +164,7 @@ def bare_system(directory: Path) -> Iterator[tuple[str, ...]]:
         run(["umount", directory / "proc"])
 
 
-@pytest.mark.skipif(not LONG, reason="installs a Debian: SQUORUM_LONG=1")
+@pytest.mark.long("installs a Debian system")
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_debian_package_on_a_bare_system(packages, tmp_path):
     root = tmp_path / "root"

@@ -9,7 +9,6 @@ import subprocess
 import pytest
 
 from squorum_tests.programs import clients
-from squorum_tests.size import LONG
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT, REGION
@@ -17,15 +16,13 @@ from squorum_tests.sqs.identities import session_of
 from squorum_tests.sqs.queue import Queue, code_of
 
 # The provider alone is a program of 700 MB.
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [pytest.mark.timeout(900), pytest.mark.long("takes minutes")]
 PLUGINS = os.environ.get("SQUORUM_TERRAFORM_PLUGINS", "")
 
 
 @pytest.fixture
 def terraform(request, tmp_path):
     """Runs a command of it, and gives what it printed."""
-    if not LONG:
-        pytest.skip("takes minutes: SQUORUM_LONG=1 runs it")
     if shutil.which("terraform") is None or not PLUGINS:
         pytest.skip("needs terraform, and SQUORUM_TERRAFORM_PLUGINS: a mirror with hashicorp/aws")
     place = request.getfixturevalue("closed_cluster").places[0]

@@ -12,8 +12,6 @@ import pytest
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 
-pytestmark = pytest.mark.one_protocol
-
 EXAMPLE = ROOT / "examples/monitoring"
 INSTALLED = Path.home() / ".cache/squorum/promtool"
 QUEUES = 200

@@ -1,0 +1,60 @@
+"""Runs one tier of tests. The Makefile calls this and sets the environment.
+
+python3 scripts/tiers quick | standard | long [AREA...]
+"""
+
+import argparse
+import os
+import shlex
+import signal
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import plans
+import runner
+import summary
+from areas import AREAS
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="scripts/tiers", description="Runs one tier of tests.")
+    parser.add_argument("tier", choices=["quick", "standard", "long"])
+    parser.add_argument("areas", nargs="*", metavar="AREA", help="areas of the long tier")
+    arguments = parser.parse_args()
+    if arguments.areas and arguments.tier != "long":
+        parser.error("only `make test-long` runs by area")
+    if unknown := [name for name in arguments.areas if name not in AREAS]:
+        known = "".join(f"\n  {name:<15}{area.description}" for name, area in AREAS.items())
+        parser.error(f"unknown area {unknown[0]!r}. The areas are:{known}")
+
+    os.chdir(Path(__file__).parents[2])
+    # The tier decides the size, and some tests treat even an empty value as set.
+    os.environ.pop("SQUORUM_LONG", None)
+    if arguments.tier == "long":
+        os.environ["SQUORUM_LONG"] = "1"
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+
+    started = time.monotonic()
+    with tempfile.TemporaryDirectory(prefix="squorum-tests-") as reports:
+        pytest = plans.Pytest(Path(reports), shlex.split(os.environ.get("PYTEST_ARGS", "")))
+        match arguments.tier:
+            case "quick":
+                plan = plans.quick(pytest)
+            case "standard":
+                plan = plans.standard(pytest)
+            case _:
+                plan = plans.long(pytest, arguments.areas or list(AREAS))
+        results = runner.run(plan.stages)
+        skipped = summary.skipped_tests(Path(reports))
+    print(summary.render(plan, results, skipped, time.monotonic() - started))
+    return 0 if runner.all_passed(plan.stages, results) else 1
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

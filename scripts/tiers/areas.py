@@ -1,0 +1,108 @@
+"""The areas of `make test-long`. Every crate and every test file belongs to exactly one of them."""
+
+from dataclasses import dataclass, field
+
+from runner import Step
+
+TESTS = "cluster-tests/tests"
+LOG_MUTANTS = Step("planted bugs in the log", ["crates/log/mutants/run"])
+SIMULATION = Step("simulation", ["scripts/simulate"])
+PEER_LOAD = "scripts/bench-peers/peer-load/Cargo.toml"
+
+
+@dataclass(frozen=True)
+class Area:
+    description: str
+    # Directories below crates/.
+    crates: list[str] = field(default_factory=list)
+    # Paths below cluster-tests/tests. A file that an area names is excluded from its directory.
+    tests: list[str] = field(default_factory=list)
+    # These run before the cluster tests.
+    steps: list[Step] = field(default_factory=list)
+    # The cluster tests run once for each of these lists of pytest options. At full size most of them
+    # measure time, so by default they run one at a time.
+    runs: list[list[str]] = field(default_factory=lambda: [[]])
+
+
+AREAS = {
+    "api": Area(
+        "the SQS and SNS APIs, and the comparison with moto",
+        crates=["aws", "http", "proto", "topics", "types"],
+        tests=["acceptance", "topics", "differential"],
+        steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
+        runs=[["--numprocesses=4"]],
+    ),
+    "state": Area(
+        "the queue and metadata state machines",
+        crates=["meta", "queue"],
+        steps=[Step("planted bugs in the queue", ["crates/queue/tests/mutants/run"])],
+    ),
+    "disks": Area(
+        "the log and the state store; power cuts; full, slow and damaged disks",
+        crates=["log", "store", "store-rocksdb"],
+        tests=[
+            *(f"cluster/test_{name}_disks.py" for name in ("damaged", "full", "slow")),
+            "cluster/test_power_cut.py",
+            *(f"faults/test_{name}.py" for name in ("failed_flush", "full_disk", "interrupted")),
+            *(f"faults/test_{name}.py" for name in ("log_size", "power_cut")),
+        ],
+        steps=[LOG_MUTANTS],
+    ),
+    "cluster": Area(
+        "consensus and membership; crashes, hangs, network partitions and wrong clocks",
+        crates=["admin", "cli", "cluster", "consensus", "node", "peer", "server"],
+        tests=["cluster", "faults", "checker"],
+    ),
+    "simulation": Area(
+        "deterministic simulation of whole clusters",
+        crates=["simulation"],
+        steps=[SIMULATION, Step("planted bugs in the cluster", ["crates/simulation/mutants/run"])],
+    ),
+    "security": Area(
+        "authentication, authorization, TLS and encryption at rest",
+        crates=["audit", "iam", "identities", "kms", "sealing", "secret-file", "sigv4", "tls"],
+        tests=["security"],
+    ),
+    "compatibility": Area("data and binaries of released versions", tests=["released"]),
+    "clients": Area(
+        "every client of docs/clients.md, with and without authentication and TLS",
+        tests=["clients"],
+        steps=[Step("install every client", ["scripts/install-clients", "--all"])],
+        runs=[
+            ["--squorum-every-client"],
+            ["--squorum-every-client", "--squorum-secured", "--squorum-encrypted"],
+        ],
+    ),
+    "containers": Area("the Docker Compose cluster", tests=["compose"]),
+    "packages": Area(
+        "the packages of `make package`, including an installation on a bare system",
+        tests=["packages"],
+        steps=[Step("build the binary for packages", ["scripts/build-distribution"])],
+    ),
+    "docs": Area("the commands in the manual, and the examples", tests=["documents", "examples"]),
+    "performance": Area(
+        "memory, rates, idle CPU and instruction counts",
+        crates=["allocator", "bench"],
+        tests=["speed", "faults/test_memory.py", "cluster/test_idle.py"],
+        steps=[
+            Step(
+                "lint the load generator for other brokers",
+                f"cargo clippy --release --locked --manifest-path {PEER_LOAD} -- -Dwarnings".split(),
+            )
+        ],
+    ),
+    "fuzz": Area(
+        "half an hour of fuzzing for each request parser", steps=[Step("fuzz", ["scripts/fuzz"])]
+    ),
+}
+
+
+def selection(area: Area) -> list[str]:
+    """The pytest arguments that select the cluster tests of an area."""
+    foreign = [
+        path
+        for other in AREAS.values()
+        for path in other.tests
+        if "/" in path and path.split("/")[0] in area.tests
+    ]
+    return [f"{TESTS}/{path}" for path in area.tests] + [f"--ignore={TESTS}/{p}" for p in foreign]

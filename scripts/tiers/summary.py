@@ -1,0 +1,49 @@
+"""The summary at the end of a tier: the time of each step, and what was skipped and why."""
+
+from collections import Counter
+from pathlib import Path
+from xml.etree import ElementTree
+
+from plans import Plan
+from runner import Result
+
+
+def skipped_tests(reports: Path) -> Counter[tuple[str, str]]:
+    """Counts the skipped tests in pytest's JUnit reports by reason and module."""
+    counts: Counter[tuple[str, str]] = Counter()
+    for report in reports.glob("*.xml"):
+        for case in ElementTree.parse(report).iter("testcase"):
+            if (skipped := case.find("skipped")) is not None:
+                module = case.get("classname", "").removeprefix("tests.")
+                counts[skipped.get("message", "no reason given"), module] += 1
+    return counts
+
+
+def render(
+    plan: Plan, results: list[Result], skipped: Counter[tuple[str, str]], seconds: float
+) -> str:
+    lines = ["", "==> Summary", f"{'minutes':>9}  {'result':<8} step"]
+    by_step = {result.step.name: result for result in results}
+    for stage in plan.stages:
+        for step in stage.steps + stage.background:
+            name = step.name + (" (in the background)" if step in stage.background else "")
+            if result := by_step.get(step.name):
+                outcome = "passed" if result.passed else "FAILED"
+                lines.append(f"{result.seconds / 60:9.1f}  {outcome:<8} {name}")
+            else:
+                lines.append(f"{'':9}  {'not run':<8} {name}")
+    lines += [f"{seconds / 60:9.1f}  {'':<8} total", ""]
+
+    omissions = [*plan.left_out, *skip_lines(skipped)]
+    lines.append("Skipped:" if omissions else "No test was skipped.")
+    return "\n".join(lines + [f"  - {omission}" for omission in omissions])
+
+
+def skip_lines(skipped: Counter[tuple[str, str]]) -> list[str]:
+    lines = []
+    for reason in sorted({reason for reason, _ in skipped}):
+        modules = {module: n for (why, module), n in sorted(skipped.items()) if why == reason}
+        count = sum(modules.values())
+        tests = "1 test" if count == 1 else f"{count} tests"
+        lines.append(f"{tests} in {', '.join(modules)}: {reason}")
+    return lines
