@@ -55,7 +55,16 @@ impl Cluster {
                 Err(error) => panic!("{error}"),
             }
         }
-        cluster.leader().await;
+        // A leader is ready once it has a quorum, which may not include the third member.
+        until("all members to know the same ready leader", || {
+            let all = cluster.leaderships();
+            let ready = all.iter().find(|(_, known)| known.ready_to_serve);
+            ready.is_some_and(|(id, _)| {
+                let leader = Some(NodeId(*id));
+                all.iter().all(|(_, known)| known.leader == leader)
+            })
+        })
+        .await;
         cluster
     }
 
