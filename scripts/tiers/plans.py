@@ -21,7 +21,7 @@ RELEASES = Step("install the released versions", ["scripts/install-released"])
 # Tests that start nodes spend most of their time waiting, so several run on each core.
 CORES = len(os.sched_getaffinity(0))
 RUST_IN_PARALLEL = f"--test-threads={2 * CORES}"
-IN_PARALLEL = [f"--numprocesses={min(3 * CORES, 16)}", "--dist=loadgroup"]
+IN_PARALLEL = [f"--numprocesses={min(2 * CORES + 1, 16)}", "--dist=loadgroup"]
 
 
 @dataclass(frozen=True)
@@ -80,7 +80,7 @@ def standard(pytest: Pytest) -> Plan:
     ]
     stages = [*preparation(needs_docker=True), Stage(tests, background=[SIMULATION, LOG_MUTANTS])]
     left_out = [
-        "campaigns at full size, and limits on rates and latency, which need an idle machine: "
+        "campaigns at full size, and strict limits on rates and latency, which need an idle machine: "
         "`make test-long`",
         "the simulation with debug assertions, and its planted bugs, which need their own builds: "
         "`make test-long AREA=simulation`",

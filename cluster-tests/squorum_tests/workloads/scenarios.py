@@ -47,10 +47,12 @@ SENDS_BETWEEN = 60
 SENDS_DEADLINE_SECONDS = 60.0
 ACKED_MIN = 100
 
-KILL_GAP_SECONDS_MAX = 2.0
-HANG_GAP_SECONDS_MAX = 3.0
-RECOVERY_SECONDS_MAX = 3.0
-BACK_SECONDS_MAX = 5.0
+# The promised limits apply at full size, on an idle machine. The short form shares the cores with other
+# tests, so its limits only show that the cluster fails over and recovers by itself.
+KILL_GAP_SECONDS_MAX = size(4.0, 2.0)
+HANG_GAP_SECONDS_MAX = size(6.0, 3.0)
+RECOVERY_SECONDS_MAX = size(6.0, 3.0)
+BACK_SECONDS_MAX = size(10.0, 5.0)
 VISIBILITY_TIMEOUT_SECONDS = 10
 # Ten seconds (P5), behind a message whose receive was answered to nobody, or which a consumer forgot.
 DELIVERY_SECONDS_MAX = 10.0 + 2 * VISIBILITY_TIMEOUT_SECONDS

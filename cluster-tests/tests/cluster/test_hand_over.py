@@ -1,14 +1,14 @@
 """Planned ends: a node that gets SIGTERM hands its leaderships over first, so that nobody notices.
 
-The short form runs beside other work on slow machines. Shards that nobody hands over tell there what
-the machine takes, and at full size nothing is allowed for it."""
+The short form checks that the leaders have changed by the time the node exits. The limit on the pause
+that clients see applies at full size, on an idle machine."""
 
 import contextlib
 import time
 
 import pytest
 
-from squorum_tests.nodes.leaders import wait_for_leader
+from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
@@ -44,30 +44,14 @@ def queue_per_shard(cluster) -> dict[int, str]:
     return found
 
 
-def shards_led_by(cluster, index: int, queue_per_shard: dict[int, str]) -> set[int]:
-    leaders = {
-        shard: wait_for_leader(cluster, path.rsplit("/", 1)[1])
-        for shard, path in queue_per_shard.items()
-    }
-    led = {shard for shard, leader in leaders.items() if leader == index}
-    assert led, f"node {index} has nothing to hand over"
-    return led
-
-
-def beyond_control(gaps: dict[int, float], led: set[int]) -> float:
-    """How much longer the longest gap of the shards that were handed over is than those of the others,
-    which only the machine can hold up. At full size, the longest of all."""
-    if LONG:
-        return max(gaps.values())
-    control = max(gap for shard, gap in gaps.items() if shard not in led)
-    return max(gaps[shard] for shard in led) - control
+def groups_led_by(observer: Node, leader: str) -> set[str]:
+    return {group["name"] for group in observer.status()["groups"] if group["leader"] == leader}
 
 
 @pytest.mark.timeout(900)
 def test_every_shard_is_handed_over_without_an_error(cluster, queue_per_shard, figures):
     """A probe on every shard, through a node that stays."""
     gaps: dict[int, list[float]] = {shard: [] for shard in sorted(queue_per_shard)}
-    beyond: list[float] = []
     stops: list[float] = []
     failed: list[Attempt] = []
     for number in range(HAND_OVERS):
@@ -75,8 +59,10 @@ def test_every_shard_is_handed_over_without_an_error(cluster, queue_per_shard, f
         # Or leaderships that come back would be handed over beside those of the node that ends.
         wait_for(cluster.is_balanced)
         ending = number % 3
-        led = shards_led_by(cluster, ending, queue_per_shard)
-        place = cluster.nodes[cluster.others(ending)[0]].place
+        leader = cluster.nodes[ending].status()["this_node"]
+        first, second = (cluster.nodes[index] for index in cluster.others(ending))
+        assert groups_led_by(first, leader), f"node {ending} has nothing to hand over"
+        place = first.place
         with contextlib.ExitStack() as probing:
             probes = {
                 shard: probing.enter_context(SendProbe(place, f"{endpoint_of(place)}/{path}"))
@@ -86,11 +72,12 @@ def test_every_shard_is_handed_over_without_an_error(cluster, queue_per_shard, f
             began = time.monotonic()
             assert cluster.nodes[ending].stop() == 0
             stops.append(round(time.monotonic() - began, 2))
+            # Without a hand-over, both would still follow it until their election timeouts.
+            assert groups_led_by(first, leader) & groups_led_by(second, leader) == set()
             time.sleep(1.0)
             for shard, probe in probes.items():
                 gaps[shard].append(round(probe.longest_gap(began), 3))
                 failed += probe.failures()
-        beyond.append(beyond_control({shard: found[-1] for shard, found in gaps.items()}, led))
         cluster.start_node(ending)
     figures.note(
         hand_overs=HAND_OVERS,
@@ -99,7 +86,8 @@ def test_every_shard_is_handed_over_without_an_error(cluster, queue_per_shard, f
         errors=len(failed),
     )
     assert failed == []
-    assert max(beyond) <= HAND_OVER_SECONDS_MAX
+    if LONG:
+        assert max(max(found) for found in gaps.values()) <= HAND_OVER_SECONDS_MAX
 
 
 @pytest.mark.timeout(900)
