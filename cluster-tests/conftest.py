@@ -7,7 +7,7 @@ pytest.register_assert_rewrite("squorum_tests")
 
 from squorum_tests.size import LONG  # noqa: E402 (must follow the registration)
 
-pytest_plugins = ["squorum_tests.reports.figures"]
+pytest_plugins = ["squorum_tests.admission", "squorum_tests.reports.figures"]
 
 
 def pytest_addoption(parser):

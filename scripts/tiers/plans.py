@@ -21,7 +21,8 @@ RELEASES = Step("install the released versions", ["scripts/install-released"])
 # Tests that start nodes spend most of their time waiting, so several run on each core.
 CORES = len(os.sched_getaffinity(0))
 RUST_IN_PARALLEL = f"--test-threads={2 * CORES}"
-IN_PARALLEL = [f"--numprocesses={min(2 * CORES + 1, 16)}", "--dist=loadgroup"]
+# This is an upper bound: squorum_tests/admission.py starts a test only if CPU time is left over.
+IN_PARALLEL = [f"--numprocesses={min(3 * CORES, 16)}", "--dist=loadgroup"]
 
 
 @dataclass(frozen=True)
@@ -56,13 +57,8 @@ def quick(pytest: Pytest) -> Plan:
     stages = [
         Stage([BUILD_TOOLS]),
         Stage([build], background=tools, yields_cpu=False),
-        Stage(
-            [pytest.step("acceptance tests", f"{TESTS}/acceptance", *IN_PARALLEL)],
-            background=[
-                Step("compile the unit tests", ["scripts/cargo", "test", *units, "--no-run"])
-            ],
-        ),
         Stage([Step("unit tests", ["scripts/cargo", "nextest", "run", *units])]),
+        Stage([pytest.step("acceptance tests", f"{TESTS}/acceptance", *IN_PARALLEL)]),
     ]
     left_out = [
         "Rust integration tests and the simulation, which take longer: `make test`",
@@ -74,11 +70,12 @@ def quick(pytest: Pytest) -> Plan:
 
 
 def standard(pytest: Pytest) -> Plan:
-    tests = [
-        Step("Rust tests", [*NEXTEST, "--tests", RUST_IN_PARALLEL]),
-        pytest.step("cluster tests", TESTS, *IN_PARALLEL),
+    rust_tests = Step("Rust tests", [*NEXTEST, "--tests", RUST_IN_PARALLEL])
+    stages = [
+        *preparation(needs_docker=True),
+        Stage([rust_tests], background=[SIMULATION, LOG_MUTANTS]),
+        Stage([pytest.step("cluster tests", TESTS, *IN_PARALLEL)]),
     ]
-    stages = [*preparation(needs_docker=True), Stage(tests, background=[SIMULATION, LOG_MUTANTS])]
     left_out = [
         "campaigns at full size, and strict limits on rates and latency, which need an idle machine: "
         "`make test-long`",

@@ -1,0 +1,65 @@
+"""Keeps parallel tests from overloading the machine.
+
+Nodes that are starved of CPU time lose their leases, and tests then fail for reasons that have
+nothing to do with them. How many tests fit side by side depends on the machine and on its other load.
+Therefore a pytest-xdist worker starts its next test only when CPU time is left over, or when so few
+tests are running that progress must be guaranteed.
+"""
+
+import fcntl
+import os
+import time
+from collections.abc import Generator
+from pathlib import Path
+
+import pytest
+
+RUNNING_MIN = 2
+IDLE_CORES_MIN = 0.5
+SAMPLE_SECONDS = 1.0
+# An admission lasts this long, so that a worker can run many quick tests without waiting for each.
+ADMITTED_SECONDS = 5.0
+# The wait is bounded because a worker that has crashed still counts as running.
+WAIT_SECONDS_MAX = 600.0
+ADMITTED_UNTIL: pytest.StashKey[float] = pytest.StashKey()
+
+
+def may_start(running: int, idle_cores: float) -> bool:
+    return running < RUNNING_MIN or idle_cores >= IDLE_CORES_MIN
+
+
+# This runs first, so that the wait does not count towards the timeout of the test.
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    worker = os.environ.get("PYTEST_XDIST_WORKER")
+    if worker is None or not hasattr(item.config, "workerinput"):
+        return (yield)
+    # The temporary directories of all workers have the same parent.
+    running = Path(item.config.option.basetemp).parent / "running"
+    running.mkdir(exist_ok=True)
+    if time.monotonic() >= item.config.stash.get(ADMITTED_UNTIL, 0.0):
+        wait_for_admission(running, worker)
+        item.config.stash[ADMITTED_UNTIL] = time.monotonic() + ADMITTED_SECONDS
+    (running / worker).touch()
+    try:
+        return (yield)
+    finally:
+        (running / worker).unlink()
+
+
+def wait_for_admission(running: Path, worker: str) -> None:
+    """Workers are admitted one at a time, so each sees the load of the one before it."""
+    deadline = time.monotonic() + WAIT_SECONDS_MAX
+    with running.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        idle_cores = 0.0
+        while not may_start(len(os.listdir(running)), idle_cores) and time.monotonic() < deadline:
+            before = idle_seconds()
+            time.sleep(SAMPLE_SECONDS)
+            idle_cores = (idle_seconds() - before) / SAMPLE_SECONDS
+        (running / worker).touch()
+
+
+def idle_seconds() -> float:
+    """The time that all cores together have been idle since the machine started."""
+    return float(Path("/proc/uptime").read_text().split()[1])
