@@ -29,11 +29,11 @@ export PYTEST_ARGS ?=
 
 .PHONY: help
 help: ## list the commands
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 18
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 20
 
 .PHONY: run
 run: build ## build and serve one node on http://localhost:9324 (ARGS="--data-dir …")
-	@exec env -u SQUORUM_BINARY -u SQUORUM_VENV $(SQUORUM_BINARY) serve $(ARGS)
+	@exec env -u SQUORUM_BINARY -u SQUORUM_VENV "$(SQUORUM_BINARY)" serve $(ARGS)
 
 .PHONY: cluster
 cluster: build ## start three nodes in containers, with Docker if need be (SECURE=1: with access keys, TLS and a master key)
@@ -61,7 +61,7 @@ package: ## build packages into dist/: Debian, pip, image, tarball (with their o
 	@SQUORUM_BINARY=$(CARGO_TARGET_DIR)/distribution/squorum python3 scripts/package dist
 
 .PHONY: test-quick
-test-quick: ## run the unit tests and the API's acceptance tests; needs neither root nor Docker
+test-quick: ## run the unit tests and the API's acceptance tests, which need neither root nor Docker
 	@python3 scripts/tiers quick $(AREA)
 
 .PHONY: test

@@ -8,9 +8,9 @@ tests are running that progress must be guaranteed.
 
 import fcntl
 import os
-import time
 from collections.abc import Generator
 from pathlib import Path
+from time import monotonic, sleep
 
 import pytest
 
@@ -37,9 +37,9 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     # The temporary directories of all workers have the same parent.
     running = Path(item.config.option.basetemp).parent / "running"
     running.mkdir(exist_ok=True)
-    if time.monotonic() >= item.config.stash.get(ADMITTED_UNTIL, 0.0):
+    if monotonic() >= item.config.stash.get(ADMITTED_UNTIL, 0.0):
         wait_for_admission(running, worker)
-        item.config.stash[ADMITTED_UNTIL] = time.monotonic() + ADMITTED_SECONDS
+        item.config.stash[ADMITTED_UNTIL] = monotonic() + ADMITTED_SECONDS
     (running / worker).touch()
     try:
         return (yield)
@@ -49,13 +49,13 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 def wait_for_admission(running: Path, worker: str) -> None:
     """Workers are admitted one at a time, so each sees the load of the one before it."""
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
+    deadline = monotonic() + WAIT_SECONDS_MAX
     with running.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         idle_cores = 0.0
-        while not may_start(len(os.listdir(running)), idle_cores) and time.monotonic() < deadline:
+        while not may_start(len(os.listdir(running)), idle_cores) and monotonic() < deadline:
             before = idle_seconds()
-            time.sleep(SAMPLE_SECONDS)
+            sleep(SAMPLE_SECONDS)
             idle_cores = (idle_seconds() - before) / SAMPLE_SECONDS
         (running / worker).touch()
 

@@ -38,7 +38,8 @@ def pytest_runtest_makereport(item, call):
     if report.failed and call.when == "call":
         for node in item.stash.get(NODES, []):
             title = f"log of the node at {node.endpoint}"
-            report.sections.append((title, node.log_tail(LOG_LINES_SHOWN)))
+            text = f"{node.log_tail(LOG_LINES_SHOWN)}\n{node.describe_process()}"
+            report.sections.append((title, text))
     return report
 
 

@@ -29,6 +29,13 @@ def main() -> int:
         known = "".join(f"\n  {name:<15}{area.description}" for name, area in AREAS.items())
         parser.error(f"unknown area {unknown[0]!r}. The areas are:{known}")
 
+    if "SQUORUM_VENV" not in os.environ:
+        parser.error("run this through `make test-quick`, `make test` or `make test-long`")
+    try:
+        pytest_arguments = shlex.split(os.environ.get("PYTEST_ARGS", ""))
+    except ValueError as error:
+        parser.error(f"cannot parse PYTEST_ARGS: {error}")
+
     os.chdir(Path(__file__).parents[2])
     # The tier decides the size, and some tests treat even an empty value as set.
     os.environ.pop("SQUORUM_LONG", None)
@@ -39,14 +46,14 @@ def main() -> int:
 
     started = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="squorum-tests-") as reports:
-        pytest = plans.Pytest(Path(reports), shlex.split(os.environ.get("PYTEST_ARGS", "")))
+        pytest = plans.Pytest(Path(reports), pytest_arguments)
         match arguments.tier:
             case "quick":
                 plan = plans.quick(pytest)
             case "standard":
                 plan = plans.standard(pytest)
             case _:
-                plan = plans.long(pytest, arguments.areas or list(AREAS))
+                plan = plans.long(pytest, list(dict.fromkeys(arguments.areas or AREAS)))
         results = runner.run(plan.stages)
         skipped = summary.skipped_tests(Path(reports))
     print(summary.render(plan, results, skipped, time.monotonic() - started))
@@ -54,7 +61,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)
+    sys.exit(main())

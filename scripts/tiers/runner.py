@@ -42,12 +42,13 @@ class Result:
 
 
 def run(stages: list[Stage]) -> list[Result]:
+    """Returns the results of the steps that ended, also after an interrupt."""
     results: list[Result] = []
-    for stage in stages:
-        found = run_stage(stage)
-        results += found
-        if stage.stops_on_failure and not all_passed([stage], found):
-            break
+    with contextlib.suppress(KeyboardInterrupt):
+        for stage in stages:
+            run_stage(stage, results)
+            if stage.stops_on_failure and not all(result.passed for result in results):
+                break
     return results
 
 
@@ -56,22 +57,23 @@ def all_passed(stages: list[Stage], results: list[Result]) -> bool:
     return sum(result.passed for result in results) == planned
 
 
-def run_stage(stage: Stage) -> list[Result]:
-    results: list[Result] = []
-    with Background(stage) as background:
+def run_stage(stage: Stage, results: list[Result]) -> None:
+    with Background(stage, results) as background:
         for step in stage.steps:
             results.append(run_in_foreground(step))
-            if stage.stops_on_failure and not all(r.passed for r in results + background.results):
-                break
-        else:
-            background.wait()
-    return results + background.results
+            if stage.stops_on_failure and not all(result.passed for result in results):
+                return
+        background.wait()
 
 
 def run_in_foreground(step: Step) -> Result:
     print(f"\n==> {step.name}", flush=True)
     started = time.monotonic()
-    process = subprocess.Popen(step.command)
+    try:
+        process = subprocess.Popen(step.command)
+    except OSError as error:
+        print(f"cannot run {step.command[0]}: {error.strerror}", flush=True)
+        return Result(step, False, 0.0)
     try:
         passed = process.wait() == 0
     except KeyboardInterrupt:
@@ -89,8 +91,8 @@ def run_in_foreground(step: Step) -> Result:
 class Background:
     """Runs the background steps of a stage until they end, one fails, or the block is left."""
 
-    def __init__(self, stage: Stage) -> None:
-        self.results: list[Result] = []
+    def __init__(self, stage: Stage, results: list[Result]) -> None:
+        self._results = results
         self._steps = stage.background
         self._prefix = ["chrt", "--idle", "0"] if stage.yields_cpu else []
         self._lock = threading.Lock()
@@ -124,7 +126,7 @@ class Background:
                 output.seek(0)
                 shutil.copyfileobj(output, sys.stdout.buffer)
                 sys.stdout.flush()
-            self.results.append(Result(step, passed, time.monotonic() - started))
+            self._results.append(Result(step, passed, time.monotonic() - started))
             if not passed:
                 return
 

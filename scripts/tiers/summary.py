@@ -12,7 +12,12 @@ def skipped_tests(reports: Path) -> Counter[tuple[str, str]]:
     """Counts the skipped tests in pytest's JUnit reports by reason and module."""
     counts: Counter[tuple[str, str]] = Counter()
     for report in reports.glob("*.xml"):
-        for case in ElementTree.parse(report).iter("testcase"):
+        try:
+            cases = ElementTree.parse(report).iter("testcase")
+        except ElementTree.ParseError:
+            # pytest was killed while it wrote the report, so its step has failed.
+            continue
+        for case in cases:
             if (skipped := case.find("skipped")) is not None:
                 module = case.get("classname", "").removeprefix("tests.")
                 counts[skipped.get("message", "no reason given"), module] += 1
@@ -22,17 +27,17 @@ def skipped_tests(reports: Path) -> Counter[tuple[str, str]]:
 def render(
     plan: Plan, results: list[Result], skipped: Counter[tuple[str, str]], seconds: float
 ) -> str:
-    lines = ["", "==> Summary", f"{'minutes':>9}  {'result':<8} step"]
+    lines = ["", "==> Summary", f"{'minutes':>9}  {'result':<10} step"]
     by_step = {result.step.name: result for result in results}
     for stage in plan.stages:
         for step in stage.steps + stage.background:
             name = step.name + (" (in the background)" if step in stage.background else "")
             if result := by_step.get(step.name):
                 outcome = "passed" if result.passed else "FAILED"
-                lines.append(f"{result.seconds / 60:9.1f}  {outcome:<8} {name}")
+                lines.append(f"{result.seconds / 60:9.1f}  {outcome:<10} {name}")
             else:
-                lines.append(f"{'':9}  {'not run':<8} {name}")
-    lines += [f"{seconds / 60:9.1f}  {'':<8} total", ""]
+                lines.append(f"{'':9}  {'unfinished':<10} {name}")
+    lines += [f"{seconds / 60:9.1f}  {'':<10} total", ""]
 
     omissions = [*plan.left_out, *skip_lines(skipped)]
     lines.append("Skipped:" if omissions else "No test was skipped.")

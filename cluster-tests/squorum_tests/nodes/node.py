@@ -1,5 +1,6 @@
 """One `squorum serve` process with its data directory, ports and log."""
 
+import contextlib
 import http.client
 import json
 import os
@@ -278,6 +279,19 @@ class Node:
             if line.startswith(field + ":"):
                 return int(line.split()[1])
         raise NodeFailed(f"no {field} in /proc/{self.pid}/status")
+
+    def describe_process(self) -> str:
+        """The exit status, or the state of each thread, to tell a crash from a hang."""
+        if self.process is None:
+            return "the process was not started by the test"
+        if not self.is_running():
+            return f"the process exited with {self.process.returncode}"
+        threads = []
+        for task in Path(f"/proc/{self.pid}/task").glob("*"):
+            with contextlib.suppress(OSError):
+                name, rest = (task / "stat").read_text().split("(", 1)[1].rsplit(")", 1)
+                threads.append(f"{name} {rest.split()[0]} {(task / 'wchan').read_text()}")
+        return f"threads: {', '.join(sorted(threads))}"
 
     def log_tail(self, lines: int = 30) -> str:
         text = self.log_path.read_text(errors="replace") if self.log_path.exists() else ""

@@ -61,6 +61,10 @@ def test_a_failure_cancels_the_background():
     assert outcomes(stages) == (False, {"fail": False})
 
 
+def test_a_missing_program_fails_its_step():
+    assert outcomes([Stage([Step("missing", ["/nonexistent"])])]) == (False, {"missing": False})
+
+
 def test_the_long_tier_continues_after_a_failure():
     stages = [Stage([FAIL, PASS], stops_on_failure=False)]
     assert outcomes(stages) == (False, {"fail": False, "pass": True})
@@ -88,7 +92,7 @@ def test_the_summary_names_skipped_tests_and_steps(tmp_path):
     lines = [
         line.strip() for line in summary.render(plan, run(plan.stages), skipped, 0).split("\n")
     ]
-    assert "not run  later" in lines
+    assert "unfinished later" in lines
     assert lines[-2:] == ["- fuzzing, which takes hours", "- 2 tests in test_sample: needs root"]
 
 

@@ -27,10 +27,10 @@ def find(tmp_path):
     for name in UTILITIES:
         (tmp_path / "bin" / name).symlink_to(shutil.which(name))
 
-    def run(**variables):
+    def run(cwd=tmp_path, **variables):
         environment = {"PATH": tmp_path / "bin", "HOME": tmp_path, **variables}
         script = ROOT / "scripts/find-rocksdb"
-        return subprocess.run(script, cwd=tmp_path, env=environment, capture_output=True, text=True)
+        return subprocess.run(script, cwd=cwd, env=environment, capture_output=True, text=True)
 
     return run
 
@@ -80,6 +80,10 @@ def test_the_bundled_source_is_the_fallback(find, tmp_path, has_conda, variables
     found = find(**variables)
     assert (found.returncode, found.stdout) == (0, "")
     assert reason in found.stderr
+
+
+def test_the_lock_file_is_found_from_a_subdirectory(find, tmp_path):
+    assert "RocksDB 11.8.1" in find(cwd=tmp_path / "bin").stderr
 
 
 def test_another_version_is_rejected(find, tmp_path):
