@@ -50,6 +50,15 @@ class Workload:
         for thread in self._producers + self._consumers:
             thread.start()
 
+    def wait_for_sends(self, count: int) -> None:
+        """Keeps producing until `count` sends are acknowledged, however soon the faults ended."""
+        deadline = time.monotonic() + JOIN_SECONDS_MAX
+        while self._producing.is_set() and time.monotonic() < deadline:
+            self._assert_no_failure()
+            if len({send.tag for send in self.history.sends[:] if send.acked}) >= count:
+                return
+            time.sleep(0.1)
+
     def stop_producers(self) -> None:
         """Returns when every message begun was acknowledged."""
         self._producing.clear()
@@ -132,6 +141,8 @@ def join(threads: list[threading.Thread]) -> None:
 
 def judge(workloads: list[Workload], acked_min: int, figures: Figures | None = None) -> None:
     """Ends the load, drains the queues, and asserts that every history is clean."""
+    for workload in workloads:
+        workload.wait_for_sends(acked_min + 1)
     for workload in workloads:
         workload.stop_producers()
     for workload in workloads:
