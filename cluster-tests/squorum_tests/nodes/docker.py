@@ -57,6 +57,21 @@ def run(*command: str | Path, **environment: str) -> str:
     return done.stdout
 
 
+def healthy_status(container: str) -> str:
+    """Runs `squorum status` in a container until it succeeds, and returns its output.
+
+    It fails while a shard has no leader, which happens briefly when a new cluster balances them.
+    """
+    deadline = time.monotonic() + START_DEADLINE_SECONDS
+    while True:
+        try:
+            return run("docker", "exec", container, "squorum", "status")
+        except NodeFailed:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.5)
+
+
 class Container(Node):
     """A node in a container. Its process belongs to the engine, so signals go through it."""
 

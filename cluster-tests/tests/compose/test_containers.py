@@ -118,7 +118,7 @@ def test_status_in_a_container(cluster):
     """What an operator types first."""
     cluster.wait_until_well()
     for node in cluster.nodes:
-        docker.run("docker", "exec", node.name, "/usr/local/bin/squorum", "status")
+        assert "shard-0" in docker.healthy_status(node.name)
 
 
 def test_published_ports_lead_to_the_nodes(cluster):
