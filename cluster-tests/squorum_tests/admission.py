@@ -61,5 +61,9 @@ def wait_for_admission(running: Path, worker: str) -> None:
 
 
 def idle_seconds() -> float:
-    """The time that all cores together have been idle since the machine started."""
-    return float(Path("/proc/uptime").read_text().split()[1])
+    """The CPU time that was available to tests and went unused since the machine started. It includes
+    the time of low-priority processes, such as the simulation that `make test` runs meanwhile."""
+    with Path("/proc/stat").open() as statistics:
+        _user, nice, _system, idle, iowait = map(int, statistics.readline().split()[1:6])
+    tests_have_priority = os.getpriority(os.PRIO_PROCESS, 0) <= 0
+    return (idle + iowait + (nice if tests_have_priority else 0)) / os.sysconf("SC_CLK_TCK")

@@ -71,10 +71,10 @@ def quick(pytest: Pytest) -> Plan:
 
 def standard(pytest: Pytest) -> Plan:
     rust_tests = Step("Rust tests", [*NEXTEST, "--tests", RUST_IN_PARALLEL])
+    cluster_tests = pytest.step("cluster tests", TESTS, *IN_PARALLEL)
     stages = [
         *preparation(needs_docker=True),
-        Stage([rust_tests], background=[SIMULATION, LOG_MUTANTS]),
-        Stage([pytest.step("cluster tests", TESTS, *IN_PARALLEL)]),
+        Stage([rust_tests, cluster_tests], background=[SIMULATION, LOG_MUTANTS]),
     ]
     left_out = [
         "campaigns at full size, and strict limits on rates and latency, which need an idle machine: "

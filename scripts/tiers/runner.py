@@ -13,6 +13,9 @@ from dataclasses import dataclass, field
 from typing import IO
 
 STOP_DEADLINE_SECONDS = 20
+# The idle policy yields the CPU. `nice` makes the kernel account for the time separately, so that
+# squorum_tests/admission.py can count it as available.
+LOWEST_PRIORITY = ["nice", "-n", "19", "chrt", "--idle", "0"]
 
 
 @dataclass(frozen=True)
@@ -94,7 +97,7 @@ class Background:
     def __init__(self, stage: Stage, results: list[Result]) -> None:
         self._results = results
         self._steps = stage.background
-        self._prefix = ["chrt", "--idle", "0"] if stage.yields_cpu else []
+        self._prefix = LOWEST_PRIORITY if stage.yields_cpu else []
         self._lock = threading.Lock()
         self._process: subprocess.Popen[bytes] | None = None
         self._cancelled = False
