@@ -59,7 +59,8 @@ impl Links {
         }
         let address = configuration.cluster_listen;
         let listener = TcpListener::bind(address).await;
-        let listener = listener.with_context(|| format!("cannot listen on {address} (cluster)"))?;
+        let listener =
+            listener.with_context(|| format!("--cluster-listen: cannot listen on {address}"))?;
         Ok(match &self.encryption {
             Some(encryption) => accept_encrypted(listener, encryption.clone()).boxed(),
             None => accept(listener).boxed(),

@@ -84,7 +84,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     // Health is served first: a start that takes long is live, and not ready.
     let certificate = tls::open(configuration)?;
     let ingress = |ingress| tls::served(ingress, configuration, certificate.as_ref());
-    let admin = AdminPort::bind(ingress(configuration.admin_listen.into())?).await?;
+    let admin = AdminPort::bind(ingress(configuration.admin_listen.into())?).await;
+    let admin = admin.context("--admin-listen")?;
     let admin_address = admin.local_address();
     let (ended, end) = watch::channel(false);
     let owner = OwnerToken::default();
@@ -123,7 +124,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     }
     owner.set(directory.new_owner_token(&*entropy)?);
     let (ingress, served) = (ingress(configuration.ingress.clone())?, Arc::clone(&gate));
-    let server = Server::bind(ingress, LIMITS, public_url, gateway, served, entropy).await?;
+    let server = Server::bind(ingress, LIMITS, public_url, gateway, served, entropy).await;
+    let server = server.context("--listen")?;
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
         raft.spawn(forget_replaced(node.clone(), lost, directory));
