@@ -47,6 +47,7 @@ def pytest_collection_modifyitems(config, items):
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish(session, exitstatus):
-    """`make test-long` runs pytest once for each area, and `-k` may match nothing in some."""
+    """`make test-long` runs pytest once for each area, and `-k` may match nothing in some.
+    scripts/tiers fails if it matches nothing in all of them."""
     if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.config.getoption("keyword"):
         session.exitstatus = pytest.ExitCode.OK

@@ -19,7 +19,10 @@ from areas import AREAS
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="scripts/tiers", description="Runs one tier of tests.")
+    parser = argparse.ArgumentParser(
+        prog="make",
+        usage='make test-quick | test | test-long [AREA="AREA..."] [PYTEST_ARGS="OPTION..."]',
+    )
     parser.add_argument("tier", choices=["quick", "standard", "long"])
     parser.add_argument("areas", nargs="*", metavar="AREA", help="areas of the long tier")
     arguments = parser.parse_args()
@@ -56,8 +59,14 @@ def main() -> int:
                 plan = plans.long(pytest, list(dict.fromkeys(arguments.areas or AREAS)))
         results = runner.run(plan.stages)
         skipped = summary.skipped_tests(Path(reports))
-    print(summary.render(plan, results, skipped, time.monotonic() - started))
-    return 0 if runner.all_passed(plan.stages, results) else 1
+        selection_was_empty = summary.selection_was_empty(Path(reports))
+    print(summary.render(plan, results, skipped, time.monotonic() - started), flush=True)
+    if not runner.all_passed(plan.stages, results):
+        return 1
+    if selection_was_empty:
+        print("error: no test matches PYTEST_ARGS", file=sys.stderr)
+        return 1
+    return 0
 
 
 if __name__ == "__main__":

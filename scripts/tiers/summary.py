@@ -1,6 +1,7 @@
 """The summary at the end of a tier: the time of each step, and what was skipped and why."""
 
 from collections import Counter
+from collections.abc import Iterator
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -8,19 +9,28 @@ from plans import Plan
 from runner import Result
 
 
-def skipped_tests(reports: Path) -> Counter[tuple[str, str]]:
-    """Counts the skipped tests in pytest's JUnit reports by reason and module."""
-    counts: Counter[tuple[str, str]] = Counter()
+def selected_tests(reports: Path) -> Iterator[ElementTree.Element]:
+    """Yields every test in pytest's JUnit reports, including the skipped ones."""
     for report in reports.glob("*.xml"):
         try:
-            cases = ElementTree.parse(report).iter("testcase")
+            yield from ElementTree.parse(report).iter("testcase")
         except ElementTree.ParseError:
             # pytest was killed while it wrote the report, so its step has failed.
             continue
-        for case in cases:
-            if (skipped := case.find("skipped")) is not None:
-                module = case.get("classname", "").removeprefix("tests.")
-                counts[skipped.get("message", "no reason given"), module] += 1
+
+
+def selection_was_empty(reports: Path) -> bool:
+    """Whether pytest ran, but its options matched no test in any step."""
+    return any(reports.glob("*.xml")) and next(selected_tests(reports), None) is None
+
+
+def skipped_tests(reports: Path) -> Counter[tuple[str, str]]:
+    """Counts the skipped tests by reason and module."""
+    counts: Counter[tuple[str, str]] = Counter()
+    for case in selected_tests(reports):
+        if (skipped := case.find("skipped")) is not None:
+            module = case.get("classname", "").removeprefix("tests.")
+            counts[skipped.get("message", "no reason given"), module] += 1
     return counts
 
 

@@ -96,6 +96,15 @@ def test_the_summary_names_skipped_tests_and_steps(tmp_path):
     assert lines[-2:] == ["- fuzzing, which takes hours", "- 2 tests in test_sample: needs root"]
 
 
+def test_a_selection_is_empty_only_if_no_step_matched_a_test(tmp_path):
+    (tmp_path / "test_sample.py").write_text("def test_runs(): pass\n")
+    assert not summary.selection_was_empty(tmp_path)
+    for keyword, empty in [("typo", True), ("runs", False)]:
+        command = [sys.executable, "-m", "pytest", f"--junitxml={keyword}.xml", "-k", keyword]
+        subprocess.run(command, cwd=tmp_path, capture_output=True)
+        assert summary.selection_was_empty(tmp_path) == empty
+
+
 @pytest.mark.parametrize(
     ("arguments", "error"),
     [(["long", "disk"], "unknown area 'disk'"), (["quick", "disks"], "only `make test-long`")],
