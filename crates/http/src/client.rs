@@ -11,7 +11,6 @@ use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use thiserror::Error;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
@@ -112,7 +111,7 @@ async fn connect(
     address: &Address,
     tls: Option<Arc<ClientConfig>>,
 ) -> Result<Box<dyn Stream>, ExchangeError> {
-    let stream = TcpStream::connect((address.name(), address.port)).await;
+    let stream = crate::dial::dial(address.name(), address.port).await;
     let stream = stream.map_err(ExchangeError::Connect)?;
     if !address.is_encrypted {
         return Ok(Box::new(stream));

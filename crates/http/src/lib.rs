@@ -21,6 +21,7 @@
 
 pub mod client;
 mod connection;
+mod dial;
 mod exchange;
 mod forwarded;
 #[cfg(any(test, fuzzing))]
