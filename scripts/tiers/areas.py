@@ -60,7 +60,17 @@ AREAS = {
     ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",
-        crates=["audit", "iam", "identities", "kms", "sealing", "secret-file", "sigv4", "tls"],
+        crates=[
+            "audit",
+            "aws-client",
+            "iam",
+            "identities",
+            "kms",
+            "sealing",
+            "secret-file",
+            "sigv4",
+            "tls",
+        ],
         tests=["security"],
     ),
     "compatibility": Area("data and binaries of released versions", tests=["released"]),

@@ -1,0 +1,114 @@
+//! The HTTP client that the AWS SDK uses.
+
+use std::error::Error;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use aws_smithy_runtime_api::client::http::{
+    HttpClient, HttpConnector, HttpConnectorFuture, HttpConnectorSettings, SharedHttpConnector,
+};
+use aws_smithy_runtime_api::client::orchestrator::{HttpRequest, HttpResponse};
+use aws_smithy_runtime_api::client::result::ConnectorError;
+use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
+use aws_smithy_types::body::SdkBody;
+use bytes::Bytes;
+use http::header::HOST;
+use http::{HeaderValue, Request};
+use squorum_http::client::{Address, exchange};
+use squorum_tls::{CertificateError, ClientConfig, client_config};
+use tokio::time::timeout;
+
+type BoxError = Box<dyn Error + Send + Sync>;
+
+const RESPONSE_BYTES_MAX: usize = 256 * 1024;
+/// The deadline of a request for which the SDK sets no read timeout.
+const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
+
+/// Sends each request on a new connection. The default value trusts the system's CAs.
+#[derive(Clone, Debug, Default)]
+pub struct Transport {
+    /// Loaded on first use, so that plain HTTP works on a system without CA certificates.
+    tls: Arc<OnceLock<Arc<ClientConfig>>>,
+}
+
+impl Transport {
+    /// Returns a transport that verifies HTTPS servers with `tls`.
+    pub fn with_tls(tls: Arc<ClientConfig>) -> Transport {
+        Transport {
+            tls: Arc::new(OnceLock::from(tls)),
+        }
+    }
+
+    fn tls(&self) -> Result<Arc<ClientConfig>, CertificateError> {
+        if let Some(tls) = self.tls.get() {
+            return Ok(Arc::clone(tls));
+        }
+        let loaded = client_config(None)?;
+        Ok(Arc::clone(self.tls.get_or_init(|| loaded)))
+    }
+
+    async fn send(&self, request: HttpRequest) -> Result<HttpResponse, ConnectorError> {
+        let (address, request) = split(request).map_err(ConnectorError::user)?;
+        let tls = address.is_encrypted.then(|| self.tls()).transpose();
+        let tls = tls.map_err(|error| ConnectorError::user(error.into()))?;
+        let response = exchange(&address, tls, request, RESPONSE_BYTES_MAX).await;
+        let response = response.map_err(|error| ConnectorError::io(error.to_string().into()))?;
+        HttpResponse::try_from(response.map(SdkBody::from))
+            .map_err(|error| ConnectorError::other(error.into(), None))
+    }
+}
+
+/// Splits a request with an absolute URI into the server's address and a request in origin form.
+fn split(request: HttpRequest) -> Result<(Address, Request<Bytes>), BoxError> {
+    let (mut head, body) = request.try_into_http1x()?.into_parts();
+    let body = body.bytes().ok_or("streaming bodies are not supported")?;
+    let scheme = head.uri.scheme_str().unwrap_or_default();
+    let authority = head.uri.authority().ok_or("the URL has no host")?;
+    let default_port = |is_encrypted| if is_encrypted { 443 } else { 80 };
+    let address = Address::parse(&format!("{scheme}://{authority}"), default_port)
+        .ok_or("the URL must start with http:// or https://")?;
+    // SigV4 signs the host without its default port.
+    let host = match address.port == default_port(address.is_encrypted) {
+        true => address.host.clone(),
+        false => address.authority(),
+    };
+    head.headers
+        .entry(HOST)
+        .or_insert(HeaderValue::from_str(&host)?);
+    let target = head.uri.path_and_query();
+    head.uri = target.map_or("/", |target| target.as_str()).parse()?;
+    let body = Bytes::copy_from_slice(body);
+    Ok((address, Request::from_parts(head, body)))
+}
+
+impl HttpClient for Transport {
+    fn http_connector(
+        &self,
+        settings: &HttpConnectorSettings,
+        _components: &RuntimeComponents,
+    ) -> SharedHttpConnector {
+        let connect = settings.connect_timeout().unwrap_or_default();
+        let deadline = settings.read_timeout().map(|read| connect + read);
+        SharedHttpConnector::new(Connector {
+            transport: self.clone(),
+            deadline: deadline.unwrap_or(DEFAULT_DEADLINE),
+        })
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Connector {
+    transport: Transport,
+    deadline: Duration,
+}
+
+impl HttpConnector for Connector {
+    fn call(&self, request: HttpRequest) -> HttpConnectorFuture {
+        let connector = self.clone();
+        HttpConnectorFuture::new(async move {
+            timeout(connector.deadline, connector.transport.send(request))
+                .await
+                .map_err(|elapsed| ConnectorError::timeout(elapsed.into()))?
+        })
+    }
+}
