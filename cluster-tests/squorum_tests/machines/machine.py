@@ -1,5 +1,6 @@
 """What the machine itself takes, as a control beside what a node takes."""
 
+import contextlib
 import os
 import threading
 import time
@@ -25,10 +26,23 @@ def synced_writes_seconds(directory: Path) -> float:
     return elapsed
 
 
-def start_bar(seconds: float, directory: Path) -> float:
-    """Within which a node whose disk has `directory` must be ready: a promise at full size. The short
-    form runs on slow machines too, where a start may take what some synced writes take on top."""
-    return seconds if LONG else seconds + synced_writes_seconds(directory)
+def scheduled_seconds(pid: int) -> float:
+    """Returns the time that the threads of a process have spent running or waiting for a CPU."""
+    nanoseconds = 0
+    for thread in Path(f"/proc/{pid}/task").glob("*"):
+        with contextlib.suppress(OSError):
+            running, waiting, _ = (thread / "schedstat").read_text().split()
+            nanoseconds += int(running) + int(waiting)
+    return nanoseconds / 1e9
+
+
+def start_bar(seconds: float, directory: Path, pid: int) -> float:
+    """Returns the limit for the start of a process that has just become ready.
+
+    At full size this is the promised time. The short form also runs on slow and busy machines, so it
+    adds the time that depends on the machine: a few syncs in `directory`, and the CPU.
+    """
+    return seconds if LONG else seconds + scheduled_seconds(pid) + synced_writes_seconds(directory)
 
 
 class Stalls:

@@ -61,11 +61,11 @@ def test_last_node_alive_refuses_at_once(cluster, url):
     assert last.admin_get("/health/ready")[0] == 503
     assert last.admin_get("/health/live")[0] == 200
 
-    bar = start_bar(BACK_SECONDS_MAX, last.directory)
     with SendProbe(last.place, url, timeout_seconds=0.5) as probe:
         started = time.monotonic()
         cluster.nodes[1].spawn()
         back = probe.wait_for_success(started)
+    bar = start_bar(BACK_SECONDS_MAX, last.directory, cluster.nodes[1].pid)
     print(f"back {back:.2f} s after the second node was started")
     assert back <= bar
 

@@ -26,8 +26,8 @@ def test_kill_under_load(own_node):
         for _ in range(KILLS):
             time.sleep(randomness.uniform(0.5, 2.5))
             own_node.kill()
-            bar = start_bar(READY_SECONDS_MAX, own_node.directory)
-            assert own_node.start() <= bar
+            ready_seconds = own_node.start()
+            assert ready_seconds <= start_bar(READY_SECONDS_MAX, own_node.directory, own_node.pid)
         time.sleep(1)
         print(f"ready after {[round(seconds, 3) for seconds in own_node.ready_seconds]} s")
         judge(workloads, acked_min=10 * KILLS)

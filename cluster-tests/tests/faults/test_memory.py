@@ -79,8 +79,8 @@ def test_backlog_costs_no_memory(make_node, groups):
         assert triple <= max(left, budget) + NOISE_MIB
 
     own_node.kill()
-    bar = start_bar(READY_SECONDS_MAX, own_node.directory)
     ready_seconds = own_node.start()
+    bar = start_bar(READY_SECONDS_MAX, own_node.directory, own_node.pid)
     print(f"ready after {ready_seconds:.3f} s")
     assert ready_seconds <= bar
 

@@ -56,8 +56,8 @@ def test_power_cut_under_load(disk, node_on_disk):
             time.sleep(randomness.uniform(0.0, 0.3))
             node_on_disk.kill()
             disk.reboot()
-            bar = start_bar(READY_SECONDS_MAX, disk.mount_point)
-            assert node_on_disk.start() <= bar
+            ready_seconds = node_on_disk.start()
+            assert ready_seconds <= start_bar(READY_SECONDS_MAX, disk.mount_point, node_on_disk.pid)
         time.sleep(1)
         print(f"ready after {[round(seconds, 3) for seconds in node_on_disk.ready_seconds]} s")
         judge(workloads, acked_min=10 * CUTS)

@@ -30,8 +30,7 @@ def restart(request, own_node):
         else:
             assert own_node.stop() == 0
         time.sleep(down_seconds)
-        bar = start_bar(2.0, own_node.directory)
-        assert own_node.start() <= bar
+        assert own_node.start() <= start_bar(2.0, own_node.directory, own_node.pid)
         return sqs_of(own_node)
 
     return again
@@ -122,8 +121,7 @@ def test_deduplication_and_order_survive(own_node, restart):
 @best_of_three
 def test_restart_is_quick_when_idle(own_node):
     assert own_node.stop() == 0
-    bar = start_bar(1.0, own_node.directory)
-    assert_prompt(own_node.start(), bar)
+    assert_prompt(own_node.start(), start_bar(1.0, own_node.directory, own_node.pid))
 
 
 def test_second_process_on_the_data_directory_is_refused(own_node):
