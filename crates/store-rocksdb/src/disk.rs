@@ -66,8 +66,8 @@ pub(crate) fn reclaim(db: &DB, bytes_max: u64) -> Result<bool, StoreError> {
     Ok(true)
 }
 
-/// Allows or stops automatic compactions. One that fills the disk would leave no space for a flush,
-/// whose failure ends the process.
+/// Allows or stops automatic compactions. One that fills the disk would leave no space for a
+/// flush.
 pub(crate) fn allow_compactions(db: &DB, allowed: bool) -> Result<(), StoreError> {
     let disabled = if allowed { "false" } else { "true" };
     db.set_options(&[("disable_auto_compactions", disabled)])

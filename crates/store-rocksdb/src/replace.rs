@@ -112,7 +112,7 @@ impl Tables {
     }
 
     /// Puts the files into `db`, all or nothing.
-    pub(crate) fn ingest(self, db: &DB) -> Result<(), StoreError> {
+    pub(crate) fn ingest(&self, db: &DB) -> Result<(), StoreError> {
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_snapshot_consistency(true);

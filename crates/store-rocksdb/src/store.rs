@@ -6,7 +6,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{Cache, DB, FlushOptions};
-use squorum_store::{DiskNeeds, Replacement, Store, StoreError, View, Write, WriteBatch};
+use squorum_store::{
+    DiskNeeds, Replacement, Store, StoreError, View, Write, WriteBatch, wait_for_space,
+};
 
 use crate::database::Database;
 use crate::disk;
@@ -187,8 +189,10 @@ impl Store for RocksStore {
         let tables = replace::build(&self.shared.options, range, rows, scratch)?;
         let store = self.clone();
         Ok(Replacement::new(move || {
-            store.flush()?;
-            tables.ingest(&store.db)
+            wait_for_space(|| {
+                store.flush()?;
+                tables.ingest(&store.db)
+            })
         }))
     }
 
@@ -198,6 +202,15 @@ impl Store for RocksStore {
 
     fn disk_needs(&self) -> DiskNeeds {
         disk::needs(&self.db, self.shared.disk_needs)
+    }
+
+    fn stored_bytes(&self) -> u64 {
+        let properties = [
+            "rocksdb.live-sst-files-size",
+            "rocksdb.cur-size-all-mem-tables",
+        ];
+        let sizes = properties.iter();
+        sizes.map(|name| self.property(name).unwrap_or(0)).sum()
     }
 
     fn disk_bytes(&self, ranges: &[Range<Bytes>]) -> Vec<u64> {

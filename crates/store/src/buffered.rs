@@ -8,6 +8,7 @@
 //! 1. A commit holds all parts that it changes, and a spill takes all parts at one moment and
 //!    commits them as one batch. So the base has a prefix of the batches, each whole.
 //! 2. Spills follow each other. After one has failed there is no other, which would leave a hole.
+//!    A spill that finds the disk full is repeated first; meanwhile commits go on and stay in memory.
 //! 3. Parts are locked in their order, and never while the base is used: a disk that is slow to
 //!    write holds up no reader.
 
@@ -27,12 +28,14 @@ use parking_lot::{Mutex, MutexGuard};
 use self::part::{BufferedCursor, PARTS, Part, cursor, part_of, parts_of};
 pub use self::snapshot::BufferedSnapshot;
 pub use self::spill::SpillOn;
-use self::spill::{Failure, Spills};
-use crate::{DiskNeeds, Replacement, Store, StoreError, View, WriteBatch};
+use self::spill::{Failures, Spills};
+use crate::{DiskNeeds, Replacement, Store, StoreError, View, WriteBatch, wait_for_space};
 
 const ALL_PARTS: RangeInclusive<usize> = 0..=PARTS - 1;
 /// A part with so many rows makes the buffer full: each row more makes its searches and copies slower.
 const PART_ROWS_MAX: usize = 64 * 1024;
+/// While the disk is full the buffer may grow to this size. Beyond it, commits wait for space.
+const POSTPONED_BYTES_MAX: usize = 1 << 30;
 /// A reader that spills have overtaken so often makes the next one wait.
 const OPEN_TRIES_MAX: usize = 3;
 
@@ -51,23 +54,23 @@ struct Shared<S: Store> {
     /// No spill begins while this is held.
     spills: Mutex<Spills>,
     spills_begun: AtomicU64,
-    failure: Failure,
+    failures: Arc<Failures>,
 }
 
 impl<S: Store> Buffered<S> {
     /// Spills when `spill_bytes` have gathered. Takes twice as much memory: what was spilled last
     /// stays for readers.
     pub fn new(base: S, spill_bytes: usize, spill_on: SpillOn) -> Self {
-        let failure = Failure::default();
+        let failures = Arc::<Failures>::default();
         Self(Arc::new(Shared {
             base,
             parts: std::array::from_fn(|_| Mutex::default()),
             young_bytes: AtomicUsize::new(0),
             spill_bytes,
             spill_on,
-            spills: Mutex::new(Spills::new(Arc::clone(&failure))),
+            spills: Mutex::new(Spills::new(Arc::clone(&failures))),
             spills_begun: AtomicU64::new(0),
-            failure,
+            failures,
         }))
     }
 
@@ -103,8 +106,26 @@ impl<S: Store> Shared<S> {
     }
 
     fn spill(&self, spills: &mut Spills, on: SpillOn) -> Result<(), StoreError> {
-        spills.wait()?;
+        spills.finish(&self.base)?;
         spills.begin(&self.base, self.take_young(), on)
+    }
+
+    /// Spills a full buffer, or lets it grow if the disk is full.
+    fn spill_or_postpone(&self, spills: &mut Spills) -> Result<(), StoreError> {
+        let bytes = self.young_bytes.load(Ordering::Relaxed);
+        if bytes >= POSTPONED_BYTES_MAX {
+            return wait_for_space(|| self.spill(spills, self.spill_on));
+        }
+        if bytes < spills.retry_at_bytes {
+            return Ok(());
+        }
+        match self.spill(spills, self.spill_on) {
+            Err(StoreError::NoSpace(_)) => {
+                spills.retry_at_bytes = bytes + self.spill_bytes;
+                Ok(())
+            }
+            spilled => spilled,
+        }
     }
 
     /// Returns when the base has all that was committed before the call.
@@ -178,10 +199,10 @@ impl<S: Store> Store for Buffered<S> {
             let mut spills = self.0.spills.lock();
             // Another group may have spilled meanwhile.
             if self.0.spills_begun.load(Ordering::SeqCst) == begun {
-                self.0.spill(&mut spills, self.0.spill_on)?;
+                self.0.spill_or_postpone(&mut spills)?;
             }
         }
-        self.0.failure.get().cloned().map_or(Ok(()), Err)
+        self.0.failures.fatal.get().cloned().map_or(Ok(()), Err)
     }
 
     fn flush(&self) -> Result<(), StoreError> {
@@ -204,8 +225,8 @@ impl<S: Store> Store for Buffered<S> {
         let shared = Arc::clone(&self.0);
         Ok(Replacement::new(move || {
             // Old rows of the range would hide the new ones. Each spill empties one layer of them.
-            shared.spill_now()?;
-            shared.spill_now()?;
+            wait_for_space(|| shared.spill_now())?;
+            wait_for_space(|| shared.spill_now())?;
             replacement.replace()
         }))
     }
@@ -217,7 +238,7 @@ impl<S: Store> Store for Buffered<S> {
     }
 
     fn failure(&self) -> Option<StoreError> {
-        let failure = self.0.failure.get().cloned();
+        let failure = self.0.failures.current();
         failure.or_else(|| self.base().failure())
     }
 
@@ -225,6 +246,10 @@ impl<S: Store> Store for Buffered<S> {
         let mut needs = self.base().disk_needs();
         needs.flush_bytes += self.0.spill_bytes as u64;
         needs
+    }
+
+    fn stored_bytes(&self) -> u64 {
+        self.0.young_bytes.load(Ordering::Relaxed) as u64 + self.base().stored_bytes()
     }
 
     fn disk_bytes(&self, ranges: &[Range<Bytes>]) -> Vec<u64> {

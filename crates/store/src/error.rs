@@ -1,9 +1,13 @@
 use std::path::PathBuf;
+use std::time::Duration;
 
 use thiserror::Error;
 
+const SPACE_RETRY_PAUSE: Duration = Duration::from_millis(250);
+
 /// Why a store could not do what it was asked. Whoever sees one from [`Store::commit`] or
 /// [`Store::flush`] must end the process: what memory holds and what the disk holds may differ.
+/// The exception is [`NoSpace`](Self::NoSpace), after which the operation can be repeated.
 ///
 /// [`Store::commit`]: crate::Store::commit
 /// [`Store::flush`]: crate::Store::flush
@@ -45,4 +49,25 @@ pub enum StoreError {
     /// The store was closed, or its (simulated) process has crashed.
     #[error("store is closed")]
     Closed,
+}
+
+impl StoreError {
+    pub fn is_no_space(&self) -> bool {
+        matches!(self, StoreError::NoSpace(_))
+    }
+}
+
+/// Repeats `operation` for as long as it fails for lack of disk space. Blocks.
+///
+/// This is for steps that can neither be skipped nor undone. There is no deadline, because the only
+/// alternative is to stop the process, which would meet the same full disk when it starts again.
+pub fn wait_for_space<T>(
+    mut operation: impl FnMut() -> Result<T, StoreError>,
+) -> Result<T, StoreError> {
+    loop {
+        match operation() {
+            Err(StoreError::NoSpace(_)) => std::thread::sleep(SPACE_RETRY_PAUSE),
+            result => return result,
+        }
+    }
 }

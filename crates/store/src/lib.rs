@@ -32,7 +32,7 @@ pub use batch::{Change, Write, WriteBatch};
 pub use buffered::{Buffered, BufferedSnapshot, SpillOn};
 pub use digest::{chain_digest, digest_range};
 pub use disk_needs::DiskNeeds;
-pub use error::StoreError;
+pub use error::{StoreError, wait_for_space};
 pub use key::Key;
 pub use layer::{Layer, LayerCursor};
 pub use overlay::Overlay;
@@ -99,6 +99,11 @@ pub trait Store: View + Clone + Send + Sync + 'static {
     /// What must stay free on the disk for the store. A store in memory needs nothing.
     fn disk_needs(&self) -> DiskNeeds {
         DiskNeeds::default()
+    }
+
+    /// Returns the approximate size of all rows, including those that are not flushed yet.
+    fn stored_bytes(&self) -> u64 {
+        0
     }
 
     /// What the rows in each range take on disk, roughly.

@@ -77,6 +77,11 @@ impl MemoryStore {
         self.state.lock().fault = Some(fault);
     }
 
+    /// While `is_full`, every write fails with [`StoreError::NoSpace`].
+    pub fn set_full(&self, is_full: bool) {
+        self.state.lock().is_full = is_full;
+    }
+
     /// Takes back a fault that has not struck yet.
     pub fn clear_fault(&self) {
         self.state.lock().fault = None;

@@ -1,6 +1,7 @@
 use std::fmt;
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use openraft::storage::{RaftSnapshotBuilder, Snapshot};
 use openraft::type_config::alias::SnapshotOf;
@@ -11,6 +12,8 @@ use crate::codec::Applied;
 use crate::entry_log::LogView;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
+
+const SPACE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Makes what the store has on disk openraft's snapshot. Nothing is copied: the rows are read when
 /// a peer asks for them.
@@ -31,10 +34,15 @@ impl SnapshotBuilder {
         if let Some(flushed) = self.flushed.take() {
             return Ok(flushed);
         }
-        let store = Arc::clone(&self.store);
-        let flushed = self.apply_on.run(move || store.flush()).await;
-        flushed.map_err(io::Error::other)?;
-        Ok(self.applied.clone())
+        // An error would stop the group, so a full disk is waited out.
+        loop {
+            let store = Arc::clone(&self.store);
+            match self.apply_on.run(move || store.flush()).await {
+                Ok(()) => return Ok(self.applied.clone()),
+                Err(error) if error.is_no_space() => tokio::time::sleep(SPACE_RETRY_PAUSE).await,
+                Err(error) => return Err(io::Error::other(error)),
+            }
+        }
     }
 }
 

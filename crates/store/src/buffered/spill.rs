@@ -4,6 +4,8 @@ use std::panic;
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
 
+use parking_lot::Mutex;
+
 use super::part::Part;
 use crate::{Store, StoreError, WriteBatch};
 
@@ -16,45 +18,63 @@ pub enum SpillOn {
     Caller,
 }
 
-/// Why a spill failed. None follows it.
-pub(super) type Failure = Arc<OnceLock<StoreError>>;
+/// The errors of spills.
+#[derive(Debug, Default)]
+pub(super) struct Failures {
+    /// No spill follows this one.
+    pub(super) fatal: OnceLock<StoreError>,
+    /// Set until the last spill, which found the disk full, has been repeated successfully.
+    pub(super) no_space: Mutex<Option<StoreError>>,
+}
+
+/// The parts of a spill that found the disk full.
+type Postponed = Option<Vec<Part>>;
 
 #[derive(Debug)]
 pub(super) struct Spills {
-    under_way: Option<JoinHandle<()>>,
-    failure: Failure,
+    under_way: Option<JoinHandle<Postponed>>,
+    postponed: Postponed,
+    /// Commits do not repeat a postponed spill until the buffer has grown to this size.
+    pub(super) retry_at_bytes: usize,
+    failures: Arc<Failures>,
 }
 
 impl Spills {
-    pub(super) fn new(failure: Failure) -> Spills {
+    pub(super) fn new(failures: Arc<Failures>) -> Spills {
         Spills {
             under_way: None,
-            failure,
+            postponed: None,
+            retry_at_bytes: 0,
+            failures,
         }
     }
 
-    /// Returns when the last spill has ended.
-    pub(super) fn wait(&mut self) -> Result<(), StoreError> {
-        if let Some(Err(panic)) = self.under_way.take().map(JoinHandle::join) {
-            let _ = self.failure.set(StoreError::Closed);
-            panic::resume_unwind(panic);
+    /// Waits until the last spill has ended, and repeats it once if it found the disk full.
+    pub(super) fn finish<S: Store>(&mut self, base: &S) -> Result<(), StoreError> {
+        match self.under_way.take().map(JoinHandle::join) {
+            Some(Ok(postponed)) => self.postponed = postponed,
+            Some(Err(panic)) => {
+                let _ = self.failures.fatal.set(StoreError::Closed);
+                panic::resume_unwind(panic);
+            }
+            None => {}
         }
-        self.failure.get().cloned().map_or(Ok(()), Err)
+        if let Some(parts) = self.postponed.take() {
+            self.postponed = commit(base, parts, &self.failures);
+        }
+        self.result()
     }
 
-    /// Spills the young layers of the parts. The last spill must have ended.
+    /// Spills the young layers of the parts. The last spill must have succeeded.
     pub(super) fn begin<S: Store>(
         &mut self,
         base: &S,
         parts: Vec<Part>,
         on: SpillOn,
     ) -> Result<(), StoreError> {
-        let (base, failure) = (base.clone(), Arc::clone(&self.failure));
-        let spill = move || {
-            if let Err(error) = commit(&base, parts) {
-                let _ = failure.set(error);
-            }
-        };
+        self.retry_at_bytes = 0;
+        let (base, failures) = (base.clone(), Arc::clone(&self.failures));
+        let spill = move || commit(&base, parts, &failures);
         // Where no thread can be had, the caller spills.
         if on == SpillOn::OwnThread
             && let Ok(thread) = thread::Builder::new()
@@ -64,19 +84,47 @@ impl Spills {
             self.under_way = Some(thread);
             return Ok(());
         }
-        spill();
-        self.wait()
+        self.postponed = spill();
+        self.result()
+    }
+
+    fn result(&self) -> Result<(), StoreError> {
+        self.failures.current().map_or(Ok(()), Err)
     }
 }
 
-fn commit<S: Store>(base: &S, parts: Vec<Part>) -> Result<(), StoreError> {
+impl Failures {
+    pub(super) fn current(&self) -> Option<StoreError> {
+        let fatal = self.fatal.get().cloned();
+        fatal.or_else(|| self.no_space.lock().clone())
+    }
+}
+
+/// Returns the parts if the disk was full.
+fn commit<S: Store>(base: &S, parts: Vec<Part>, failures: &Failures) -> Postponed {
     let rows = parts.iter().map(|part| part.young.len()).sum();
     if rows == 0 {
-        return Ok(());
+        return None;
     }
     let mut batch = WriteBatch::with_capacity(rows);
-    for part in parts {
+    for part in &parts {
         batch.extend(part.young.sorted_writes());
     }
-    base.commit(batch)
+    // The layers that were spilled before these are not needed during the commit.
+    let young = parts.into_iter().map(|part| Part {
+        young: part.young,
+        ..Part::default()
+    });
+    let parts = young.collect();
+    match base.commit(batch) {
+        Ok(()) => *failures.no_space.lock() = None,
+        Err(error @ StoreError::NoSpace(_)) => {
+            *failures.no_space.lock() = Some(error);
+            return Some(parts);
+        }
+        Err(error) => {
+            let _ = failures.fatal.set(error);
+        }
+    }
+    None
 }

@@ -19,6 +19,7 @@ pub(super) struct State {
     live_bytes: u64,
     memtable_bytes: usize,
     pub(super) fault: Option<Fault>,
+    pub(super) is_full: bool,
     closed: bool,
 }
 
@@ -32,6 +33,7 @@ impl State {
             live_bytes: 0,
             memtable_bytes,
             fault: None,
+            is_full: false,
             closed: false,
         }
     }
@@ -51,6 +53,9 @@ impl State {
         effect: impl FnOnce(&mut Self),
     ) -> Result<(), StoreError> {
         self.open()?;
+        if self.is_full {
+            return Err(StoreError::NoSpace("injected fault".to_owned()));
+        }
         let strikes = match &mut self.fault {
             Some(fault) if fault.operation == operation && fault.after == 0 => self.fault.take(),
             Some(fault) if fault.operation == operation => {

@@ -189,3 +189,21 @@ fn scans_between_writes_see_all_tables_in_order() {
         assert_eq!(Vec::from_iter(found), Vec::from_iter(expected.cloned()));
     }
 }
+
+#[test]
+fn commits_go_on_while_the_disk_is_full_and_reach_it_afterwards() {
+    for on in [SpillOn::Caller, SpillOn::OwnThread] {
+        let store = Buffered::new(MemoryStore::new(), 0, on);
+        store.base().set_full(true);
+        for number in 0..10 {
+            store.commit(batch([insert(key(1, number))])).unwrap();
+        }
+        assert!(store.flush().is_err_and(|error| error.is_no_space()));
+        assert!(store.failure().is_some());
+        assert_eq!((count(&store), count(store.base())), (10, 0));
+        store.base().set_full(false);
+        store.flush().unwrap();
+        assert_eq!(store.failure(), None);
+        assert_eq!(count(store.base()), 10);
+    }
+}
