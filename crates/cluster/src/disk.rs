@@ -22,7 +22,9 @@ pub struct FileSystemDisk {
 
 impl Disk for FileSystemDisk {
     fn space(&self) -> Option<DiskSpace> {
-        let stat = rustix::fs::statvfs(&self.path).ok()?;
+        let stat = rustix::fs::statvfs(&self.path).ok();
+        // Some FUSE and network file systems report no blocks at all, which does not mean full.
+        let stat = stat.filter(|stat| stat.f_blocks > 0)?;
         Some(DiskSpace {
             free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),

@@ -6,8 +6,11 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 
-use rustix::fs::{FallocateFlags, FlockOperation, fallocate, flock, statvfs};
-use rustix::io::retry_on_intr;
+use rustix::fs::{
+    FallocateFlags, FlockOperation, IFlags, fallocate, flock, ioctl_getflags, ioctl_setflags,
+    statvfs,
+};
+use rustix::io::{Errno, retry_on_intr};
 
 use super::{DirectoryLock, File, FileSystem, Space};
 
@@ -43,8 +46,9 @@ impl File for RealFile {
         let length = self.0.metadata()?.len();
         // Signals may interrupt `fallocate` any number of times.
         match retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, length_bytes)) {
-            // File systems without `fallocate` get their space by the zeros alone.
-            Ok(()) | Err(rustix::io::Errno::OPNOTSUPP) => {}
+            // File systems without `fallocate` get their space by the zeros alone. On a full disk XFS
+            // rejects the call even if the file already has the space, so the zeros decide there too.
+            Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSPC) => {}
             Err(error) => return Err(error.into()),
         }
         // Reserved space is not enough. ext4 marks it unwritten and takes the mark off in its
@@ -77,6 +81,14 @@ fn options() -> fs::OpenOptions {
     options
 }
 
+/// Makes btrfs overwrite the directory's future files in place. Otherwise writing to a preallocated
+/// segment would need free space.
+fn disable_copy_on_write(directory: &Path) -> io::Result<()> {
+    let directory = fs::File::open(directory)?;
+    let flags = ioctl_getflags(&directory)?;
+    Ok(ioctl_setflags(&directory, flags | IFlags::NOCOW)?)
+}
+
 impl FileSystem for RealFileSystem {
     fn create_dir(&self, path: &Path) -> io::Result<()> {
         if path.is_dir() {
@@ -89,6 +101,8 @@ impl FileSystem for RealFileSystem {
             self.create_dir(parent)?;
         }
         fs::create_dir(path)?;
+        // Most file systems do not have this attribute.
+        let _ = disable_copy_on_write(path);
         let parent = match path.parent() {
             Some(parent) if !parent.as_os_str().is_empty() => parent,
             _ => Path::new("."),
@@ -131,6 +145,10 @@ impl FileSystem for RealFileSystem {
 
     fn space(&self, directory: &Path) -> io::Result<Space> {
         let stat = statvfs(directory)?;
+        // Some FUSE and network file systems report no blocks at all, which does not mean full.
+        if stat.f_blocks == 0 {
+            return Err(io::ErrorKind::Unsupported.into());
+        }
         Ok(Space {
             free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),

@@ -86,8 +86,12 @@ impl Writer {
         });
         let spare = idle.map(|at| self.spares.remove(at));
         if let Some(spare) = spare.or_else(|| self.next_file.take()?.finish()) {
-            self.directory.rename(&spare.name, &name)?;
-            return Ok((spare.file, spare.file_bytes));
+            match self.directory.rename(&spare.name, &name) {
+                Ok(()) => return Ok((spare.file, spare.file_bytes)),
+                // The directory cannot grow. Removing the spare frees space for that and for a new file.
+                Err(failure) if failure.is_no_space() => self.directory.remove(&spare.name)?,
+                Err(failure) => return Err(failure.into()),
+            }
         }
         let failure = match self.allocate(&name, bytes, |directory| directory.create(&name)) {
             Err(Blocked::NoRoom(failure)) => failure,
@@ -168,7 +172,10 @@ impl Writer {
             return self.directory.remove(&name);
         }
         let spare = spare_name(segment.number);
-        self.directory.rename(&name, &spare)?;
+        match self.directory.rename(&name, &spare) {
+            Err(failure) if failure.is_no_space() => return self.directory.remove(&name),
+            renamed => renamed?,
+        }
         self.spares.push(Spare {
             name: spare,
             file: segment.file,
