@@ -22,6 +22,8 @@
 //! without receiving in `peek`, the keys in `keys`.
 
 mod commands;
+mod discards;
+mod envelopes;
 mod garbage;
 mod inbox;
 mod index;
@@ -40,6 +42,9 @@ mod shard;
 mod step;
 mod stored_message;
 
+pub use commands::DEFER_LEVEL;
+pub use discards::Discards;
+pub use envelopes::scan_envelopes;
 pub use keys::{messages_range, shard_range};
 pub use limits::{ANSWER_BYTES, Limits};
 pub use outbox::{read_outbox, read_outbox_targets, targets_of};

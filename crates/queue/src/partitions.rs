@@ -85,15 +85,18 @@ impl Partitions {
     }
 
     /// Begins a new, empty generation of every partition of a queue.
+    /// Returns the number of messages that it removed.
     pub(crate) fn empty_queue<T: Txn>(
         &mut self,
         txn: &mut T,
         queue: QueueId,
         garbage: &mut Garbage,
         limits: &Limits,
-    ) -> Result<(), StoreError> {
+    ) -> Result<u64, StoreError> {
+        let mut removed = 0;
         for id in self.of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
+            removed += old.visible + old.in_flight + old.delayed;
             garbage.add(txn, self.shard, id, old.generation);
             let new = PartitionRow {
                 last_sent_at_ms: old.last_sent_at_ms,
@@ -104,24 +107,26 @@ impl Partitions {
             self.forget(id);
             self.touch(txn, id, limits)?;
         }
-        Ok(())
+        Ok(removed)
     }
 
-    /// Removes every partition of a queue.
+    /// Removes every partition of a queue, and returns the number of messages that they held.
     pub(crate) fn drop_queue<T: Txn>(
         &mut self,
         txn: &mut T,
         queue: QueueId,
         garbage: &mut Garbage,
-    ) -> Result<(), StoreError> {
+    ) -> Result<u64, StoreError> {
+        let mut removed = 0;
         for id in self.of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
+            removed += old.visible + old.in_flight + old.delayed;
             garbage.add(txn, self.shard, id, old.generation);
             txn.delete(self.shard.partition(id));
             self.forget(id);
             self.touched.insert(id);
         }
-        Ok(())
+        Ok(removed)
     }
 
     /// The partition's generation as the entry has it so far, saved or not; `None` if there is no

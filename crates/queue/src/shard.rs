@@ -6,7 +6,6 @@ use squorum_proto::queue::{Command, Entry, Outcome, Refusal, SessionBatch, Shard
 use squorum_store::{Overlay, StoreError, Txn, View, chain_digest};
 use squorum_types::{FEATURE_LEVEL, PartitionId, ShardId, Timestamp, log_clock_after};
 
-use crate::Limits;
 use crate::commands::{self, Ran, refused};
 use crate::garbage::Garbage;
 use crate::keys::ShardKeys;
@@ -19,6 +18,7 @@ use crate::session::{Known, Session};
 use crate::sessions::Sessions;
 use crate::step::{Now, Step};
 use crate::stored_message::{StoredMessage, read_in};
+use crate::{Discards, Limits};
 
 const FORMAT: u32 = 1;
 
@@ -33,6 +33,7 @@ pub struct Applied {
     pub background_work: bool,
     /// Messages in the outbox: a leader's pump brings them to their shards.
     pub transfers_waiting: u64,
+    pub discards: Discards,
 }
 
 #[derive(Debug)]
@@ -64,6 +65,8 @@ pub struct Shard {
     pub(crate) outbox: Outbox,
     /// Bytes of bodies that left partitions, or that publishes copied, in the current entry.
     pub(crate) moved_bytes: usize,
+    /// Messages that the current entry has discarded.
+    pub(crate) discards: Discards,
 }
 
 impl Shard {
@@ -94,6 +97,7 @@ impl Shard {
             garbage: Garbage::open(view, keys)?,
             outbox: Outbox::open(view, keys)?,
             moved_bytes: 0,
+            discards: Discards::default(),
         })
     }
 
@@ -172,6 +176,7 @@ impl Shard {
             statuses,
             background_work: self.has_background_work(),
             transfers_waiting: self.transfers_waiting(),
+            discards: std::mem::take(&mut self.discards),
         })
     }
 
@@ -293,6 +298,7 @@ impl Shard {
             next_delivery_number: &mut self.row.next_delivery_number,
             outbox: &mut self.outbox,
             moved_bytes: &mut self.moved_bytes,
+            discards: &mut self.discards,
             may_be_expired: false,
             wants_bodies,
             messages: Vec::new(),

@@ -2,7 +2,7 @@ use squorum_proto::queue::{DeadLetters, QueueSettings, ShardRow};
 use squorum_types::Timestamp;
 
 use crate::outbox::Outbox;
-use crate::{Limits, StoredMessage};
+use crate::{Discards, Limits, StoredMessage};
 
 /// What time it is for an entry. The shard's clock counts durations, and all rows have its times; messages
 /// tell users, and other shards, the wall clock's.
@@ -55,6 +55,7 @@ pub(crate) struct Step<'a, T> {
     pub(crate) outbox: &'a mut Outbox,
     /// Bytes of bodies that left partitions in this entry.
     pub(crate) moved_bytes: &'a mut usize,
+    pub(crate) discards: &'a mut Discards,
     /// The partition's head is behind: messages beyond their retention may be among those to choose
     /// from, and go when they are come upon.
     pub(crate) may_be_expired: bool,

@@ -5,7 +5,8 @@
 /// 2. Shards have a level of their own; meta knows the attempts of clients' calls.
 /// 3. Meta keeps users, roles, access keys and policies.
 /// 4. Shards fan out what topics are told.
-/// 5. Messages get new identifiers when they move between queues, and meta stores the members' names.
+/// 5. Messages get new identifiers when they move between queues, shards defer messages that cannot be
+///    decrypted, and meta stores the members' names.
 ///
 /// A program knows its own level and all below. How they are switched on, and how to ask: `FeatureLevel`
 /// of `squorum-meta`.

@@ -108,6 +108,7 @@ pub(super) fn deliver<T: Txn>(
         return Ok(());
     };
     let Some(queue) = shard.queues.live(txn, shard.keys, target.queue)? else {
+        shard.discards.queue_deleted += 1;
         return Ok(());
     };
     // Encoded messages that follow each other read as one with the fields of both.

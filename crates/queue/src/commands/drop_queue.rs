@@ -22,7 +22,7 @@ pub(super) fn run<T: Txn>(
         ..QueueRow::default()
     };
     shard.queues.put(txn, shard.keys, queue, row);
-    shard
+    shard.discards.queue_deleted += shard
         .partitions
         .drop_queue(txn, queue, &mut shard.garbage)?;
     Ok(done())

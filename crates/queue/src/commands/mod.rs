@@ -3,6 +3,7 @@
 mod accept_transfers;
 mod change_visibility;
 mod configure;
+mod defer;
 mod delete;
 mod drop_queue;
 mod move_messages;
@@ -29,6 +30,8 @@ use crate::shard::Shard;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
+/// The feature level that introduces the `Defer` command.
+pub const DEFER_LEVEL: u32 = 5;
 /// Transfers of one command, at most.
 const TRANSFERS_MAX: usize = 1024;
 
@@ -67,14 +70,12 @@ pub(crate) fn run<T: Txn>(
         Some(Operation::RaiseFeatureLevel(raise)) => {
             raise_feature_level::run(shard, raise).map(Ran::from)
         }
-        Some(Operation::Send(send)) => with_partition(
-            shard,
-            txn,
-            &send.partition,
-            send.version,
-            wants_bodies,
-            |partition, step| send::run(partition, step, &send.messages),
-        ),
+        Some(Operation::Send(send)) => {
+            let (name, version) = (&send.partition, send.version);
+            with_partition(shard, txn, name, version, false, |partition, step| {
+                send::run(partition, step, &send.messages)
+            })
+        }
         Some(Operation::Receive(receive)) => {
             let (name, version) = (&receive.partition, receive.version);
             with_partition(
@@ -86,22 +87,24 @@ pub(crate) fn run<T: Txn>(
                 |partition, step| receive::run(partition, step, receive),
             )
         }
-        Some(Operation::Delete(delete)) => with_partition(
-            shard,
-            txn,
-            &delete.partition,
-            delete.version,
-            wants_bodies,
-            |partition, step| delete::run(partition, step, delete),
-        ),
-        Some(Operation::ChangeVisibility(change)) => with_partition(
-            shard,
-            txn,
-            &change.partition,
-            change.version,
-            wants_bodies,
-            |partition, step| change_visibility::run(partition, step, change),
-        ),
+        Some(Operation::Delete(delete)) => {
+            let (name, version) = (&delete.partition, delete.version);
+            with_partition(shard, txn, name, version, false, |partition, step| {
+                delete::run(partition, step, delete)
+            })
+        }
+        Some(Operation::ChangeVisibility(change)) => {
+            let (name, version) = (&change.partition, change.version);
+            with_partition(shard, txn, name, version, false, |partition, step| {
+                change_visibility::run(partition, step, change)
+            })
+        }
+        Some(Operation::Defer(defer)) if shard.feature_level() >= DEFER_LEVEL => {
+            let (name, version) = (&defer.partition, defer.version);
+            with_partition(shard, txn, name, version, false, |partition, step| {
+                defer::run(partition, step, defer)
+            })
+        }
         Some(Operation::Release(release)) => {
             release::run(shard, txn, session, command.number, release).map(Ran::from)
         }
@@ -115,7 +118,7 @@ pub(crate) fn run<T: Txn>(
             move_messages::run(shard, txn, command, wants_bodies)
         }
         Some(Operation::Publish(publish)) => publish::run(shard, txn, publish).map(Ran::from),
-        None => Ok(refused(Refusal::Malformed).into()),
+        Some(Operation::Defer(_)) | None => Ok(refused(Refusal::Malformed).into()),
     }
 }
 

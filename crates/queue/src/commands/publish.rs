@@ -38,6 +38,7 @@ pub(super) fn run<T: Txn>(
             sent = publications::remember(txn, keys, now, publication)?;
             publications::forget(txn, keys, now, shard.limits.step_budget)?;
         }
+        shard.discards.duplicate += u64::from(!sent.duplicate_of.is_empty());
         if sent.duplicate_of.is_empty() {
             let bytes_max = shard.limits.moved_bytes_max;
             let parcels = publication.parcels.iter();

@@ -26,8 +26,9 @@ pub(super) fn run<T: Txn>(
         ..row
     };
     shard.queues.put(txn, shard.keys, queue, row);
-    shard
-        .partitions
-        .empty_queue(txn, queue, &mut shard.garbage, &shard.limits)?;
+    shard.discards.purge +=
+        shard
+            .partitions
+            .empty_queue(txn, queue, &mut shard.garbage, &shard.limits)?;
     Ok(done())
 }

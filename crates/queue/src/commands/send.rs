@@ -59,6 +59,7 @@ fn send_one<T: Txn>(
     if let Some(first) = &record
         && first.expires_at_ms > step.now.0
     {
+        step.discards.duplicate += 1;
         return Ok(SentMessage {
             seq: first.seq,
             duplicate_of: first.id.clone(),

@@ -44,6 +44,7 @@ fn settle<T: Txn>(
         note_target_gone(shard, txn, source.queue, target.queue)?;
     }
     let Some(queue) = shard.queues.live(txn, shard.keys, source.queue)? else {
+        shard.discards.queue_deleted += u64::from(!arrived);
         return Ok(());
     };
     shard.in_partition(txn, source, &queue, false, |partition, step| {

@@ -142,6 +142,7 @@ impl Partition {
             };
             let delivery = self.received(step.txn, seq)?;
             self.remove_received(step, seq, delivery)?;
+            step.discards.retention += 1;
         }
         Ok(true)
     }

@@ -89,6 +89,7 @@ impl Partition {
             Some(delivery) => self.remove_received(step, candidate.seq, delivery.clone())?,
             None => self.remove_unreceived(step, candidate.lane, candidate.seq, &head)?,
         }
+        step.discards.retention += 1;
         Ok(true)
     }
 }

@@ -82,6 +82,9 @@ impl Partition {
             delivery.deadline_ms == 0,
             "a message in flight is not handed out"
         );
+        if std::mem::take(&mut delivery.is_deferred) && delivery.receive_count == 0 {
+            delivery.first_received_at_ms = now;
+        }
         delivery.delivery_number = *step.next_delivery_number;
         *step.next_delivery_number += 1;
         delivery.receive_count += 1;
@@ -136,7 +139,8 @@ impl Partition {
     ) -> Result<(), StoreError> {
         delivery.deadline_ms = 0;
         if !step.settings.fifo {
-            let back = delivery.receive_count >= BACK_OF_QUEUE_RECEIVE_COUNT;
+            let back =
+                delivery.is_deferred || delivery.receive_count >= BACK_OF_QUEUE_RECEIVE_COUNT;
             delivery.ready_order = if back { self.take_back_place() } else { seq };
         }
         self.change_state(step, seq, from, self.state_of(step, seq, &delivery))?;

@@ -25,6 +25,7 @@ mod arrival;
 mod attempts;
 mod dead_letters;
 mod deduplication;
+mod deferral;
 mod delivery;
 mod fair;
 mod fifo;

@@ -134,6 +134,7 @@ impl Partition {
                     Some(delivery) => self.remove_received(step, seq, delivery)?,
                     None => self.remove_unreceived(step, lane, seq, &head)?,
                 }
+                step.discards.retention += 1;
             }
             self.missing_messages.forget(seq);
             self.row.head_seq = seq + 1;

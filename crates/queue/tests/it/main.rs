@@ -5,6 +5,7 @@ mod acknowledgements;
 mod bounds;
 mod campaign;
 mod clocks;
+mod defer;
 mod drain;
 mod fair;
 mod feature_level;

@@ -122,6 +122,7 @@ fn deliveries_and_records() {
             index: 2,
         }),
         tenant: 0,
+        is_deferred: false,
     };
     check(
         "DeliveryRow",

@@ -269,6 +269,7 @@ impl Model {
             Operation::AcceptTransfers(accept) => self.accept_transfers(accept),
             Operation::TruncateOutbox(truncate) => self.truncate_outbox(truncate),
             Operation::MoveMessages(command) => self.move_messages(command),
+            Operation::Defer(_) => unreachable!("no generator defers"),
             Operation::Publish(_) => unreachable!("no generator publishes"),
         }
     }

@@ -1,0 +1,43 @@
+//! Reads the envelope of every message that a shard stores, in any state.
+
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
+use prost::Message;
+use squorum_proto::queue::OutboxRow;
+use squorum_store::{Cursor, StoreError, View};
+use squorum_types::ShardId;
+
+use crate::keys::{ShardKeys, Table};
+use crate::rows::corrupt;
+use crate::stored_message::StoredMessage;
+
+/// Calls `visit` with each encoded `MessageEnvelope` until it breaks. Includes messages in transfer, and
+/// purged messages that have not been swept yet.
+pub fn scan_envelopes<V: View>(
+    view: &V,
+    shard: ShardId,
+    mut visit: impl FnMut(Bytes) -> ControlFlow<()>,
+) -> Result<ControlFlow<()>, StoreError> {
+    for table in [Table::Message, Table::Outbox] {
+        let range = ShardKeys::new(shard).table(table);
+        let mut cursor = view.scan(&range.start..&range.end)?;
+        while cursor.advance()? {
+            let row = cursor.value_bytes().ok_or_else(|| corrupt("message row"))?;
+            let envelope = match table {
+                Table::Message => Some(StoredMessage::decode(0, row)?.envelope),
+                _ => envelope_in_transfer(row)?,
+            };
+            if envelope.is_some_and(|envelope| visit(envelope).is_break()) {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+    }
+    Ok(ControlFlow::Continue(()))
+}
+
+fn envelope_in_transfer(row: Bytes) -> Result<Option<Bytes>, StoreError> {
+    let row = OutboxRow::decode(row).map_err(|_| corrupt("outbox row"))?;
+    let of_message = row.message.map(|message| message.envelope);
+    Ok(of_message.or(row.parcel.map(|parcel| parcel.envelope)))
+}
