@@ -22,6 +22,8 @@ START_DEADLINE_SECONDS = 60.0
 ADMIN_DEADLINE_SECONDS = 30.0
 # A level as tracing prints it, or a panic's message.
 ERROR_LINE = re.compile(r"(^|\s)ERROR(\s|$)|panicked at")
+# No test may reach the instance metadata service, even if a node finds no other credentials.
+FIXED_ENVIRONMENT = {"NO_COLOR": "1", "AWS_EC2_METADATA_DISABLED": "true"}
 ANSI = re.compile(r"\x1b\[[0-9;]*m")
 
 
@@ -162,7 +164,7 @@ class Node:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=subprocess.STDOUT,
-                env={**without_settings(os.environ), "NO_COLOR": "1", **self.environment},
+                env={**without_settings(os.environ), **FIXED_ENVIRONMENT, **self.environment},
                 cwd=self.directory,
             )
 
@@ -170,6 +172,14 @@ class Node:
         """Starts the process and waits until it is ready; returns the seconds that took."""
         self.spawn()
         return self.wait_until_ready(deadline_seconds)
+
+    def start_without_master_key(self) -> None:
+        """Starts a node that lacks the cluster's master key, and waits until it reports that."""
+        self.spawn()
+        while "lacks the master key" not in self.admin_get("/health/ready")[1]:
+            assert time.monotonic() - self._spawned < START_DEADLINE_SECONDS, self.log_tail()
+            time.sleep(READY_POLL_SECONDS)
+        assert not self.is_ready()
 
     def wait_until_ready(self, deadline_seconds: float = START_DEADLINE_SECONDS) -> float:
         """Waits for a spawned process; returns the seconds since it was spawned."""

@@ -18,6 +18,13 @@ def full_disks(runs: Runs) -> str:
     )
 
 
+def failing_kms(runs: Runs) -> str:
+    return (
+        f"{runs.sum('acknowledged'):,} acknowledged, {runs.sum('faults')} KMS faults, "
+        f"{runs.sum('kills')} kills"
+    )
+
+
 def slow_disks(runs: Runs) -> str:
     return f"leaders after {runs.worst('seconds_without_leader'):.2f} s, {account(runs)}"
 
@@ -52,6 +59,28 @@ SECTIONS_OF_MACHINES = (
                     full_disks,
                 )
                 for number, check in enumerate(("all disks of three", "one disk of three"))
+            ),
+            *(
+                Row(
+                    f"another program fills one, two or three disks, with restarts ({name})",
+                    f"cluster-filled-disks-consumers-drain-and-sends-resume-{name.lower()}",
+                    FULL_BAR,
+                    full_disks,
+                )
+                for name in ("ext4", "XFS")
+            ),
+        ),
+    ),
+    Section(
+        "A failing KMS",
+        "Clients send and publish to queues with KMS keys while a fake KMS returns errors of every "
+        "kind or hangs, and nodes are killed. The data directories are searched for plaintext.",
+        (
+            Row(
+                "10,000 sends and publishes",
+                "security-kms-campaign-nothing-is-lost-dead-lettered-or-exposed",
+                "none lost, wrongly dead-lettered or in plaintext",
+                failing_kms,
             ),
         ),
     ),

@@ -69,9 +69,13 @@ def test_secrets_of_users_are_sealed_too(make_node):
     ana = AccessKey(made["AccessKeyId"], made["SecretAccessKey"])
     assert client.of_service("sts", node.endpoint, ana).get_caller_identity()
     assert node.stop() == 0
-    assert keys.files_with(node.data_dir, ana.secret.encode()) == []
+    for secret in (ana.secret, ROOT.secret):
+        assert keys.files_with(node.data_dir, secret.encode()) == []
     node.start()
     assert client.of_service("sts", node.endpoint, ana).get_caller_identity()
+    assert node.stop() == 0
+    del node.environment["SQUORUM_MASTER_KEY_FILE"]
+    node.start_without_master_key()
 
 
 def test_a_node_without_the_key_takes_no_message_and_loses_none(sealed_node):
@@ -79,7 +83,7 @@ def test_a_node_without_the_key_takes_no_message_and_loses_none(sealed_node):
     queue.send("before")
     assert sealed_node.stop() == 0
     del sealed_node.environment["SQUORUM_MASTER_KEY_FILE"]
-    sealed_node.start()
+    sealed_node.start_without_master_key()
     for refused in (lambda: queue.send("meanwhile"), lambda: queue.receive(wait=1)):
         with pytest.raises(ClientError) as caught:
             refused()
@@ -104,7 +108,7 @@ def test_a_node_without_the_key_does_not_call_a_queue_empty(make_cluster):
     keyless = cluster.nodes[2]
     assert keyless.stop() == 0
     del keyless.environment["SQUORUM_MASTER_KEY_FILE"]
-    cluster.start_node(2)
+    keyless.start_without_master_key()
     there = Queue(client.sqs(keyless.endpoint), queue.url)
     assert code_of(lambda: there.receive(wait=0)) == "ServiceUnavailable"
     assert queue.receive_one(wait=10)["Attributes"]["ApproximateReceiveCount"] == "1"
@@ -115,7 +119,7 @@ def test_a_wrong_master_key_never_seals(sealed_node):
     queue.send("before")
     assert sealed_node.stop() == 0
     keys.use_master_keys(sealed_node, "wrong")
-    sealed_node.start()
+    sealed_node.start_without_master_key()
     # The node looks for a newer key every second.
     time.sleep(3)
     shown = keys.keys(sealed_node)

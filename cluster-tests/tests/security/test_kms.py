@@ -96,7 +96,7 @@ def test_the_master_key_comes_from_the_service(node, service):
     queue.send("a")
     assert node.stop() == 0
     service.pause()
-    node.start()
+    node.start_without_master_key()
     # Nothing is lost while the service is away, and nothing handed out that cannot be opened.
     with pytest.raises(ClientError) as caught:
         queue.receive(wait=1)

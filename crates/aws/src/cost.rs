@@ -58,6 +58,10 @@ impl Topics for Instantly {
         Err(NOTHING)
     }
 
+    async fn check_key(&self, _: &QueueInfo) -> Result<(), ServiceError> {
+        Ok(())
+    }
+
     async fn publish(
         &self,
         _: &Caller,

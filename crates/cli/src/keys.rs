@@ -74,7 +74,8 @@ pub(crate) fn run(arguments: &KeysArguments) -> ExitCode {
 }
 
 fn overview(arguments: &KeysArguments) -> Result<String, AskError> {
-    let keys: ShownKeys = read(&client::get(&arguments.admin, "/keys", TIMEOUT)?)?;
+    let response = client::get(&arguments.admin, "/keys?messages=true", TIMEOUT)?;
+    let keys: ShownKeys = read(&response)?;
     match arguments.output {
         Output::Table => Ok(shown(&keys)),
         Output::Json => json(&keys),
@@ -141,6 +142,37 @@ fn shown(keys: &ShownKeys) -> String {
             None => "readable".to_owned(),
         };
         text += &format!("Records with secrets, {by}: {}\n", secrets.records);
+    }
+    text + &needed_kms_keys(keys)
+}
+
+fn needed_kms_keys(keys: &ShownKeys) -> String {
+    if keys.kms_keys.is_empty() {
+        return String::new();
+    }
+    let mut needed = table::plain(&["KMS KEY", "MASTER KEYS", "MESSAGES"]);
+    for key in &keys.kms_keys {
+        let master_keys = match key.master_keys.is_empty() {
+            true => "none".to_owned(),
+            false => key.master_keys.join(" "),
+        };
+        let messages = key.messages.unwrap_or_default().to_string();
+        needed.add_row([&key.key, &master_keys, &messages]);
+    }
+    let mut text = format!(
+        "\nKMS keys that are still needed:\n{}",
+        table::text(&needed)
+    );
+    if let Some(scan) = keys.message_scan {
+        if scan.unidentified > 0 {
+            text += &format!(
+                "Messages whose KMS key is unknown, because the KMS did not unwrap it: {}\n",
+                scan.unidentified
+            );
+        }
+        if !scan.is_complete {
+            text += "Not all messages were examined, so other KMS keys may be needed too.\n";
+        }
     }
     text
 }

@@ -14,7 +14,7 @@ use super::starts::Refused;
 /// Digests that a report carries of one group, at most.
 const FIXED_DIGESTS_MAX: usize = 16;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct NodeReport {
     pub node: NodeId,
     /// What people call it; empty: nothing.
@@ -45,6 +45,16 @@ pub struct NodeReport {
     pub master_keys: Vec<String>,
     /// It reaches all other members by TLS.
     pub encrypts: bool,
+    pub encryption: proto::EncryptionReport,
+    /// `None` if the node cannot measure its data directory, or runs an older version.
+    pub space: Option<proto::SpaceReport>,
+}
+
+impl NodeReport {
+    /// Returns true if the node has stopped replicating shards because other files filled its disk.
+    pub fn is_standby(&self) -> bool {
+        self.space.is_some_and(|space| space.is_standby)
+    }
 }
 
 /// A group as one replica sees it.
@@ -106,6 +116,12 @@ pub trait ReportSource: Send + Sync + 'static {
 
     /// Whether the node reaches all other members by TLS.
     fn encrypts(&self) -> bool;
+
+    /// Returns the state of encryption at rest.
+    fn encryption(&self) -> proto::EncryptionReport;
+
+    /// Returns how the node copes with its disk space, if it measures that.
+    fn space(&self) -> Option<proto::SpaceReport>;
 }
 
 /// Makes this node's report. A cheap handle.
@@ -138,6 +154,8 @@ impl Reporter {
             refused: self.source.refused(),
             master_keys: self.source.master_keys(),
             encrypts: self.source.encrypts(),
+            encryption: self.source.encryption(),
+            space: self.source.space(),
         }
     }
 }
@@ -170,6 +188,8 @@ impl From<NodeReport> for proto::NodeReport {
             refused: report.refused.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
             encrypts: report.encrypts,
+            encryption: Some(report.encryption),
+            space: report.space,
         }
     }
 }
@@ -198,6 +218,8 @@ impl From<proto::NodeReport> for NodeReport {
             refused: report.refused.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
             encrypts: report.encrypts,
+            encryption: report.encryption.unwrap_or_default(),
+            space: report.space,
         }
     }
 }

@@ -383,6 +383,8 @@ mod tests {
             refused: Vec::new(),
             master_keys: Vec::new(),
             encrypts: false,
+            encryption: Default::default(),
+            space: None,
         }
     }
 

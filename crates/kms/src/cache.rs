@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_types::service::KeyRefusal;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
@@ -63,6 +62,11 @@ impl<K: Clone> KeyCache<K> {
         answered.await.clone()
     }
 
+    /// Returns the key if [`get`](Self::get) would return it without calling the KMS.
+    pub fn cached(&self, name: &str, age_max: Duration) -> Option<K> {
+        self.0.lock().usable(name, age_max)
+    }
+
     /// Keeps a key that the service has just given.
     pub fn insert(&self, name: &str, key: K) {
         self.0.lock().insert(name, key);
@@ -91,7 +95,7 @@ impl<K: Clone> State<K> {
         self.calls.remove(name);
         match &answer {
             Ok(key) => self.insert(name, key.clone()),
-            Err(KmsError::Refused(refusal)) if refusal.kind != KeyRefusal::Throttled => {
+            Err(error) if !error.is_transient() => {
                 self.keys.remove(name);
             }
             Err(error) => {
@@ -118,6 +122,7 @@ impl<K: Clone> State<K> {
 
 #[cfg(test)]
 mod tests {
+    use squorum_types::service::KeyRefusal;
     use tokio::time::sleep;
 
     use super::*;

@@ -1,18 +1,30 @@
-use serde::Deserialize;
+//! Classifies failed KMS calls.
+//!
+//! Only errors that are known to concern the key count as a rejection of the key. Everything else,
+//! including expired credentials and unknown error codes, is transient, so callers retry it.
+
+use std::error::Error;
+
+use aws_sdk_kms::error::{ProvideErrorMetadata, SdkError};
+use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use squorum_types::service::KeyRefusal;
 use thiserror::Error;
 
-/// Why there is no key.
+/// Text from the KMS appears in logs, status findings and responses.
+const MESSAGE_CHARACTERS_MAX: usize = 500;
+const CAUSES_MAX: usize = 8;
+
+/// The reason that a data key cannot be generated or unwrapped.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum KmsError {
-    /// The service does not answer, or is overloaded: the same call may succeed later.
-    #[error("the key service is unavailable: {0}")]
+    /// The KMS cannot be reached, or it failed for a reason other than the key.
+    #[error("the KMS is unavailable: {0}")]
     Unavailable(String),
     #[error(transparent)]
     Refused(#[from] KmsRefusal),
 }
 
-/// The service's own words.
+/// An error that SQS passes on to its clients, with the message of the KMS.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{message}")]
 pub struct KmsRefusal {
@@ -20,41 +32,96 @@ pub struct KmsRefusal {
     pub message: String,
 }
 
-#[derive(Deserialize)]
-struct Fault {
-    #[serde(rename = "__type", default)]
-    name: String,
-    #[serde(alias = "Message", default)]
-    message: String,
-}
-
 impl KmsError {
-    pub(crate) fn unusable(reason: &(impl ToString + ?Sized)) -> KmsError {
-        KmsError::Unavailable(format!("its answer is no use: {}", reason.to_string()))
+    /// Returns true if the same call may succeed without a change to the key or its policy.
+    pub fn is_transient(&self) -> bool {
+        match self {
+            KmsError::Unavailable(_) => true,
+            KmsError::Refused(refusal) => refusal.kind == KeyRefusal::Throttled,
+        }
     }
 
-    pub(crate) fn of(status: u16, body: &[u8]) -> KmsError {
-        let Ok(fault) = serde_json::from_slice::<Fault>(body) else {
-            return KmsError::Unavailable(format!("it answers {status}"));
-        };
-        let name = fault.name.rsplit('#').next().unwrap_or_default();
-        let kind = match name {
-            "AccessDeniedException" | "AccessDenied" => KeyRefusal::AccessDenied,
+    fn of_response(status: u16, code: &str, message: &str) -> KmsError {
+        let kind = match code {
+            "AccessDeniedException"
+            | "AccessDenied"
+            | "IncorrectKeyException"
+            | "InvalidCiphertextException" => KeyRefusal::AccessDenied,
             "DisabledException" => KeyRefusal::Disabled,
             "InvalidKeyUsageException" => KeyRefusal::InvalidKeyUsage,
             "KMSInvalidStateException" => KeyRefusal::InvalidState,
-            "NotFoundException" => KeyRefusal::NotFound,
+            "NotFoundException" | "InvalidArnException" => KeyRefusal::NotFound,
             "OptInRequired" => KeyRefusal::OptInRequired,
             "ThrottlingException" | "Throttling" => KeyRefusal::Throttled,
-            _ if status < 500 => KeyRefusal::AccessDenied,
-            _ => return KmsError::Unavailable(format!("it answers {status} {name}")),
+            _ => {
+                let response = format!("it returned {status} {code} {message}");
+                return KmsError::Unavailable(printable(response.trim_end()));
+            }
         };
-        let message = match fault.message.is_empty() {
-            true => name.to_owned(),
-            false => fault.message,
-        };
+        let message = printable(if message.is_empty() { code } else { message });
         KmsError::Refused(KmsRefusal { kind, message })
     }
+}
+
+/// A failed request.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) error: KmsError,
+    /// The request might succeed with freshly loaded credentials.
+    pub(crate) suspects_credentials: bool,
+}
+
+impl Failure {
+    pub(crate) fn malformed(reason: &str) -> Failure {
+        Failure {
+            error: KmsError::Unavailable(format!("its response is malformed: {reason}")),
+            suspects_credentials: false,
+        }
+    }
+}
+
+impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E, HttpResponse>> for Failure {
+    fn from(error: SdkError<E, HttpResponse>) -> Failure {
+        let Some(status) = error.raw_response().map(|raw| raw.status().as_u16()) else {
+            let is_network = matches!(&error, SdkError::DispatchFailure(failure)
+                if failure.is_io() || failure.is_timeout());
+            return Failure {
+                error: KmsError::Unavailable(causes(&error)),
+                suspects_credentials: !is_network,
+            };
+        };
+        let (code, message) = (error.code(), error.message());
+        let error = KmsError::of_response(status, code.unwrap_or(""), message.unwrap_or(""));
+        let suspects_credentials = match &error {
+            KmsError::Unavailable(_) => status < 500,
+            KmsError::Refused(refusal) => refusal.kind == KeyRefusal::AccessDenied,
+        };
+        Failure {
+            error,
+            suspects_credentials,
+        }
+    }
+}
+
+/// Joins the causes of an SDK error, without the outer layers that only name its category.
+fn causes(error: &(dyn Error + 'static)) -> String {
+    let chain = std::iter::successors(Some(error), |error| (*error).source());
+    let chain: Vec<String> = chain.take(CAUSES_MAX).map(ToString::to_string).collect();
+    let categories = 2.min(chain.len() - 1);
+    printable(&chain[categories..].join(": "))
+}
+
+fn printable(text: &str) -> String {
+    let characters = text.chars().take(MESSAGE_CHARACTERS_MAX);
+    characters
+        .map(|character| {
+            if character.is_control() {
+                ' '
+            } else {
+                character
+            }
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -62,20 +129,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusals_keep_their_words_and_the_rest_may_pass() {
-        let kind = |status, body: &str| match KmsError::of(status, body.as_bytes()) {
-            KmsError::Refused(refusal) => Some((refusal.kind, refusal.message)),
-            KmsError::Unavailable(_) => None,
-        };
-        let found = kind(
-            400,
-            r#"{"__type":"NotFoundException","message":"Alias a is not found."}"#,
-        );
-        let expected = (KeyRefusal::NotFound, "Alias a is not found.".to_owned());
-        assert_eq!(found, Some(expected));
-        let named = kind(400, r#"{"__type":"com.amazonaws.kms#DisabledException"}"#);
-        assert_eq!(named.map(|(kind, _)| kind), Some(KeyRefusal::Disabled));
-        assert_eq!(kind(500, r#"{"__type":"KMSInternalException"}"#), None);
-        assert_eq!(kind(502, "<html>"), None);
+    fn only_errors_about_the_key_are_permanent() {
+        for (status, code, is_transient) in [
+            (400, "DisabledException", false),
+            (400, "AccessDeniedException", false),
+            (400, "NotFoundException", false),
+            (400, "ThrottlingException", true),
+            (400, "ExpiredTokenException", true),
+            (400, "LimitExceededException", true),
+            (429, "TooManyRequestsException", true),
+            (418, "SomethingNew", true),
+            (403, "", true),
+            (500, "KMSInternalException", true),
+        ] {
+            let error = KmsError::of_response(status, code, "");
+            assert_eq!(error.is_transient(), is_transient, "{code}");
+        }
+    }
+
+    #[test]
+    fn messages_are_kept_without_control_characters() {
+        let error = KmsError::of_response(400, "NotFoundException", "No alias\na.\u{1b}");
+        assert_eq!(error.to_string(), "No alias a. ");
     }
 }

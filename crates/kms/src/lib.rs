@@ -1,186 +1,139 @@
-//! Keys that an external service keeps, which speaks the API of AWS KMS.
+//! A client for key management services that implement the AWS KMS API.
 //!
-//! The service makes a key and gives it twice: readable, for now, and sealed, to be stored beside what the key has
-//! sealed. Whoever may use the key there gets it readable again.
+//! The KMS generates a data key and returns it twice: in plaintext for immediate use, and wrapped, to be
+//! stored with the data that it encrypts. Any caller with access to the KMS key can unwrap it later.
 
 mod cache;
+mod connection;
 mod error;
+mod region;
 
-use std::collections::BTreeMap;
-use std::fmt;
-use std::path::Path;
-use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
-use http::header::{CONTENT_TYPE, HOST};
-use http::{Method, Request};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
-use squorum_http::client::{Address, exchange};
+use aws_sdk_kms::Client;
+use aws_sdk_kms::primitives::Blob;
+use aws_sdk_kms::types::DataKeySpec;
+use parking_lot::Mutex;
+use squorum_aws_client::Transport;
+use squorum_http::client::Address;
 use squorum_sealing::Key;
-use squorum_sigv4::{Credentials, sign};
-use squorum_tls::{CertificateError, client_config};
 use tokio::time::timeout;
 
 pub use self::cache::KeyCache;
+use self::connection::Connection;
+use self::error::Failure;
 pub use self::error::{KmsError, KmsRefusal};
 
-/// Below the time that clients wait for a send.
+/// The deadline of one call, including its retries. It is shorter than the time clients wait for a send.
 const TIMEOUT: Duration = Duration::from_secs(3);
-const ANSWER_BYTES_MAX: usize = 64 * 1024;
-const TARGET: &str = "x-amz-target";
+/// The encryption context binds a wrapped key to its cluster and appears in the KMS's audit log. The name
+/// is part of the persisted format.
+const CLUSTER_CONTEXT: &str = "squorum:cluster";
 
-/// A key, and the same one as the service has sealed it.
+/// A data key that the KMS has unwrapped.
+#[derive(Clone, Debug)]
+pub struct DecryptedKey {
+    pub key: Key,
+    /// The KMS key that wraps it, if the response names one.
+    pub kms_key_arn: Option<String>,
+}
+
+/// A new data key that this node is known to be able to unwrap.
 #[derive(Clone, Debug)]
 pub struct GeneratedKey {
-    pub key: Key,
-    pub sealed: Vec<u8>,
+    pub plaintext: DecryptedKey,
+    pub wrapped: Vec<u8>,
 }
 
-/// Where the service is, and whose rights this node has there.
+/// A KMS endpoint, called with the node's AWS credentials.
+#[derive(Debug)]
 pub struct Kms {
-    address: Address,
-    tls: Option<Arc<squorum_tls::ClientConfig>>,
-    region: String,
-    credentials: Credentials,
-}
-
-/// What a key is bound to: it opens only with the same, and the service's log shows it.
-type Context<'a> = BTreeMap<&'a str, &'a str>;
-
-fn context(cluster: &str) -> Context<'_> {
-    BTreeMap::from([("squorum:cluster", cluster)])
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "PascalCase")]
-struct GenerateDataKey<'a> {
-    key_id: &'a str,
-    key_spec: &'a str,
-    encryption_context: Context<'a>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Generated {
-    ciphertext_blob: String,
-    plaintext: String,
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "PascalCase")]
-struct Decrypt<'a> {
-    ciphertext_blob: &'a str,
-    encryption_context: Context<'a>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Decrypted {
-    plaintext: String,
+    connection: Connection,
+    outage: Mutex<Option<String>>,
 }
 
 impl Kms {
-    /// `ca` is for a service whose certificate this machine does not know.
-    pub fn new(
-        address: Address,
-        ca: Option<&Path>,
-        region: String,
-        credentials: Credentials,
-    ) -> Result<Kms, CertificateError> {
-        let tls = address
-            .is_encrypted
-            .then(|| client_config(ca))
-            .transpose()?;
-        Ok(Kms {
-            address,
-            tls,
-            region,
-            credentials,
-        })
-    }
-
-    /// A new key for a cluster, sealed by the service's key with this id, ARN or alias.
-    pub async fn generate(&self, key_id: &str, cluster: &str) -> Result<GeneratedKey, KmsError> {
-        let request = GenerateDataKey {
-            key_id,
-            key_spec: "AES_256",
-            encryption_context: context(cluster),
-        };
-        let generated: Generated = self.ask("GenerateDataKey", &request).await?;
-        let sealed = STANDARD.decode(&generated.ciphertext_blob);
-        Ok(GeneratedKey {
-            key: key(&generated.plaintext)?,
-            sealed: sealed.map_err(|_| KmsError::unusable("CiphertextBlob is not in base64"))?,
-        })
-    }
-
-    /// The key that the service has sealed.
-    pub async fn open(&self, sealed: &[u8], cluster: &str) -> Result<Key, KmsError> {
-        let request = Decrypt {
-            ciphertext_blob: &STANDARD.encode(sealed),
-            encryption_context: context(cluster),
-        };
-        let decrypted: Decrypted = self.ask("Decrypt", &request).await?;
-        key(&decrypted.plaintext)
-    }
-
-    async fn ask<T: DeserializeOwned>(
-        &self,
-        action: &str,
-        request: &impl Serialize,
-    ) -> Result<T, KmsError> {
-        let body = serde_json::to_vec(request).map_err(|error| KmsError::unusable(&error))?;
-        let request = Request::builder()
-            .method(Method::POST)
-            .uri("/")
-            .header(HOST, self.address.authority())
-            .header(CONTENT_TYPE, "application/x-amz-json-1.1")
-            .header(TARGET, format!("TrentService.{action}"))
-            .body(Bytes::from(body));
-        let request = request.map_err(|error| KmsError::unusable(&error))?;
-        let (mut head, body) = request.into_parts();
-        let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let now_ms = now.unwrap_or_default().as_millis() as u64;
-        sign(
-            &mut head,
-            &body,
-            &self.credentials,
-            &self.region,
-            "kms",
-            now_ms,
-        );
-        let request = Request::from_parts(head, body);
-        let answer = exchange(&self.address, self.tls.clone(), request, ANSWER_BYTES_MAX);
-        let answer = match timeout(TIMEOUT, answer).await {
-            Ok(answer) => answer.map_err(|error| KmsError::Unavailable(error.to_string()))?,
-            Err(_) => {
-                let reason = format!("no answer within {} s", TIMEOUT.as_secs());
-                return Err(KmsError::Unavailable(reason));
-            }
-        };
-        match answer.status().as_u16() {
-            200 => {
-                serde_json::from_slice(answer.body()).map_err(|error| KmsError::unusable(&error))
-            }
-            status => Err(KmsError::of(status, answer.body())),
+    /// Makes no request. If `key_id` is an ARN, it determines the region.
+    pub fn new(address: &Address, key_id: &str, transport: Transport) -> Kms {
+        Kms {
+            connection: Connection::new(address, key_id, transport),
+            outage: Mutex::default(),
         }
     }
-}
 
-fn key(text: &str) -> Result<Key, KmsError> {
-    let bytes = STANDARD.decode(text).ok();
-    let key = bytes.and_then(|bytes| Key::from_slice(&bytes));
-    key.ok_or_else(|| KmsError::unusable("the key has not 32 bytes"))
-}
-
-impl fmt::Debug for Kms {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Kms")
-            .field("address", &self.address)
-            .finish_non_exhaustive()
+    /// Generates a data key under the KMS key with this id, ARN or alias.
+    ///
+    /// The key is verified with Decrypt first. Otherwise a node that may call only GenerateDataKey would
+    /// store data that it cannot read after a restart.
+    pub async fn generate(&self, key_id: &str, cluster: &str) -> Result<GeneratedKey, KmsError> {
+        let generated = self.call(|client| async move {
+            let request = client
+                .generate_data_key()
+                .key_id(key_id)
+                .key_spec(DataKeySpec::Aes256)
+                .encryption_context(CLUSTER_CONTEXT, cluster);
+            let response = Box::pin(request.send()).await?;
+            let wrapped = response.ciphertext_blob.map(Blob::into_inner);
+            let wrapped = wrapped.ok_or_else(|| Failure::malformed("it has no CiphertextBlob"))?;
+            Ok((key_of(response.plaintext)?, wrapped))
+        });
+        let (key, wrapped) = Box::pin(generated).await?;
+        let plaintext = self.decrypt(&wrapped, cluster).await?;
+        if plaintext.key != key {
+            let reason = "Decrypt returns a different key than GenerateDataKey";
+            return Err(KmsError::Unavailable(reason.to_owned()));
+        }
+        Ok(GeneratedKey { plaintext, wrapped })
     }
+
+    /// Unwraps a data key.
+    pub async fn decrypt(&self, wrapped: &[u8], cluster: &str) -> Result<DecryptedKey, KmsError> {
+        let decrypted = self.call(|client| async move {
+            let request = client
+                .decrypt()
+                .ciphertext_blob(Blob::new(wrapped))
+                .encryption_context(CLUSTER_CONTEXT, cluster);
+            let response = Box::pin(request.send()).await?;
+            Ok(DecryptedKey {
+                key: key_of(response.plaintext)?,
+                kms_key_arn: response.key_id,
+            })
+        });
+        Box::pin(decrypted).await
+    }
+
+    /// Returns the error of the last call if it was transient, and `None` if the KMS is responding.
+    pub fn outage(&self) -> Option<String> {
+        self.outage.lock().clone()
+    }
+
+    /// Runs a request, and once more with reloaded credentials if they may be the cause of its failure.
+    async fn call<T, F>(&self, request: impl Fn(Client) -> F) -> Result<T, KmsError>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let attempts = async {
+            match request(self.connection.client().await).await {
+                Err(failure) if failure.suspects_credentials && self.connection.reset() => {
+                    request(self.connection.client().await).await
+                }
+                result => result,
+            }
+        };
+        let result = match timeout(TIMEOUT, attempts).await {
+            Ok(result) => result.map_err(|failure| failure.error),
+            Err(_) => Err(KmsError::Unavailable(format!(
+                "no response within {} s",
+                TIMEOUT.as_secs()
+            ))),
+        };
+        let transient = result.as_ref().err().filter(|error| error.is_transient());
+        *self.outage.lock() = transient.map(ToString::to_string);
+        result
+    }
+}
+
+fn key_of(plaintext: Option<Blob>) -> Result<Key, Failure> {
+    let key = plaintext.and_then(|bytes| Key::from_slice(bytes.as_ref()));
+    key.ok_or_else(|| Failure::malformed("it has no 32-byte Plaintext"))
 }

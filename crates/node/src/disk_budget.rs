@@ -20,6 +20,27 @@ const MIB: u64 = 1 << 20;
 /// and the memtables.
 const OTHERS_BYTES: u64 = 192 * MIB;
 
+/// For every so many bytes that a queue holds, it must leave one byte of room.
+const QUEUE_SHARE: u64 = 32;
+/// One in so many bytes of a disk comes and goes by itself: the log grows until it is purged, and a flush
+/// brings to the disk at once what came over a while.
+const SWING_SHARE: u64 = 16;
+const SWING_BYTES_MAX: u64 = 64 * MIB;
+/// One in so many bytes of a disk is assumed to go to the file system and to the log's reserve.
+const OVERHEAD_SHARE: u64 = 10;
+
+/// Returns the room below which a queue that holds `held_bytes` takes no more messages.
+pub(crate) fn room_to_leave(held_bytes: u64, space: Space) -> u64 {
+    let swing_bytes = SWING_BYTES_MAX.min(space.total_bytes / SWING_SHARE);
+    held_bytes / QUEUE_SHARE + held_bytes.min(swing_bytes)
+}
+
+/// Returns the size of the largest state that a disk could hold if it had no other files.
+pub(crate) fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
+    let usable_bytes = space.total_bytes - space.total_bytes / OVERHEAD_SHARE;
+    usable_bytes.saturating_sub(reserve_bytes)
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Level {
     Plenty,
@@ -34,6 +55,8 @@ pub(crate) struct Budget {
     pub(crate) level: Level,
     /// Bytes for messages that are still to come.
     pub(crate) room_bytes: u64,
+    /// Bytes that are kept free for everything but sends.
+    pub(crate) reserve_bytes: u64,
     /// Bytes for files that are written in the place of others.
     pub(crate) rewrite_bytes: u64,
     /// `rewrite_bytes` and the log's share, for when deleted rows would otherwise keep their space for
@@ -58,6 +81,7 @@ impl Budget {
         Budget {
             level,
             room_bytes,
+            reserve_bytes,
             rewrite_bytes,
             rewrite_bytes_max,
             // Half of it is what most compactions need, and sends are refused long before.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_consensus::{Group, Leadership};
+use squorum_queue::Discards;
 use squorum_types::GroupId;
 use squorum_types::measure::{Counter, DurationHistogram, Level};
 use tokio::sync::watch;
@@ -25,6 +26,8 @@ pub(crate) struct Figures {
     pub(crate) receives_refused: Counter,
     pub(crate) polls_waiting: Level,
     pub(crate) checkpoints: DurationHistogram,
+    /// Counted by the leader that proposed the entry, so that each message counts once in the cluster.
+    pub(crate) discards: Mutex<Discards>,
     // Touched when a group starts and when it is observed.
     leader_changes: Mutex<BTreeMap<GroupId, Arc<Counter>>>,
 }

@@ -18,6 +18,7 @@
 //! Decisions are made in `queue` and `meta`, which are pure; here bytes and time are moved.
 
 mod administration;
+mod ballast;
 mod disk_budget;
 mod error;
 mod figures;
@@ -41,17 +42,20 @@ pub use squorum_cluster::{
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::QueueKey;
 pub use squorum_meta::command::ChangeIdentities;
+pub use squorum_queue::Discards;
 
 pub use self::administration::{
-    AdministrationError, KeyOverview, NodeKeys, UpgradeError, certificate_finding,
+    AdministrationError, KeyOverview, KmsKeyUse, MessageScan, NeededKmsKeys, NodeKeys,
+    UpgradeError, certificate_finding,
 };
+pub use self::ballast::Ballast;
 pub use self::error::NodeError;
 pub use self::figures::{AdmissionObservation, CommandCounts};
 pub use self::health::Health;
 pub use self::node::{Expulsion, Node, NodeParts};
 pub use self::observe::{
-    GroupObservation, LogObservation, Members, MessageTotals, NamedQueue, Observation,
-    QueuesByName, ReplicaLag,
+    EncryptionObservation, GroupObservation, LogObservation, Members, MessageTotals, NamedQueue,
+    Observation, QueuesByName, ReplicaLag,
 };
 pub use self::operations::{
     Gateway, KeyService, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview,

@@ -83,7 +83,11 @@ impl<S: Store> Node<S> {
         if log.sync_in_progress.is_some_and(|time| time > SYNC_SLOW) {
             return Health::not_ready("the disk does not answer".to_owned());
         }
-        if let Some(error) = gateway.store.failure() {
+        if log.no_room_for.is_some_and(|time| time > SYNC_SLOW) {
+            return Health::not_ready("the disk is full, and the log waits for space".to_owned());
+        }
+        // On a full disk the state stays in memory, and consumers must still be routed here.
+        if let Some(error) = gateway.store.failure().filter(|it| !it.is_no_space()) {
             return Health::not_ready(format!("the state cannot be written: {error}"));
         }
         if *gateway.draining.borrow() {
@@ -98,6 +102,9 @@ impl<S: Store> Node<S> {
             let refusal = members.starts.receptions.refusal();
             let reason = refusal
                 .unwrap_or_else(|| "this node reaches no majority of the cluster".to_owned());
+            return Health::not_ready(reason);
+        }
+        if let Some(reason) = gateway.master_key_problem() {
             return Health::not_ready(reason);
         }
         if !is_led(&gateway.meta.group) {
@@ -119,7 +126,8 @@ impl<S: Store> Node<S> {
             let finding = access_finding(access.state, &self.open_sides());
             finding.into_iter().for_each(|finding| status.add(finding));
         }
-        for finding in self.encryption_findings() {
+        let findings = self.encryption_findings().into_iter();
+        for finding in findings.chain(self.standby_findings()) {
             status.add(finding);
         }
         status

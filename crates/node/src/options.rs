@@ -21,6 +21,8 @@ pub struct NodeOptions {
     pub name: String,
     /// Directory on the store's file system for files under construction.
     pub scratch: PathBuf,
+    /// The directory that holds the log and the state. Without one there is neither ballast nor standby.
+    pub data_directory: Option<PathBuf>,
     /// The nodes that found a cluster together, as they advertise themselves, this one among them.
     /// Without any, the node founds a cluster of one.
     pub seeds: Vec<String>,
@@ -97,6 +99,7 @@ impl NodeOptions {
             node,
             name: String::new(),
             scratch,
+            data_directory: None,
             seeds: Vec::new(),
             advertise: String::new(),
             replaces: None,

@@ -6,6 +6,7 @@
 //! | `starts` | how often the node was started, see [`start_count`](crate::start_count) |
 //! | `log/` | the write-ahead log of all groups; its lock is the directory's |
 //! | `state/` | the applied state |
+//! | `ballast/` | space that is held back for a full disk, see [`Ballast`](squorum_node::Ballast) |
 //! | `check-state` | damage was found in the state, see [`damage`](crate::damage) |
 //! | `scratch/` | files under construction, emptied at every start |
 //! | `replaces` | the id that the node had before it lost what it had promised to keep |
@@ -163,7 +164,13 @@ impl DataDirectory {
             writeln!(writer, "{token}")?;
             fs::rename(&new, &file)
         };
-        write().with_context(|| format!("cannot write {}", file.display()))?;
+        // On a full disk the old token is overwritten in place, which needs no space.
+        let overwrite = || writeln!(OpenOptions::new().write(true).open(&file)?, "{token}");
+        let written = write().or_else(|error| match error.kind() {
+            io::ErrorKind::StorageFull => overwrite(),
+            _ => Err(error),
+        });
+        written.with_context(|| format!("cannot write {}", file.display()))?;
         Ok(token)
     }
 

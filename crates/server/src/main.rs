@@ -10,6 +10,7 @@ mod data_directory;
 mod ending;
 mod entropy;
 mod failure;
+mod file_system;
 mod greeting;
 mod links;
 mod master_keys;

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::Context;
-use squorum_cli::credentials::{credentials, region};
+use squorum_aws_client::Transport;
 use squorum_kms::Kms;
 use squorum_node::KeyService;
 use squorum_sealing::MasterKeyRing;
+use squorum_tls::client_config;
 
 use crate::changed_files;
 use crate::configuration::Configuration;
@@ -28,20 +28,19 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
     Ok(Some(ring))
 }
 
-/// The service that keeps keys. It is asked with the usual variables and profiles of AWS.
+/// Returns the KMS, which is called with the standard AWS credential chain.
 pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<KeyService>> {
     let Some((address, key_id)) = &configuration.kms else {
         return Ok(None);
     };
-    let credentials = credentials().context(
-        "--kms-endpoint needs an access key: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials",
-    )?;
     let ca = std::env::var_os("AWS_CA_BUNDLE").map(PathBuf::from);
     let ca = ca.filter(|file| !file.as_os_str().is_empty());
-    let region = region().as_str().to_owned();
-    let kms = Kms::new(address.clone(), ca.as_deref(), region, credentials)?;
+    let transport = match address.is_encrypted {
+        true => Transport::with_tls(client_config(ca.as_deref())?),
+        false => Transport::default(),
+    };
     Ok(Some(KeyService {
-        kms: Arc::new(kms),
+        kms: Arc::new(Kms::new(address, key_id, transport)),
         key_id: key_id.clone(),
     }))
 }

@@ -27,7 +27,7 @@ use crate::greeting::Greeting;
 use crate::links::Links;
 use crate::opening::StateStore;
 use crate::root_keys::{read_founding_keys, warn_if_ignored};
-use crate::{audit, master_keys, opening, output, tls};
+use crate::{audit, file_system, master_keys, opening, output, tls};
 
 /// How long to wait for tasks that still run at the end: they are dropped, not finished.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -103,6 +103,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = DataDirectory::open(&configuration.data_dir)?;
+    file_system::warn_if_unsupported(directory.path());
     let mut start = raft.spawn(start(configuration.clone(), Arc::clone(&entropy), progress));
     let (node, log, store) = tokio::select! {
         started = &mut start => started??,
@@ -189,6 +190,7 @@ async fn start(
         master_keys: master_keys::open(&configuration)?,
         key_service: master_keys::service(&configuration)?,
         encryption: links.encryption,
+        data_directory: Some(configuration.data_dir.clone()),
         founding_keys: keys.transpose()?,
         name: configuration.name,
         seeds: configuration.seeds,

@@ -17,11 +17,15 @@ pub trait Topics: Send + Sync + 'static {
     fn change_topics(&self, change: Change)
     -> impl Future<Output = Result<(), ChangeError>> + Send;
 
-    /// A queue that takes messages. Fails with `QueueDoesNotExist` or `KeyRefused` if it takes none.
+    /// Finds a subscribed queue. Fails with `QueueDoesNotExist` if there is none.
     fn recipient(
         &self,
         queue: &QueueArn,
     ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
+
+    /// Fails with `KeyRefused` or `KeyUnavailable` if a message for the queue cannot be encrypted now.
+    fn check_key(&self, queue: &QueueInfo)
+    -> impl Future<Output = Result<(), ServiceError>> + Send;
 
     /// Every recipient of every publication gets it once, or none gets any. After `Unavailable` either may
     /// be so.

@@ -13,6 +13,30 @@ pub struct ShownKeys {
     pub account_keys: Vec<ShownAccountKey>,
     /// Records with secrets, by the master key that has sealed them.
     pub secrets: Vec<ShownSecrets>,
+    /// The KMS keys that stored data depends on.
+    #[serde(default)]
+    pub kms_keys: Vec<ShownKmsKey>,
+    /// Null unless the request had `?messages=true` and the cluster uses a KMS.
+    #[serde(default)]
+    pub message_scan: Option<ShownMessageScan>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShownKmsKey {
+    /// The ARN, or the configured name if the node does not know the ARN.
+    pub key: String,
+    /// The ids of the master keys that it wraps and that are in use.
+    pub master_keys: Vec<String>,
+    /// Null if messages were not examined.
+    pub messages: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShownMessageScan {
+    /// False if only some of the messages were examined.
+    pub is_complete: bool,
+    /// Messages whose KMS key is unknown, because the KMS did not unwrap their data key.
+    pub unidentified: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

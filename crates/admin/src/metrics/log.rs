@@ -26,6 +26,11 @@ pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
         )?;
     }
     sheet.gauge(
+        "squorum_disk_standby",
+        "1 if other files have filled this node's disk and it has stopped replicating messages",
+        u64::from(log.is_standby),
+    )?;
+    sheet.gauge(
         "squorum_log_disk_bytes",
         "Disk that the log holds",
         log.disk_bytes,

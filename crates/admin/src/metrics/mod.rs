@@ -7,6 +7,7 @@ mod by_queue;
 mod by_topic;
 mod certificate;
 mod cloud_watch;
+mod encryption;
 mod format;
 mod groups;
 mod log;
@@ -103,6 +104,7 @@ impl Collector for Figures {
             groups::write(&mut sheet, node)?;
             log::write(&mut sheet, node)?;
             queues::write(&mut sheet, node)?;
+            encryption::write(&mut sheet, &node.encryption)?;
             by_queue::write(&mut sheet, &node.queues)?;
         }
         if let Some(requests) = &self.requests {

@@ -9,6 +9,17 @@ use super::sheet::Sheet;
 pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
     messages(sheet, node)?;
     commands(sheet, &node.commands)?;
+    let discards = &node.discards;
+    sheet.counters(
+        "squorum_messages_discarded",
+        "Acknowledged messages that were removed without being deleted, in shards that this node led",
+        [
+            ([("reason", "retention")], discards.retention),
+            ([("reason", "purge")], discards.purge),
+            ([("reason", "queue_deleted")], discards.queue_deleted),
+            ([("reason", "duplicate")], discards.duplicate),
+        ],
+    )?;
     let admission = &node.admission;
     sheet.counters(
         "squorum_admission_refusals",

@@ -61,6 +61,8 @@ fn observation() -> Observation {
             visible: 1_000_000,
             ..MessageTotals::default()
         },
+        discards: Default::default(),
+        encryption: Default::default(),
         queues: queues(),
     }
 }

@@ -1,26 +1,42 @@
 //! `/keys`: by which keys what is stored is sealed.
 
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use serde::Deserialize;
 use squorum_identities::{ChangeError, IdentityError};
-use squorum_node::{KeyOverview, NodeKeys};
+use squorum_node::{KeyOverview, NeededKmsKeys, NodeKeys};
 use squorum_store::Store;
 use squorum_types::AccountId;
 
 use super::request::JsonBody;
 use super::response::{json, refusal};
 use crate::api::keys::{
-    KeyRotated, KeyRotation, ShownAccountKey, ShownKeys, ShownNodeKeys, ShownSecrets,
+    KeyRotated, KeyRotation, ShownAccountKey, ShownKeys, ShownKmsKey, ShownMessageScan,
+    ShownNodeKeys, ShownSecrets,
 };
 use crate::state::AdminState;
 
-pub(crate) async fn show<S: Store>(State(state): State<AdminState<S>>) -> Response {
+#[derive(Debug, Deserialize)]
+pub(crate) struct KeysQuery {
+    /// Also scans the stored messages for the KMS keys that they need.
+    #[serde(default)]
+    messages: bool,
+}
+
+pub(crate) async fn show<S: Store>(
+    State(state): State<AdminState<S>>,
+    Query(query): Query<KeysQuery>,
+) -> Response {
     let Some(running) = state.running() else {
         return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     match running.node.key_overview() {
-        Ok(overview) => json(&shown(overview)),
+        Ok(overview) => {
+            let needed = running.node.needed_kms_keys(&overview, query.messages);
+            let needed = needed.await;
+            json(&shown(overview, needed))
+        }
         Err(error) => refused(&error.into()),
     }
 }
@@ -54,7 +70,12 @@ fn refused(error: &ChangeError) -> Response {
     refusal(status, &error.to_string())
 }
 
-fn shown(overview: KeyOverview) -> ShownKeys {
+fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
+    let kms_keys = needed.keys.into_iter().map(|(key, uses)| ShownKmsKey {
+        key,
+        master_keys: uses.master_keys,
+        messages: needed.messages.map(|_| uses.messages),
+    });
     let (master_key, since) = overview.sealing.unzip();
     let node = |keys: NodeKeys| ShownNodeKeys {
         node: keys.node.to_string(),
@@ -65,6 +86,11 @@ fn shown(overview: KeyOverview) -> ShownKeys {
     let account_keys = overview.account_keys.into_iter();
     let secrets = overview.secrets.into_iter();
     ShownKeys {
+        kms_keys: kms_keys.collect(),
+        message_scan: needed.messages.map(|scan| ShownMessageScan {
+            is_complete: scan.is_complete,
+            unidentified: scan.unidentified,
+        }),
         master_key,
         since_ms: since.map(|since| since.0),
         nodes: overview.nodes.into_iter().map(node).collect(),

@@ -17,17 +17,22 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_node::Gateway;
 use squorum_store::Store;
-use squorum_types::service::{MessageState, PeekPosition, QueueInfo, ServiceError};
+use squorum_types::service::{
+    MessageState, PeekPosition, QueueInfo, ServiceError, UnreadableMessage,
+};
 use squorum_types::{AccountId, QueueName, Region};
 use tokio::time::Instant;
 
 use super::response::{json, refusal};
-use crate::api::messages::{Filter, LIMIT, LIMIT_DEFAULT, MessagesPage, ShownMessage, Token};
+use crate::api::messages::{
+    Filter, LIMIT, LIMIT_DEFAULT, MessagesPage, ShownMessage, ShownUnreadable, Token,
+};
 use crate::state::AdminState;
 
 /// An answer is given after this time, or so many messages and bytes, with what was found.
 const LOOK_TIME_MAX: Duration = Duration::from_secs(2);
 const LOOKED_AT_MAX: usize = 50_000;
+const UNREADABLE_MAX: usize = 1_000;
 const ANSWER_BYTES_MAX: usize = 2 << 20;
 
 pub(crate) async fn messages<S: Store>(
@@ -145,8 +150,10 @@ impl PeekRequest {
                 .peek(&queue, self.state, position, self.limit)
                 .await?;
             look.answer.looked_at += page.looked_at;
-            if let Some(rest) = look.take(&page.messages)? {
-                break Some(rest);
+            let rest = look.take(&page.messages)?;
+            look.take_unreadable(page.unreadable, rest);
+            if rest.is_some() {
+                break rest;
             }
             let Some(next) = page.next else { break None };
             position = next;
@@ -196,8 +203,21 @@ impl<'a> Look<'a> {
 
     fn is_full(&self) -> bool {
         self.answer.messages.len() >= self.request.limit
+            || self.answer.unreadable.len() >= UNREADABLE_MAX
             || self.bytes >= ANSWER_BYTES_MAX
             || self.answer.looked_at >= LOOKED_AT_MAX
+    }
+
+    /// Adds the unreadable messages that come before `rest`, where the next page begins.
+    fn take_unreadable(&mut self, messages: Vec<UnreadableMessage>, rest: Option<PeekPosition>) {
+        let messages = messages.into_iter();
+        let before = messages.filter(|it| rest.is_none_or(|rest| it.position.place < rest.place));
+        self.answer
+            .unreadable
+            .extend(before.map(|message| ShownUnreadable {
+                message_id: message.id.map(|id| id.to_string()),
+                reason: message.reason,
+            }));
     }
 
     /// Adds the messages that pass the filter. Returns the position of the first one that has no room.

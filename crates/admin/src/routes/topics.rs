@@ -148,11 +148,14 @@ async fn trouble<S: Store>(
     let queue = QueueArn::parse(&subscription.endpoint).ok_or("a subscription cannot be read")?;
     let queue = match gateway.recipient(&queue).await {
         Err(ServiceError::QueueDoesNotExist) => return Ok(Some(SubscriptionTrouble::NoQueue)),
+        found => found?,
+    };
+    match gateway.check_key(&queue).await {
         Err(ServiceError::KeyRefused { .. } | ServiceError::KeyUnavailable { .. }) => {
             return Ok(Some(SubscriptionTrouble::NoKey));
         }
-        found => found?,
-    };
+        checked => checked?,
+    }
     let access = gateway.access_now()?;
     let verdict = running
         .gate

@@ -26,8 +26,9 @@ pub(super) enum Obstacle {
     NoQueue,
     #[error("the queue's policy does not let the topic send")]
     Forbidden,
-    #[error("the key service refuses the queue's key")]
-    KeyRefused,
+    /// This obstacle never drops a copy: without a usable dead-letter queue, the publish fails.
+    #[error("the KMS rejects the queue's key")]
+    KeyRefused(KeyRefusal),
     #[error("the message is longer than the queue allows")]
     TooLong,
     #[error("the message has more than 10 attributes, or characters that queues do not take")]
@@ -70,10 +71,10 @@ impl<S: Backend> Call<'_, S> {
             let mut queue = self.recipient(&topic.arn, &subscriber.queue, bytes).await?;
             fate.counts.delivered += u64::from(queue.is_ok());
             if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
-                queue = self
-                    .recipient(&topic.arn, dead_letters, bytes)
-                    .await?
-                    .or(queue);
+                queue = match self.recipient(&topic.arn, dead_letters, bytes).await? {
+                    fallback @ (Ok(_) | Err(Obstacle::KeyRefused(_))) => fallback,
+                    Err(_) => queue,
+                };
                 fate.counts.dead_letters += u64::from(queue.is_ok());
             }
             match queue {
@@ -82,6 +83,10 @@ impl<S: Backend> Call<'_, S> {
                     subscription,
                     is_raw,
                 }),
+                Err(Obstacle::KeyRefused(refusal)) => {
+                    let queue = subscriber.queue.name.to_string();
+                    return Err(SnsError::KeyRefused { refusal, queue });
+                }
                 Err(obstacle) => {
                     fate.counts.dropped += 1;
                     fate.last_dropped = Some((subscriber.queue.clone(), obstacle));
@@ -125,9 +130,6 @@ impl<S: Backend> Call<'_, S> {
     ) -> Result<Result<Authorized<Arc<QueueInfo>>, Obstacle>, SnsError> {
         let queue = match self.service.recipient(queue).await {
             Err(ServiceError::QueueDoesNotExist) => return Ok(Err(Obstacle::NoQueue)),
-            Err(ServiceError::KeyRefused { refusal, .. }) if refusal != KeyRefusal::Throttled => {
-                return Ok(Err(Obstacle::KeyRefused));
-            }
             found => found?,
         };
         let queue = match self
@@ -142,8 +144,18 @@ impl<S: Backend> Call<'_, S> {
             Some(bytes) if bytes > queue.attributes.maximum_message_bytes as usize => {
                 Err(Obstacle::TooLong)
             }
-            Some(_) => Ok(queue),
+            Some(_) => self.check_key(&queue).await?.map(|()| queue),
         })
+    }
+
+    /// Transient KMS errors fail the request, so that the client retries it.
+    async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), Obstacle>, SnsError> {
+        match self.service.check_key(queue).await {
+            Err(ServiceError::KeyRefused { refusal, .. }) if refusal != KeyRefusal::Throttled => {
+                Ok(Err(Obstacle::KeyRefused(refusal)))
+            }
+            checked => Ok(Ok(checked?)),
+        }
     }
 
     /// Counts a message that was published. The log tells of drops whenever their number has doubled.

@@ -53,6 +53,11 @@ pub(super) enum SnsError {
         "Topics need this version on all nodes: finish the update first, by `squorum upgrade finish`"
     )]
     UpdateUnfinished,
+    #[error(
+        "The message was not published, because the KMS rejects the key of the subscribed queue \
+         {queue} or of its subscription's dead-letter queue"
+    )]
+    KeyRefused { refusal: KeyRefusal, queue: String },
     #[error("{0}")]
     Throttled(String),
     #[error("We encountered an internal error. Please try again.")]
@@ -104,6 +109,14 @@ impl SnsError {
             E::Access(error) => return error.fault(),
             E::NotFound(_) => (404, "NotFound"),
             E::ResourceNotFound => (404, "ResourceNotFound"),
+            E::KeyRefused { refusal, .. } => match refusal {
+                KeyRefusal::AccessDenied => (400, "KMSAccessDenied"),
+                KeyRefusal::Disabled => (400, "KMSDisabled"),
+                KeyRefusal::InvalidKeyUsage | KeyRefusal::InvalidState => (400, "KMSInvalidState"),
+                KeyRefusal::NotFound => (400, "KMSNotFound"),
+                KeyRefusal::OptInRequired => (403, "KMSOptInRequired"),
+                KeyRefusal::Throttled => (400, "KMSThrottling"),
+            },
             E::Throttled(_) => (429, "Throttled"),
             E::Internal => (500, "InternalError"),
         };

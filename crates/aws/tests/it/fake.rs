@@ -399,6 +399,10 @@ impl Topics for Fake {
             .ok_or(ServiceError::QueueDoesNotExist)
     }
 
+    async fn check_key(&self, _: &QueueInfo) -> Result<(), ServiceError> {
+        Ok(())
+    }
+
     async fn publish(
         &self,
         _: &Caller,

@@ -8,6 +8,7 @@ use crate::table;
 
 /// How much of a body is shown, so that a line stays a line.
 const BODY_CHARACTERS_MAX: usize = 60;
+const UNREADABLE_LINES_MAX: usize = 10;
 
 pub(super) fn text(answer: &MessagesPage, now: Timestamp) -> String {
     let mut text = String::new();
@@ -21,6 +22,16 @@ pub(super) fn text(answer: &MessagesPage, now: Timestamp) -> String {
             table.add_row(row(message, now));
         }
         text.push_str(&table::text(&table));
+    }
+    for message in answer.unreadable.iter().take(UNREADABLE_LINES_MAX) {
+        let id = message.message_id.as_deref().unwrap_or("without an id");
+        text.push_str(&format!(
+            "Cannot decrypt message {id}: {}\n",
+            message.reason
+        ));
+    }
+    if let more @ 1.. = answer.unreadable.len().saturating_sub(UNREADABLE_LINES_MAX) {
+        text.push_str(&format!("{more} more messages cannot be decrypted.\n"));
     }
     if let Some(token) = &answer.next_token {
         text.push_str(&format!("There may be more: --token {token}\n"));
@@ -103,6 +114,7 @@ mod tests {
             ],
             next_token: Some("TOKEN".to_owned()),
             looked_at: 9,
+            unreadable: Vec::new(),
         };
         let long = "ü".repeat(60);
         let expected = format!(

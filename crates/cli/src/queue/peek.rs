@@ -98,6 +98,7 @@ fn gather(arguments: &PeekArguments) -> Result<MessagesPage, AskError> {
         let path = path(arguments, limit, gathered.next_token.as_deref());
         let page: MessagesPage = ask(&arguments.admin, &path)?;
         gathered.messages.extend(page.messages);
+        gathered.unreadable.extend(page.unreadable);
         gathered.looked_at += page.looked_at;
         gathered.next_token = page.next_token;
         let is_enough = gathered.messages.len() >= arguments.limit;

@@ -4,7 +4,8 @@
 //! [`plan`] says what goes where; here is when, one transfer after the other.
 //!
 //! A member whose wall clock is wrong gets no leadership, and gives away those that it has: something
-//! is amiss with that machine. It leads again where no other member can, and when its clock is right.
+//! is amiss with that machine. It leads again where no other member can, and when its clock is right. A
+//! member in standby gets no leadership either, because it does not replicate.
 
 mod steadiness;
 #[cfg(test)]
@@ -68,7 +69,9 @@ impl<L: Leaderships> Balancer<L> {
     fn members(&self) -> Vec<NodeId> {
         let members = plan::leaders(&self.roster.get());
         let wrong = self.clocks.wrong();
-        let right = members.iter().filter(|member| !wrong.contains(member));
+        let is_standby = |node: NodeId| self.view.report(node).is_some_and(|it| it.is_standby());
+        let right = members.iter();
+        let right = right.filter(|member| !wrong.contains(member) && !is_standby(**member));
         let right: Vec<_> = right.copied().collect();
         if right.is_empty() { members } else { right }
     }

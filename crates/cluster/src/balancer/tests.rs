@@ -137,6 +137,8 @@ async fn pass_reported(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u
                 refused: Vec::new(),
                 master_keys: Vec::new(),
                 encrypts: false,
+                encryption: Default::default(),
+                space: None,
             };
             let offset = ClockOffset {
                 offset_ms: 0,

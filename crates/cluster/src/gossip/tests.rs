@@ -46,6 +46,14 @@ impl ReportSource for Source {
         true
     }
 
+    fn encryption(&self) -> squorum_proto::cluster::EncryptionReport {
+        Default::default()
+    }
+
+    fn space(&self) -> Option<squorum_proto::cluster::SpaceReport> {
+        None
+    }
+
     fn groups(&self) -> Vec<GroupReport> {
         let digest = |index| DigestAt {
             index,

@@ -160,6 +160,8 @@ mod tests {
             refused: Vec::new(),
             master_keys: Vec::new(),
             encrypts: false,
+            encryption: Default::default(),
+            space: None,
         }))
     }
 

@@ -143,6 +143,8 @@ fn report(node: u64) -> NodeReport {
         refused: Vec::new(),
         master_keys: Vec::new(),
         encrypts: false,
+        encryption: Default::default(),
+        space: None,
     }
 }
 

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use squorum_proto::raft as wire;
 use tonic::{Status, Streaming};
 
-use super::registry::RunningGroup;
+use super::registry::{Registry, RunningGroup};
 use super::{messages, service};
 
 /// Until a stream that was opened says what it is for.
@@ -24,8 +24,9 @@ pub(super) async fn opening<T>(requests: &mut Streaming<T>) -> Result<T, Status>
 }
 
 /// Hands the requests to the group in order and answers each in the same order. Ends with the first
-/// refusal, and with the requests.
+/// refusal, with the requests, and when the group is paused.
 pub(super) fn serve(
+    registry: Arc<Registry>,
     group: &RunningGroup,
     requests: Streaming<wire::AppendRequest>,
 ) -> impl Stream<Item = Result<wire::AppendResponse, Status>> + Send + 'static {
@@ -34,6 +35,7 @@ pub(super) fn serve(
     let malformed = Arc::new(Mutex::new(None));
     let seen = Arc::clone(&malformed);
     let inputs = requests
+        .take_while(move |_| future::ready(registry.check_replicates(id).is_ok()))
         .map(move |request| match request.map(messages::to_append) {
             Ok(Ok(request)) => Some(request),
             Ok(Err(status)) => {

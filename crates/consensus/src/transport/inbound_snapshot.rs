@@ -13,8 +13,7 @@ use squorum_proto::raft as wire;
 use squorum_proto::raft::install_snapshot_request::Part;
 use tonic::{Status, Streaming};
 
-use super::registry::RunningGroup;
-use super::snapshot_figures::SnapshotFigures;
+use super::registry::{Registry, RunningGroup};
 use super::{inbound_append, messages, service};
 use crate::core_state::core_state;
 use crate::raft_types::{LogId, RaftVote};
@@ -35,17 +34,17 @@ pub(super) async fn opening(requests: &mut Requests) -> Result<wire::SnapshotOpe
 /// Receives and installs. Answers this node's vote, which is higher than the sender's if the sender
 /// does not lead any more.
 pub(super) async fn install(
+    registry: &Registry,
     group: &Arc<RunningGroup>,
     leader: RaftVote,
     requests: Requests,
-    figures: &SnapshotFigures,
 ) -> Result<RaftVote, Status> {
     let own = core_state(&group.raft, |state| *state.vote_ref()).await;
     let own = own.map_err(service::stopped)?;
     if own > leader {
         return Ok(own);
     }
-    let (snapshot, bytes) = receive(group, requests).await?;
+    let (snapshot, bytes) = receive(registry, group, requests).await?;
     let meta = snapshot.meta();
     if is_in_log(group, leader, meta.last_log_id).await? {
         return Ok(leader);
@@ -56,8 +55,8 @@ pub(super) async fn install(
     let answered = response.map_err(service::stopped)?.vote;
     // Else a higher vote came between.
     if answered == leader {
-        figures.installed.increment();
-        figures.installed_bytes.add(bytes);
+        registry.snapshots.installed.increment();
+        registry.snapshots.installed_bytes.add(bytes);
     }
     Ok(answered)
 }
@@ -87,6 +86,7 @@ async fn is_in_log(
 
 /// A whole snapshot, ready to be installed, and how many bytes it came in.
 async fn receive(
+    registry: &Registry,
     group: &Arc<RunningGroup>,
     mut requests: Requests,
 ) -> Result<(SnapshotData, u64), Status> {
@@ -103,6 +103,7 @@ async fn receive(
         if !group.is_newest_snapshot(number) {
             return Err(Status::aborted("a newer snapshot is coming"));
         }
+        registry.check_replicates(group.id)?;
         bytes += chunk.len() as u64;
         incoming.push(chunk).await;
     }

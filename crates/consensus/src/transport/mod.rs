@@ -43,6 +43,7 @@ mod snapshot_pace;
 
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers};
 use squorum_proto::raft::raft_server::RaftServer;
@@ -80,6 +81,13 @@ impl RaftTransport {
         RaftServer::new(RaftService::new(Arc::clone(&self.registry)))
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    /// Stops or resumes taking the entries and snapshots of shards. Paused replicas still vote and answer
+    /// heartbeats, and their leaders treat them like followers that are unreachable for replication.
+    pub fn pause_shards(&self, is_paused: bool) {
+        let flag = &self.registry.are_shards_paused;
+        flag.store(is_paused, Ordering::Relaxed);
     }
 
     /// Snapshots that were sent and installed so far.

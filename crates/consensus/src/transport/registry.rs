@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::Raft;
@@ -24,6 +24,8 @@ pub(crate) struct Registry {
     running: Mutex<Running>,
     pub(super) contacts: Contacts,
     pub(super) snapshots: SnapshotFigures,
+    /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
+    pub(super) are_shards_paused: AtomicBool,
 }
 
 #[derive(Default)]
@@ -104,6 +106,14 @@ impl Registry {
         let group_id = GroupId(group);
         let found = running.groups.get(&group_id).map(Arc::clone);
         found.ok_or_else(|| Status::unavailable(format!("group {group} does not run here")))
+    }
+
+    /// Fails while the group must not take entries or snapshots.
+    pub(super) fn check_replicates(&self, group: GroupId) -> Result<(), Status> {
+        match group != GroupId::META && self.are_shards_paused.load(Ordering::Relaxed) {
+            true => Err(Status::unavailable("the node's disk is full")),
+            false => Ok(()),
+        }
     }
 
     /// For the pulse: every group, or `None` if there is none and it shall end.

@@ -153,7 +153,8 @@ impl Raft for RaftService {
         let mut requests = request.into_inner();
         let opening = inbound_append::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
-        let responses = inbound_append::serve(&group, requests);
+        self.registry.check_replicates(group.id)?;
+        let responses = inbound_append::serve(Arc::clone(&self.registry), &group, requests);
         Ok(Response::new(responses.boxed()))
     }
 
@@ -205,8 +206,8 @@ impl Raft for RaftService {
         let opening = inbound_snapshot::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
         let leader = messages::to_vote(opening.vote)?;
-        let figures = &self.registry.snapshots;
-        let vote = inbound_snapshot::install(&group, leader, requests, figures).await?;
+        self.registry.check_replicates(group.id)?;
+        let vote = inbound_snapshot::install(&self.registry, &group, leader, requests).await?;
         let vote = Some(messages::vote(&vote));
         Ok(Response::new(wire::InstallSnapshotResponse { vote }))
     }

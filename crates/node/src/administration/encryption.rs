@@ -4,7 +4,7 @@ use squorum_cluster::{Finding, Severity};
 use squorum_peer::Encryption;
 use squorum_store::Store;
 
-use super::NodeKeys;
+use super::{NodeKeys, kms_findings};
 use crate::node::Node;
 
 /// A certificate that ends sooner should have been renewed.
@@ -28,6 +28,10 @@ pub fn certificate_finding(whose: &str, seconds_left: i64) -> Option<Finding> {
 impl<S: Store> Node<S> {
     pub(crate) fn encryption_findings(&self) -> Vec<Finding> {
         let mut findings = self.key_findings();
+        let members = self.inner.members.observed();
+        let alive = members.iter().filter(|member| member.is_alive);
+        let reports: Vec<_> = alive.filter_map(|it| it.report.as_deref()).collect();
+        findings.extend(kms_findings::findings(&reports, self.sealing().is_some()));
         findings.extend(self.unknown_key_findings());
         findings.extend(self.handshake_findings());
         findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {
@@ -48,7 +52,7 @@ impl<S: Store> Node<S> {
         let finding = |node: NodeKeys| Finding {
             severity: Severity::Warning,
             what: format!("node {} lacks the master key {master_key}", node.node),
-            why: "its clients are refused where something is to be sealed or opened".to_owned(),
+            why: "it is not ready, because it can neither encrypt nor decrypt".to_owned(),
             next_step: "put the key into its --master-key-file, or let it reach its --kms-endpoint"
                 .to_owned(),
         };

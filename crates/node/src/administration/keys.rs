@@ -80,7 +80,7 @@ impl<S: Store> Node<S> {
         self.gateway().rotate_account_key(account).await
     }
 
-    pub(super) fn sealing(&self) -> Option<Sealing> {
+    pub(crate) fn sealing(&self) -> Option<Sealing> {
         let sealing = self.gateway().get::<Sealing>(&RecordKey::sealing());
         sealing.ok().flatten().map(|record| record.value)
     }

@@ -8,7 +8,7 @@ use squorum_cluster::{DigestAt, Stamp, Stamper};
 use squorum_consensus::ReplicatedState;
 use squorum_proto::queue::Entry;
 use squorum_queue::{
-    Applied, CommandOutcome, Limits, PartitionStatus, Shard, read_appointment_statuses,
+    Applied, CommandOutcome, Discards, Limits, PartitionStatus, Shard, read_appointment_statuses,
     read_statuses,
 };
 use squorum_store::{Overlay, Store, StoreError};
@@ -123,7 +123,10 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             .map_err(|error| StoreError::Corruption(format!("log entry: {error}")))?;
         let wall_ahead_ms = self.shard.wall_ahead_ms();
         let Applied {
-            outcomes, statuses, ..
+            outcomes,
+            statuses,
+            discards,
+            ..
         } = self.shard.apply(txn, &entry, wants_outcome)?;
         if self.shard.wall_ahead_ms() != wall_ahead_ms {
             // What waits for the wall clock is due at another time.
@@ -131,6 +134,9 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             let waiting = waiting.into_iter();
             self.statuses
                 .extend(waiting.map(|(partition, status)| (partition, Some(status))));
+        }
+        if wants_outcome && discards != Discards::default() {
+            *self.figures.discards.lock() += discards;
         }
         self.statuses.extend(statuses);
         self.figures.commands_applied.add(outcomes.len() as u64);

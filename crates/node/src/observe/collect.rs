@@ -6,7 +6,8 @@ use squorum_consensus::Group;
 use squorum_store::Store;
 
 use super::observation::{
-    GroupObservation, LogObservation, Members, MessageTotals, Observation, ReplicaLag,
+    EncryptionObservation, GroupObservation, LogObservation, Members, MessageTotals, Observation,
+    ReplicaLag,
 };
 use crate::disk_budget::Budget;
 use crate::node::{Inner, Node};
@@ -32,7 +33,19 @@ impl<S: Store> Node<S> {
             commands: gateway.figures.commands(),
             admission: gateway.figures.admission(),
             messages: gateway.message_totals(),
+            discards: *gateway.figures.discards.lock(),
+            encryption: self.observe_encryption(),
             queues: gateway.queues_by_name(),
+        }
+    }
+
+    fn observe_encryption(&self) -> EncryptionObservation {
+        let report = self.gateway().encryption_report();
+        let unreadable = report.unreadable.into_iter();
+        EncryptionObservation {
+            is_pending: report.is_configured && self.sealing().is_none(),
+            is_kms_failing: !report.kms_failure.is_empty(),
+            unreadable: unreadable.map(|it| (it.queue_arn, it.count)).collect(),
         }
     }
 }
@@ -70,6 +83,7 @@ impl<S: Store> Inner<S> {
         LogObservation {
             space,
             room_bytes: budget.map_or(0, |budget| budget.room_bytes),
+            is_standby: self.gateway.disks.standby.is_on(),
             disk_bytes: health.retained_bytes,
             segments: health.segments,
             written_bytes: health.written_bytes,

@@ -8,6 +8,6 @@ mod observation;
 mod queues;
 
 pub use self::observation::{
-    GroupObservation, LogObservation, Members, MessageTotals, NamedQueue, Observation,
-    QueuesByName, ReplicaLag,
+    EncryptionObservation, GroupObservation, LogObservation, Members, MessageTotals, NamedQueue,
+    Observation, QueuesByName, ReplicaLag,
 };

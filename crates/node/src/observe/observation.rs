@@ -5,6 +5,7 @@ use std::time::Duration;
 use squorum_consensus::SnapshotCounts;
 use squorum_log::Space;
 use squorum_meta::QueueKey;
+use squorum_queue::Discards;
 use squorum_types::NodeId;
 use squorum_types::measure::DurationCounts;
 
@@ -30,7 +31,18 @@ pub struct Observation {
     pub commands: CommandCounts,
     pub admission: AdmissionObservation,
     pub messages: MessageTotals,
+    pub discards: Discards,
+    pub encryption: EncryptionObservation,
     pub queues: QueuesByName,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct EncryptionObservation {
+    /// The node has keys, but the cluster does not encrypt yet.
+    pub is_pending: bool,
+    pub is_kms_failing: bool,
+    /// The ARNs of queues, each with its number of messages that this node cannot decrypt.
+    pub unreadable: Vec<(String, u64)>,
 }
 
 /// What deserves a name of its own, so that an observation is bounded however many queues there are.
@@ -89,6 +101,8 @@ pub struct LogObservation {
     pub space: Option<Space>,
     /// What messages may still take of it.
     pub room_bytes: u64,
+    /// Other files have filled the disk, and the node has stopped replicating shards.
+    pub is_standby: bool,
     /// Held by segments that are not freed yet.
     pub disk_bytes: u64,
     pub segments: u64,

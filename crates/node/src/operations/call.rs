@@ -69,7 +69,7 @@ impl<S: Store> Gateway<S> {
         found.ok_or(ServiceError::QueueDoesNotExist)
     }
 
-    pub(super) fn shard_of(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
+    pub(crate) fn shard_of(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
         let shard = partition.shard(self.cluster.shard_count);
         self.shards
             .get(usize::from(shard.0))

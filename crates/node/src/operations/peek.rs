@@ -1,21 +1,22 @@
 //! Looks at the messages of a queue without receiving them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use squorum_meta::QueueKey;
 use squorum_queue::{PeekBounds, Peeked, PeekedRow, peek};
 use squorum_store::Store;
 use squorum_types::service::{
-    MessageState, PeekPage, PeekPosition, PeekedMessage, QueueInfo, ServiceError,
+    MessageState, PeekPage, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
 };
-use squorum_types::{AccountId, NodeId, PartitionId, QueueName, Region};
+use squorum_types::{AccountId, NodeId, QueueName, Region};
 use tokio::time::{Instant, timeout_at};
 
 use super::leading::leads;
 use super::send::sequence_number;
-use crate::error::{internal, unavailable};
+use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::operations::sealing::OpenError;
+use crate::operations::sealing::{OpenError, label_of};
 use crate::proposals::{HOLD, PeekQuestion};
 use crate::routing;
 
@@ -23,6 +24,8 @@ use crate::routing;
 /// message between nodes.
 const ROWS_MAX: usize = 2_000;
 const BYTES_MAX: usize = 2 << 20;
+/// The time that one page waits for the KMS.
+const KMS_WAIT: Duration = Duration::from_secs(2);
 /// The reason given while other looks take all the room that there is for looks.
 pub(crate) const NO_ROOM: &str = "too many others look at messages";
 
@@ -56,6 +59,9 @@ impl<S: Store> Gateway<S> {
         position: PeekPosition,
         count_max: usize,
     ) -> Result<PeekPage, ServiceError> {
+        if self.missing_master_key().is_some() {
+            return Err(unavailable("this node lacks the master key that is in use"));
+        }
         let mut partitions = routing::partitions(queue).skip(position.partition.into());
         let Some(partition) = partitions.next() else {
             return Ok(PeekPage::default());
@@ -78,11 +84,26 @@ impl<S: Store> Gateway<S> {
             }),
         };
         let mut messages = Vec::with_capacity(peeked.messages.len());
+        let mut unreadable = Vec::new();
+        let kms_deadline = Instant::now() + KMS_WAIT;
         for row in peeked.messages {
-            messages.push(self.peeked_message(queue, partition, row).await?);
+            let position = PeekPosition {
+                partition: partition.index,
+                place: Some(row.place),
+            };
+            let message = self.peeked_message(queue, position, &row, kms_deadline);
+            match message.await {
+                Ok(message) => messages.push(message),
+                Err(error) => unreadable.push(UnreadableMessage {
+                    id: label_of(&row.message).map(|(id, _)| id),
+                    position,
+                    reason: error.to_string(),
+                }),
+            }
         }
         Ok(PeekPage {
             messages,
+            unreadable,
             next,
             looked_at: peeked.rows,
         })
@@ -144,21 +165,15 @@ impl<S: Store> Gateway<S> {
     async fn peeked_message(
         &self,
         queue: &QueueInfo,
-        partition: PartitionId,
-        row: PeekedRow,
-    ) -> Result<PeekedMessage, ServiceError> {
+        position: PeekPosition,
+        row: &PeekedRow,
+        kms_deadline: Instant,
+    ) -> Result<PeekedMessage, OpenError> {
         let fifo = queue.attributes.is_fifo();
-        let envelope = self.open(queue, &row.message).await;
-        let envelope = envelope.map_err(|error| match error {
-            OpenError::Closed(error) => error,
-            damage => internal(&damage.to_string()),
-        })?;
+        let envelope = self.open(queue, &row.message, kms_deadline).await?;
         Ok(PeekedMessage {
             id: envelope.id,
-            position: PeekPosition {
-                partition: partition.index,
-                place: Some(row.place),
-            },
+            position,
             body: envelope.body,
             body_md5: envelope.body_md5,
             attributes: envelope.attributes,

@@ -25,11 +25,14 @@ impl<S: Store> Topics for Gateway<S> {
 
     async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
         let queue = self.meta.find_locally(&QueueKey::from(queue))?;
-        let queue = queue.ok_or(ServiceError::QueueDoesNotExist)?;
-        if self.service_key_of(&queue).is_some() {
-            Box::pin(self.sealing_key(&queue)).await?;
+        queue.ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
+        if self.service_key_of(queue).is_some() {
+            Box::pin(self.sealing_key(queue)).await?;
         }
-        Ok(queue)
+        Ok(())
     }
 
     async fn publish(

@@ -6,14 +6,15 @@ use std::time::Duration;
 use squorum_cluster::{ClusterRecord, Introducer, RosterWatch, Stage};
 use squorum_consensus::{Group, InitializeError};
 use squorum_log::Log;
-use squorum_meta::command::{ChangeIdentities, Found, FoundOutcome};
+use squorum_meta::command::{Found, FoundOutcome};
 use squorum_meta::{Cluster, ClusterSettings, Command, FeatureLevel, MemberState, Outcome};
 use squorum_store::Store;
-use squorum_types::{Entropy, NodeId, ReceiptHandleKey, ShardId};
+use squorum_types::{NodeId, ReceiptHandleKey, ShardId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::first_records::FirstRecords;
 use crate::error::NodeError;
 use crate::groups::GroupParts;
 use crate::options::NodeOptions;
@@ -129,12 +130,11 @@ pub(super) async fn found_meta<S: Store>(
     meta: &MetaHandle<S>,
     record: &ClusterRecord,
     roster: &RosterWatch,
-    entropy: &dyn Entropy,
-    identities: Option<&ChangeIdentities>,
+    first_records: &FirstRecords<'_>,
 ) -> Result<Cluster, NodeError> {
     let mut key = [0; 32];
-    entropy.fill(&mut key);
-    let found = Command::Found(Found {
+    first_records.entropy.fill(&mut key);
+    let mut found = Found {
         cluster_id: record.cluster_id,
         shard_count: record.shard_count,
         receipt_handle_key: ReceiptHandleKey(key),
@@ -142,8 +142,8 @@ pub(super) async fn found_meta<S: Store>(
         settings: ClusterSettings::default(),
         feature_level: FeatureLevel::at(record.feature_level),
         members: record.members.clone(),
-        identities: identities.cloned().map(Box::new),
-    });
+        identities: None,
+    };
     loop {
         if let Some(cluster) = meta.cluster()?.filter(|_| roster.get().version > 0) {
             return Ok(cluster);
@@ -153,7 +153,13 @@ pub(super) async fn found_meta<S: Store>(
             tokio::time::sleep(RETRY_PAUSE).await;
             continue;
         }
-        match meta.propose(&found).await {
+        if meta.cluster()?.is_none() {
+            let Ok(records) = Box::pin(first_records.make()).await else {
+                continue;
+            };
+            found.identities = records.map(Box::new);
+        }
+        match meta.propose(&Command::Found(found.clone())).await {
             Ok(Outcome::Found(FoundOutcome::Founded(_))) => {}
             Ok(other) => {
                 return Err(NodeError::MetaNotFounded {

@@ -84,6 +84,7 @@ impl<S: Store> Keepers<'_, S> {
             meta: meta.clone(),
             shards: shards.to_vec(),
             figures: Arc::clone(&self.parts.figures),
+            gateway: self.started.clone(),
         };
         tasks.spawn(checkpointer.run(shutdown.clone()));
         let watchdog = Watchdog {
@@ -91,6 +92,7 @@ impl<S: Store> Keepers<'_, S> {
             meta: meta.clone(),
             shards: Arc::clone(shards),
             view: self.members.view.clone(),
+            gateway: self.started.clone(),
             on_fatal: self.on_fatal,
         };
         tasks.spawn(watchdog.run(shutdown.clone()));
@@ -111,10 +113,8 @@ impl<S: Store> Keepers<'_, S> {
             view: self.members.view.clone(),
         };
         tasks.spawn(resealer.run(shutdown.clone()));
-        if self.options.key_service.is_some() {
-            let gateway = self.started.clone();
-            tasks.spawn(ServiceKeys { gateway }.run(shutdown.clone()));
-        }
+        let gateway = self.started.clone();
+        tasks.spawn(ServiceKeys { gateway }.run(shutdown.clone()));
         if let Some(encryption) = &self.options.encryption {
             let encrypter = Encrypter {
                 encryption: encryption.clone(),

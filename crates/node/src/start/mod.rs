@@ -1,6 +1,7 @@
 //! How a node starts: it comes to its cluster, starts its groups, and serves other nodes meanwhile.
 
 mod cluster;
+mod first_records;
 mod groups;
 mod keepers;
 mod reports;
@@ -20,6 +21,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use self::cluster::Joined;
+use self::first_records::FirstRecords;
 use self::groups::{Groups, found_meta, is_founder, note_started, start_groups};
 use self::keepers::Keepers;
 use crate::error::NodeError;
@@ -42,19 +44,23 @@ impl<S: Store> Node<S> {
         progress: watch::Sender<Option<String>>,
     ) -> Result<Node<S>, NodeError> {
         let mut starting = Starting::serve(options, parts)?;
-        let joined = starting.join(progress).await?;
+        starting.keep_disk();
+        let joined = starting.join(progress.clone()).await?;
         let parts = starting.group_parts(&joined);
         let groups = starting.start_groups(&parts, &joined).await?;
         let roster = joined.roster.watch();
         let founded = async {
             let record = &joined.record;
-            let keys = starting
-                .options
-                .founding_keys
-                .as_ref()
-                .map(|keys| &keys.change);
-            let cluster =
-                found_meta(&groups.meta, record, &roster, &*starting.entropy, keys).await?;
+            let first_records = FirstRecords {
+                options: &starting.options,
+                record,
+                view: &joined.view,
+                clock: &*starting.clock,
+                entropy: &*starting.entropy,
+                progress: &progress,
+            };
+            let cluster = found_meta(&groups.meta, record, &roster, &first_records).await?;
+            progress.send_replace(None);
             if is_founder(record, parts.node) {
                 found_shards(&groups.shards, record.feature_level).await;
             }
@@ -149,7 +155,9 @@ impl<S: Store> Starting<S> {
             view: parts.view.clone(),
             reporter: self.reporter,
         };
+        let (ring, service) = (options.master_keys.clone(), options.key_service.clone());
         let gateway = Arc::new(Gateway {
+            sealer: Sealer::new(ring, service, cluster.id),
             cluster,
             roster: members.roster.clone(),
             view: members.view.clone(),
@@ -160,7 +168,6 @@ impl<S: Store> Starting<S> {
             figures: Arc::clone(&parts.figures),
             traffic: Arc::default(),
             refusals: Arc::default(),
-            sealer: Sealer::new(options.master_keys.clone(), options.key_service.clone()),
             disks: DiskRoom::new(
                 parts.store.clone(),
                 self.log.clone(),

@@ -7,6 +7,7 @@ use squorum_cluster::{Disk, DiskSpace, GroupReport, Introducer, Refused, ReportS
 use squorum_consensus::Group;
 use squorum_log::LogId;
 use squorum_peer::Encryption;
+use squorum_proto::cluster::{EncryptionReport, SpaceReport};
 use squorum_sealing::MasterKeyRing;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
@@ -73,7 +74,8 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn state_failure(&self) -> Option<String> {
         let failure = self.started.get()?.store.failure()?;
-        Some(failure.to_string())
+        // A full disk has findings of its own, and the store recovers from it.
+        (!failure.is_no_space()).then(|| failure.to_string())
     }
 
     fn refused(&self) -> Vec<Refused> {
@@ -84,6 +86,20 @@ impl<S: Store> ReportSource for Reports<S> {
         let file = self.master_keys.as_ref();
         file.map(|file| file.keys().names().map(str::to_owned).collect())
             .unwrap_or_default()
+    }
+
+    fn encryption(&self) -> EncryptionReport {
+        match self.started.get() {
+            Some(gateway) => gateway.encryption_report(),
+            None => EncryptionReport {
+                is_configured: self.master_keys.is_some(),
+                ..EncryptionReport::default()
+            },
+        }
+    }
+
+    fn space(&self) -> Option<SpaceReport> {
+        self.started.get()?.disks.standby.report()
     }
 
     fn encrypts(&self) -> bool {

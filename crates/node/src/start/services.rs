@@ -18,6 +18,7 @@ use crate::error::NodeError;
 use crate::node::NodeParts;
 use crate::operations::{LeaderService, Started};
 use crate::options::NodeOptions;
+use crate::workers::DiskKeeper;
 
 impl<S: Store> Starting<S> {
     /// Begins to answer other nodes.
@@ -93,6 +94,21 @@ impl<S: Store> Starting<S> {
             stop,
             shutdown,
         })
+    }
+
+    pub(super) fn keep_disk(&mut self) {
+        let Some(data_directory) = self.options.data_directory.clone() else {
+            return;
+        };
+        let keeper = DiskKeeper {
+            data_directory,
+            log: self.log.clone(),
+            store: self.store.clone(),
+            transport: Arc::clone(&self.transport),
+            introducer: self.introducer.clone(),
+            gateway: self.started.clone(),
+        };
+        self.tasks.spawn(keeper.run(self.shutdown.clone()));
     }
 }
 

@@ -56,6 +56,8 @@ fn successor<O: Send + 'static>(group: &Group<O>, view: &ClusterView) -> Option<
     let others = replicas
         .filter(|replica| replica.node != group.node() && members.voters.contains(&replica.node));
     let there = others.filter(|replica| view.is_alive(replica.node));
+    let there =
+        there.filter(|replica| !view.report(replica.node).is_some_and(|it| it.is_standby()));
     let candidates = there.map(|replica| Candidate {
         node: replica.node,
         matched_index: replica.matched_index.unwrap_or(0),

@@ -1,116 +1,262 @@
+//! Maintains the master keys that the KMS wraps.
+//!
+//! Every node unwraps the cluster's master keys, and checks periodically that it still could after a
+//! restart. Meta's leader adds a master key whenever `--kms-key` refers to another KMS key than before;
+//! the [`Resealer`](super::Resealer) then re-wraps the stored secrets with it.
+
 use std::time::Duration;
 
 use squorum_cluster::stopped;
 use squorum_identities::{Change, Identities, IdentityError, Record, RecordKey};
-use squorum_kms::KmsError;
+use squorum_kms::{GeneratedKey, KmsError};
 use squorum_proto::identity::{Sealing, ServiceKey, ServiceKeys as KeyRecords};
 use squorum_sealing::MasterKeyRing;
 use squorum_store::Store;
+use squorum_types::{QueueId, Timestamp};
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use crate::operations::sealing::KeyService;
 use crate::operations::{Gateway, Started};
+use crate::routing;
 
-/// Between two looks at what there is to open; also how often a service is asked that does not answer.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Master keys of a cluster, at most.
+const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
+/// The interval of the checks that call the KMS while nothing is known to be wrong.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(1);
 const KEYS_MAX: usize = 64;
 
-/// Gets the master keys of the cluster from the service that has sealed them, and has it make one if there is none by the
-/// key that this node names.
 pub(crate) struct ServiceKeys<S> {
     pub(crate) gateway: Started<S>,
 }
 
+#[derive(Default)]
+struct Schedule {
+    key_checked_at: Option<Instant>,
+    alias_checked_at: Option<Instant>,
+    rounds: usize,
+}
+
+fn is_due(checked_at: Option<Instant>) -> bool {
+    checked_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL)
+}
+
 impl<S: Store> ServiceKeys<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut told = String::new();
-        let look = async {
+        let maintain = async {
+            let mut schedule = Schedule::default();
             loop {
-                sleep(INTERVAL).await;
-                let result = self.round().await;
-                let reason = result.err().unwrap_or_default();
-                if reason != told && !reason.is_empty() {
-                    tracing::warn!(reason, "the master key cannot be had");
-                }
-                told = reason;
+                let pause = match self.gateway.get() {
+                    Some(gateway) => {
+                        round(&gateway, &mut schedule).await;
+                        INTERVAL
+                    }
+                    None => STARTUP_INTERVAL,
+                };
+                sleep(pause).await;
             }
         };
         tokio::select! {
-            () = look => {}
+            () = maintain => {}
             () = stopped(&mut shutdown) => {}
         }
     }
+}
 
-    async fn round(&self) -> Result<(), String> {
-        let Some(gateway) = self.gateway.get() else {
-            return Ok(());
+async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
+    if let Some((service, ring)) = gateway.sealer.service_and_ring() {
+        let keys = MasterKeys {
+            gateway,
+            service,
+            ring,
+            cluster: gateway.cluster.id.to_string(),
         };
-        let Some((service, ring)) = gateway.sealer.service_and_ring() else {
-            return Ok(());
-        };
-        let known = gateway.get::<KeyRecords>(&RecordKey::service_keys());
+        let failure = keys.maintain(schedule).await.err();
+        let known = &mut gateway.sealer.kms_state.lock().failure;
+        match (&*known, &failure) {
+            (None, Some(reason)) => tracing::warn!(reason, "this node cannot use its KMS"),
+            (Some(_), None) => tracing::info!("this node can use its KMS again"),
+            _ => {}
+        }
+        *known = failure;
+    }
+    schedule.rounds = schedule.rounds.wrapping_add(1);
+    retry_unreadable(gateway, schedule.rounds).await;
+}
+
+/// Tries one unavailable data key in turn, so that its finding ends even if no consumer uses this node.
+async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, turn: usize) {
+    let data_keys = &gateway.sealer.data_keys;
+    let names = data_keys
+        .unreadable
+        .prune(|queue| has_messages(gateway, queue));
+    if !names.is_empty() {
+        let deadline = Instant::now() + RETRY_TIMEOUT;
+        let name = &names[turn % names.len()];
+        let _ = data_keys.get(name, Duration::ZERO, deadline).await;
+    }
+}
+
+fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
+    let Ok(Some(queue)) = gateway.meta.live_queue(queue) else {
+        return false;
+    };
+    routing::partitions(&queue).any(|partition| {
+        gateway.shard_of(partition).is_ok_and(|shard| {
+            let status = shard.board.status(partition);
+            status.visible + status.in_flight + status.delayed > 0
+        })
+    })
+}
+
+/// Returns the record of a cluster's `number`th master key.
+pub(crate) fn service_key(
+    number: usize,
+    service: &KeyService,
+    generated: &GeneratedKey,
+    now: Timestamp,
+) -> ServiceKey {
+    ServiceKey {
+        id: format!("kms-{number}"),
+        sealed_by: service.key_id.clone(),
+        sealed: generated.wrapped.clone().into(),
+        created_at_ms: now.0,
+    }
+}
+
+struct MasterKeys<'a, S> {
+    gateway: &'a Gateway<S>,
+    service: &'a KeyService,
+    ring: &'a MasterKeyRing,
+    cluster: String,
+}
+
+impl<S: Store> MasterKeys<'_, S> {
+    async fn maintain(&self, schedule: &mut Schedule) -> Result<(), String> {
+        let known = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
         let known = known.map_err(|error| error.to_string())?;
         let known = known.unwrap_or_else(|| Record::new(KeyRecords::default()));
-        open(&gateway, service, ring, &known.value.keys).await?;
-        let mut keys = known.value.keys.iter();
-        let is_there = keys.any(|key| key.sealed_by == service.key_id);
-        let leads = gateway.meta.group.can_serve_locally();
-        match is_there || !leads || known.value.keys.len() >= KEYS_MAX {
-            true => Ok(()),
-            false => add(&gateway, service, known).await,
+        let keys = &known.value.keys;
+        let mut checked = Ok(());
+        if let Some(newest) = keys.last() {
+            let is_failing = self.gateway.kms_failure().is_some();
+            if !self.ring.has(&newest.id) {
+                let loaded = self.load_missing(keys).await;
+                loaded.map_err(|error| error.to_string())?;
+                schedule.key_checked_at = Some(Instant::now());
+            } else if is_failing || is_due(schedule.key_checked_at) {
+                checked = self.load(newest).await.map_err(|error| error.to_string());
+                schedule.key_checked_at = Some(Instant::now());
+            }
         }
-    }
-}
-
-/// Opens the keys in their order, as the last one seals. The service may have retired those that seal nothing.
-async fn open<S: Store>(
-    gateway: &Gateway<S>,
-    service: &KeyService,
-    ring: &MasterKeyRing,
-    keys: &[ServiceKey],
-) -> Result<(), String> {
-    let cluster = gateway.cluster.id.to_string();
-    let last_opened = keys.iter().rposition(|key| ring.has(&key.id));
-    let closed = &keys[last_opened.map_or(0, |index| index + 1)..];
-    for key in closed {
-        match service.kms.open(&key.sealed, &cluster).await {
-            Ok(opened) => ring.add(&key.id, &opened),
-            Err(KmsError::Refused(_))
-                if closed.last() != Some(key) && is_in_use(gateway, key) == Ok(false) => {}
-            Err(error) => return Err(error.to_string()),
+        // Rotation must also run after a failed check: it is what rescues a cluster whose old KMS key was
+        // disabled too early.
+        if self.gateway.meta.group.can_serve_locally() {
+            self.rotate(known, schedule).await?;
         }
+        checked
     }
-    Ok(())
-}
 
-/// Whether the key seals new records, or has sealed one that is still there.
-fn is_in_use<S: Store>(gateway: &Gateway<S>, key: &ServiceKey) -> Result<bool, IdentityError> {
-    let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
-    let current = sealing.map(|sealing| sealing.value.master_key);
-    let secrets = gateway.secrets_by_key()?;
-    let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
-    Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
-}
+    /// Unwraps the keys in order, because the last one in the ring encrypts. The KMS may have retired
+    /// the keys that are no longer in use.
+    async fn load_missing(&self, keys: &[ServiceKey]) -> Result<(), KmsError> {
+        let last_loaded = keys.iter().rposition(|key| self.ring.has(&key.id));
+        let missing = &keys[last_loaded.map_or(0, |index| index + 1)..];
+        for key in missing {
+            match self.load(key).await {
+                Err(_) if missing.last() != Some(key) && self.is_in_use(key) == Ok(false) => {}
+                loaded => loaded?,
+            }
+        }
+        Ok(())
+    }
 
-async fn add<S: Store>(
-    gateway: &Gateway<S>,
-    service: &KeyService,
-    mut known: Record<KeyRecords>,
-) -> Result<(), String> {
-    let cluster = gateway.cluster.id.to_string();
-    let generated = service.kms.generate(&service.key_id, &cluster).await;
-    let generated = generated.map_err(|error| error.to_string())?;
-    known.value.keys.push(ServiceKey {
-        id: format!("kms-{}", known.value.keys.len() + 1),
-        sealed_by: service.key_id.clone(),
-        sealed: generated.sealed.into(),
-        created_at_ms: gateway.meta.wall().0,
-    });
-    let change = Change::default().put(&RecordKey::service_keys(), &known);
-    gateway
-        .change(change)
-        .await
-        .map_err(|error| error.to_string())
+    async fn load(&self, key: &ServiceKey) -> Result<(), KmsError> {
+        let decrypted = self.service.kms.decrypt(&key.sealed, &self.cluster).await?;
+        if let Some(arn) = decrypted.kms_key_arn {
+            let arns = &mut self.gateway.sealer.kms_state.lock().arns;
+            arns.insert(key.id.clone(), arn);
+        }
+        self.ring.add(&key.id, &decrypted.key);
+        Ok(())
+    }
+
+    /// Returns true if the key encrypts new records, or has encrypted one that still exists.
+    fn is_in_use(&self, key: &ServiceKey) -> Result<bool, IdentityError> {
+        let sealing = self.gateway.get::<Sealing>(&RecordKey::sealing())?;
+        let current = sealing.map(|sealing| sealing.value.master_key);
+        let secrets = self.gateway.secrets_by_key()?;
+        let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
+        Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
+    }
+
+    /// Adds a master key if the newest one is not wrapped by the KMS key that `--kms-key` refers to.
+    async fn rotate(
+        &self,
+        known: Record<KeyRecords>,
+        schedule: &mut Schedule,
+    ) -> Result<(), String> {
+        let (keys, key_id) = (&known.value.keys, &self.service.key_id);
+        let Some(newest) = keys.last().filter(|key| key.sealed_by == *key_id) else {
+            // During a rolling change of --kms-key, nodes with the earlier value must not switch back.
+            let was_used = keys.iter().any(|key| key.sealed_by == *key_id);
+            if was_used && !self.all_members_use(key_id) {
+                return Ok(());
+            }
+            return self.add(known, &self.generate().await?).await;
+        };
+        if !key_id.contains("alias/") || !is_due(schedule.alias_checked_at) {
+            return Ok(());
+        }
+        // Generating a key reveals the alias's target without needing the DescribeKey permission.
+        let generated = self.generate().await?;
+        let arns = self.gateway.sealer.kms_state.lock().arns.clone();
+        if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)
+            && old != new
+        {
+            tracing::info!(
+                alias = key_id,
+                old,
+                new,
+                "the KMS alias refers to a new key"
+            );
+            self.add(known, &generated).await?;
+        }
+        schedule.alias_checked_at = Some(Instant::now());
+        Ok(())
+    }
+
+    fn all_members_use(&self, key_id: &str) -> bool {
+        let (view, members) = (&self.gateway.view, self.gateway.roster.get());
+        let mut others = members.active().filter(|node| *node != view.node());
+        others.all(|node| {
+            let report = view.report(node);
+            report.is_some_and(|report| report.encryption.kms_key == key_id)
+        })
+    }
+
+    async fn generate(&self) -> Result<GeneratedKey, String> {
+        let KeyService { kms, key_id } = self.service;
+        let generated = kms.generate(key_id, &self.cluster).await;
+        generated.map_err(|error| error.to_string())
+    }
+
+    async fn add(
+        &self,
+        mut known: Record<KeyRecords>,
+        generated: &GeneratedKey,
+    ) -> Result<(), String> {
+        let keys = &mut known.value.keys;
+        if keys.len() >= KEYS_MAX {
+            return Err(format!(
+                "the master key cannot be replaced more than {KEYS_MAX} times"
+            ));
+        }
+        let now = self.gateway.meta.wall();
+        keys.push(service_key(keys.len() + 1, self.service, generated, now));
+        let change = Change::default().put(&RecordKey::service_keys(), &known);
+        let changed = self.gateway.change(change).await;
+        changed.map_err(|error| format!("the new master key cannot be stored: {error}"))
+    }
 }

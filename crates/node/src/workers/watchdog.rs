@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::hand_over::hand_over_all;
+use crate::operations::Started;
 use crate::proposals::{MetaHandle, ShardHandle};
 
 /// A batch of the log that takes longer to write and sync makes the node give up its readiness and its
@@ -33,6 +34,7 @@ pub(crate) struct Watchdog<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
     pub(crate) view: ClusterView,
+    pub(crate) gateway: Started<S>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
@@ -55,6 +57,13 @@ impl<S: Store> Watchdog<S> {
                 self.give_way(&mut shutdown).await;
                 continue;
             }
+            if self
+                .gateway
+                .get()
+                .is_some_and(|it| it.disks.standby.is_on())
+            {
+                self.give_way(&mut shutdown).await;
+            }
             match sync_in_progress {
                 Some(time) if time > SYNC_HUNG => {
                     (self.on_fatal)(format!(
@@ -74,7 +83,7 @@ impl<S: Store> Watchdog<S> {
         if !leads_meta && !self.shards.iter().any(|shard| leads(&shard.group)) {
             return;
         }
-        tracing::warn!("the disk does not answer: leaderships are handed over");
+        tracing::warn!("the disk is full or does not respond: handing over leaderships");
         tokio::select! {
             () = hand_over_all(&self.meta, &self.shards, &self.view) => {}
             () = stopped(shutdown) => {}

@@ -53,6 +53,15 @@ impl Fault {
     }
 }
 
+/// Returns true if opening failed only because the disk is full.
+pub(super) fn is_no_space(error: &anyhow::Error) -> bool {
+    error.chain().any(|cause| {
+        let kind = cause.downcast_ref::<io::Error>().map(io::Error::kind);
+        kind == Some(io::ErrorKind::StorageFull)
+            || (cause.downcast_ref::<StoreError>()).is_some_and(StoreError::is_no_space)
+    })
+}
+
 /// What to do after so many attempts that failed.
 pub(super) fn next(fault: Option<Fault>, attempts: u32) -> Next {
     match fault {

@@ -9,16 +9,19 @@ mod parts;
 mod recent_writes;
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use squorum_node::OtherMembers;
+use squorum_node::{Ballast, OtherMembers};
 use squorum_peer::Dialer;
 use squorum_types::Entropy;
 use tokio::sync::watch;
 
-use self::fault::{Fault, Next, next, pause};
+use self::fault::{Fault, Next, is_no_space, next, pause};
 pub(crate) use self::parts::{Opened, StateStore};
 use crate::configuration::Configuration;
 use crate::data_directory::DataDirectory;
+
+const SPACE_RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// Must run in the runtime that shall carry connections. Dropping it half-way is as good as a crash.
 pub(crate) async fn open(
@@ -35,6 +38,10 @@ pub(crate) async fn open(
             Ok(opened) => return Ok(opened),
             Err(error) => error,
         };
+        if is_no_space(&error) {
+            make_space(configuration, &error, progress).await;
+            continue;
+        }
         attempts += 1;
         let answer = match (
             next(Fault::of(&error), attempts),
@@ -56,6 +63,23 @@ pub(crate) async fn open(
         progress.send_replace(Some(words));
         tokio::time::sleep(pause(attempts)).await;
     }
+}
+
+/// Releases one ballast file or, if none is left, pauses so that an operator can free space.
+async fn make_space(
+    configuration: &Configuration,
+    error: &anyhow::Error,
+    progress: &watch::Sender<Option<String>>,
+) {
+    if Ballast::of(&configuration.data_dir).release(1) > 0 {
+        return;
+    }
+    let reason =
+        format!("the disk is full, and the node starts as soon as there is space: {error:#}");
+    if progress.send_replace(Some(reason.clone())).is_none() {
+        tracing::warn!("{reason}");
+    }
+    tokio::time::sleep(SPACE_RETRY_PAUSE).await;
 }
 
 /// `None`: there are none, or this node cannot say who it is.

@@ -53,12 +53,22 @@ pub(super) fn open(
         }
         (opened, _) => opened?,
     };
+    let files =
+        (directory.clean_scratch()).and_then(|scratch| Ok((scratch, directory.node_id(entropy)?)));
+    let (scratch, node) = match files {
+        Ok(files) => files,
+        Err(error) => {
+            // The next attempt needs the log's lock.
+            log.close()?;
+            return Err(error);
+        }
+    };
     let spill_bytes = RecentWrites::within(configuration.memtable_bytes).spill_bytes;
     Ok(Opened {
         log,
         store: Buffered::new(store, spill_bytes, SpillOn::OwnThread),
-        scratch: directory.clean_scratch()?,
-        node: directory.node_id(entropy)?,
+        scratch,
+        node,
         replaces,
         start: count_start(directory.path(), entropy),
     })

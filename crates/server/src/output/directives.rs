@@ -8,16 +8,17 @@ use tracing::level_filters::LevelFilter;
 use super::former_targets::new_names;
 
 /// Where nothing is asked for, or nothing that can be understood.
-pub(super) const DEFAULT: &str =
-    "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off";
+pub(super) const DEFAULT: &str = "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
 
 /// Parts that are quieter than the rest even at `info`: openraft warns of every heartbeat that does not
 /// arrive, where the gossip says once that a member is not heard, and calls it an error when a new leader
-/// interrupts a change of members, which is tried again.
-const QUIETER: [(&str, LevelFilter); 3] = [
+/// interrupts a change of members, which is tried again. The AWS SDK logs every credential lookup and
+/// retry, whose outcome Squorum reports once.
+const QUIETER: [(&str, LevelFilter); 4] = [
     ("openraft", LevelFilter::ERROR),
     ("openraft::core::heartbeat", LevelFilter::OFF),
     ("openraft::raft::api::management", LevelFilter::OFF),
+    ("aws_", LevelFilter::OFF),
 ];
 
 /// The directives for `tracing` that `given` stands for.
@@ -84,8 +85,7 @@ mod tests {
 
     #[test]
     fn a_level_is_for_squorum_and_others_are_heard_where_they_are_named() {
-        let quiet =
-            "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off";
+        let quiet = "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
         for (given, expected) in [
             ("", DEFAULT.to_owned()),
             ("debug", format!("info,squorum=debug,{quiet}")),
@@ -105,11 +105,11 @@ mod tests {
             ),
             (
                 "debug,openraft=debug",
-                "info,squorum=debug,openraft=debug".to_owned(),
+                "info,squorum=debug,aws_=off,openraft=debug".to_owned(),
             ),
             (
                 "info,openraft::core=info",
-                "info,squorum=info,openraft=error,openraft::raft::api::management=off,openraft::core=info"
+                "info,squorum=info,openraft=error,openraft::raft::api::management=off,aws_=off,openraft::core=info"
                     .to_owned(),
             ),
             // What the first release did with these, too: nothing else is heard.

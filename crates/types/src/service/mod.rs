@@ -12,7 +12,7 @@ mod request;
 pub use delivery::{Delivery, PendingReceive, ReceivedMessage};
 pub use error::{KeyRefusal, MessageError, ServiceError};
 pub use move_task::{MoveFailure, MoveStatus, MoveTask, StartMove};
-pub use peek::{MessageState, PeekPage, PeekPlace, PeekPosition, PeekedMessage};
+pub use peek::{MessageState, PeekPage, PeekPlace, PeekPosition, PeekedMessage, UnreadableMessage};
 pub use queue::{QueueCounters, QueueDescription, QueueInfo};
 pub use request::{
     ChangeVisibilityEntry, CreateQueue, Effect, ListQueues, Page, QueueList, ReceiveRequest,

@@ -59,9 +59,19 @@ pub struct PeekedMessage {
     pub dead_letter_source: String,
 }
 
+/// A message that is in its queue but cannot be decrypted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnreadableMessage {
+    /// `None` if the message is too damaged to tell.
+    pub id: Option<MessageId>,
+    pub position: PeekPosition,
+    pub reason: String,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct PeekPage {
     pub messages: Vec<PeekedMessage>,
+    pub unreadable: Vec<UnreadableMessage>,
     /// Where the next page begins; `None` after the queue's last message.
     pub next: Option<PeekPosition>,
     /// Messages that were looked at, whatever their state.

@@ -23,4 +23,14 @@ pub struct MessagesPage {
     pub next_token: Option<String>,
     /// Messages that were looked at, whatever their state and the filter.
     pub looked_at: usize,
+    /// Messages that cannot be decrypted, and to which the filter could not be applied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreadable: Vec<ShownUnreadable>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShownUnreadable {
+    /// Null if the message is too damaged to tell.
+    pub message_id: Option<String>,
+    pub reason: String,
 }

@@ -127,9 +127,11 @@ impl<S: Store> Gateway<S> {
             fresh: Some(partition),
         };
         match self.call(queue, partition, terms, make).await {
-            Ok((applied, _)) => self.answered(queue, partition, applied).await,
+            Ok((applied, _)) => self.answered(queue, partition, wanted, applied).await,
             Err(OperationError::NothingThere { log_index }) => {
-                seen(self.shard_of(partition)?, log_index).await;
+                if !self.disks.standby.is_on() {
+                    seen(self.shard_of(partition)?, log_index).await;
+                }
                 Ok(None)
             }
             Err(error) => at_limit(Err(error.into()), wanted.short),
@@ -145,18 +147,19 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Option<Delivery>, ServiceError> {
         let make = |queue: &QueueInfo| operation(queue, partition, wanted, replay_only);
         let (applied, _) = self.call(queue, partition, Terms::default(), make).await?;
-        self.answered(queue, partition, applied).await
+        self.answered(queue, partition, wanted, applied).await
     }
 
     /// What a partition has handed out. Waits, not for long, for the dead letters that it sent away.
     async fn answered(
         &self,
-        queue: &QueueInfo,
+        queue: &Arc<QueueInfo>,
         partition: PartitionId,
+        wanted: &Wanted,
         applied: Applied,
     ) -> Result<Option<Delivery>, ServiceError> {
         let moved = applied.moved;
-        let delivery = self.delivery(queue, partition, applied).await?;
+        let delivery = self.delivery(queue, partition, wanted, applied).await?;
         if moved {
             Box::pin(self.arrived(partition)).await;
         }
@@ -202,9 +205,7 @@ fn operation(
     wanted: &Wanted,
     replay_only: bool,
 ) -> Operation {
-    let visibility_seconds = wanted.visibility_timeout_seconds;
-    let visibility_seconds =
-        visibility_seconds.unwrap_or(queue.attributes.visibility_timeout_seconds);
+    let visibility_seconds = wanted.visibility_seconds(queue);
     Operation::Receive(proto::Receive {
         partition: Some(partition.into()),
         version: queue.version,

@@ -1,6 +1,7 @@
 //! What a receive hands out.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;
@@ -9,73 +10,58 @@ use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError};
 use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, Timestamp};
 
+use super::Wanted;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::sealing::OpenError;
+use crate::operations::sealing::{OpenError, label_of};
 use crate::operations::send::sequence_number;
 use crate::proposals::{Applied, unexpected};
+
+/// The messages of one receive, sorted by whether they could be decrypted.
+#[derive(Default)]
+struct Opened {
+    readable: Vec<ReceivedMessage>,
+    /// Messages whose key is unavailable and, in a FIFO queue, those behind them in their groups.
+    unreadable: Vec<proto::DeliveryReference>,
+    key_error: Option<ServiceError>,
+    damage: Option<OpenError>,
+}
 
 impl<S: Store> Gateway<S> {
     /// What a partition has handed out, with the means to undo it; none if it was nothing.
     pub(super) async fn delivery(
         &self,
-        queue: &QueueInfo,
+        queue: &Arc<QueueInfo>,
         partition: PartitionId,
+        wanted: &Wanted,
         applied: Applied,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let Applied {
-            kind,
-            messages,
-            receive,
-            ..
-        } = applied;
-        let received = match kind {
+        let received = match applied.kind {
             Kind::Received(received) => received,
             Kind::Released(_) => return Ok(None),
             other => return Err(unexpected(&other)),
         };
-        let mut stored: BTreeMap<u64, StoredMessage> = messages
-            .into_iter()
-            .map(|message| (message.seq, message))
-            .collect();
-        let key = &self.cluster.receipt_handle_key;
-        let fifo = queue.attributes.is_fifo();
-        let mut handed_out = Vec::with_capacity(received.messages.len());
-        let mut damaged = None;
-        let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
-        for delivered in received.messages {
-            // A message that is gone by now was deleted by another handle.
-            let Some(message) = stored.remove(&delivered.seq) else {
-                continue;
-            };
-            match self.open(queue, &message).await {
-                Ok(envelope) => {
-                    let sent_at = message.sent_at;
-                    let handle = ReceiptHandle {
-                        partition,
-                        seq: delivered.seq,
-                        delivery_number: delivered.delivery_number,
-                    };
-                    let handle = handle.encode(key);
-                    handed_out.push(received_message(
-                        handle, &delivered, envelope, sent_at, fifo,
-                    ));
-                }
-                Err(OpenError::Closed(error)) => return Err(error),
-                // It stays in flight, comes again, and ends with the dead letters: the others do not wait for it.
-                Err(error) => {
-                    tracing::error!(%error, queue = %queue.name, "a message is not handed out");
-                    damaged = Some(error);
-                }
-            }
-        }
+        let receive = applied.receive;
         let receive = receive.ok_or_else(|| internal("a receive has no number"))?;
-        let delivery = Delivery::new(handed_out, receive);
-        match damaged {
+        let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
+        let (delivered, stored) = (&received.messages, applied.messages);
+        let opened = self.open_all(queue, partition, wanted, delivered, stored);
+        let opened = opened.await;
+        // From here on, returning an error undoes the receive unless it is confirmed.
+        let delivery = Delivery::new(opened.readable, receive);
+        if let Some(error) = &opened.key_error {
+            if !self.can_defer() {
+                return Err(error.clone());
+            }
+            let attempt = received.attempt_hash;
+            Box::pin(self.defer(queue, partition, opened.unreadable, attempt)).await?;
+        }
+        let damage = opened.damage.map(|error| internal(&error.to_string()));
+        match opened.key_error.or(damage) {
             _ if !delivery.messages.is_empty() => Ok(Some(delivery)),
             Some(error) => {
                 delivery.confirm();
-                Err(internal(&error.to_string()))
+                Err(error)
             }
             None if has_effect => Ok(None),
             None => {
@@ -84,6 +70,63 @@ impl<S: Store> Gateway<S> {
                 Ok(None)
             }
         }
+    }
+
+    async fn open_all(
+        &self,
+        queue: &QueueInfo,
+        partition: PartitionId,
+        wanted: &Wanted,
+        deliveries: &[proto::DeliveredMessage],
+        stored: Vec<StoredMessage>,
+    ) -> Opened {
+        let mut stored: BTreeMap<u64, StoredMessage> = stored
+            .into_iter()
+            .map(|message| (message.seq, message))
+            .collect();
+        let fifo = queue.attributes.is_fifo();
+        let kms_deadline = self.kms_deadline(queue, wanted);
+        let mut opened = Opened::default();
+        opened.readable.reserve(deliveries.len());
+        let mut waiting_groups = Vec::new();
+        for delivered in deliveries {
+            let (seq, delivery_number) = (delivered.seq, delivered.delivery_number);
+            // A message that is gone by now was deleted by another handle.
+            let Some(message) = stored.remove(&seq) else {
+                continue;
+            };
+            let reference = proto::DeliveryReference {
+                seq,
+                delivery_number,
+            };
+            match self.open(queue, &message, kms_deadline).await {
+                Ok(envelope) if fifo && waiting_groups.contains(&envelope.group_id) => {
+                    opened.unreadable.push(reference);
+                }
+                Ok(envelope) => {
+                    let handle = ReceiptHandle {
+                        partition,
+                        seq,
+                        delivery_number,
+                    };
+                    let handle = handle.encode(&self.cluster.receipt_handle_key);
+                    let sent_at = message.sent_at;
+                    let message = received_message(handle, delivered, envelope, sent_at, fifo);
+                    opened.readable.push(message);
+                }
+                Err(OpenError::Closed(error)) => {
+                    waiting_groups.extend(label_of(&message).map(|(_, group)| group));
+                    opened.unreadable.push(reference);
+                    opened.key_error = Some(error);
+                }
+                // It stays in flight, comes again, and ends with the dead letters: the others do not wait for it.
+                Err(error) => {
+                    tracing::error!(%error, queue = %queue.name, "a message is not handed out");
+                    opened.damage = Some(error);
+                }
+            }
+        }
+        opened
     }
 }
 

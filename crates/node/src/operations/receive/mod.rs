@@ -8,6 +8,7 @@
 mod asking;
 mod dead_letters;
 mod delivery;
+mod encrypted;
 mod fill;
 mod flight;
 mod trust;
@@ -22,6 +23,7 @@ use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, PartitionId};
 use tokio::time::Instant;
 
+use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_about_a_key};
 pub(crate) use self::trust::BoardTrust;
 use crate::operations::Gateway;
 use crate::routing;
@@ -38,6 +40,13 @@ struct Wanted {
     short: bool,
 }
 
+impl Wanted {
+    fn visibility_seconds(&self, queue: &QueueInfo) -> u32 {
+        self.visibility_timeout_seconds
+            .unwrap_or(queue.attributes.visibility_timeout_seconds)
+    }
+}
+
 impl<S: Store> Gateway<S> {
     pub(crate) async fn receive(
         &self,
@@ -49,21 +58,70 @@ impl<S: Store> Gateway<S> {
             self.figures.receives_refused.increment();
             ServiceError::Throttled
         })?;
+        if self.missing_master_key().is_some() {
+            let reason = "this node lacks the master key that is in use";
+            return Err(ServiceError::KeyUnavailable { reason });
+        }
         let wait_seconds = request.wait_time_seconds;
         let wait_seconds =
             wait_seconds.unwrap_or(queue.attributes.receive_message_wait_time_seconds);
         let deadline = Instant::now() + Duration::from_secs(wait_seconds.into());
-        let wanted = Wanted {
+        let mut wanted = Wanted {
             messages_max: u32::try_from(request.messages_max).unwrap_or(u32::MAX),
             visibility_timeout_seconds: request.visibility_timeout_seconds,
             attempt_hash: attempt_hash(queue, &request.attempt_id),
             short: wait_seconds == 0,
         };
-        if let Some(delivery) = self.replay(queue, &wanted).await? {
+        let is_held = self.sealer.service.is_some() && wanted.visibility_seconds(queue) == 0;
+        if is_held {
+            wanted.visibility_timeout_seconds = Some(HOLD_SECONDS);
+            // A receive that hides nothing is not remembered.
+            wanted.attempt_hash = Bytes::new();
+        }
+        let delivery = self.receive_readable(queue, &wanted, deadline).await?;
+        if is_held && !delivery.messages.is_empty() {
+            Box::pin(self.end_hold(queue, &delivery.messages)).await;
+        }
+        Ok(delivery)
+    }
+
+    /// Receives again for as long as only unreadable messages come: see [`encrypted`].
+    async fn receive_readable(
+        &self,
+        queue: &Arc<QueueInfo>,
+        wanted: &Wanted,
+        deadline: Instant,
+    ) -> Result<Delivery, ServiceError> {
+        let mut skipped = None;
+        let mut skip_until = None;
+        let delivery = loop {
+            match self.receive_once(queue, wanted, deadline).await {
+                Err(error) if is_about_a_key(&error) && self.can_defer() => skipped = Some(error),
+                received => break received?,
+            }
+            let now = Instant::now();
+            if now >= *skip_until.get_or_insert(deadline.max(now + SKIP_TIME)) {
+                break Delivery::empty();
+            }
+        };
+        let unreadable = &self.sealer.data_keys.unreadable;
+        if delivery.messages.is_empty() && (skipped.is_some() || unreadable.has_any_in(queue.id)) {
+            Box::pin(self.explain_empty(queue, skipped)).await?;
+        }
+        Ok(delivery)
+    }
+
+    async fn receive_once(
+        &self,
+        queue: &Arc<QueueInfo>,
+        wanted: &Wanted,
+        deadline: Instant,
+    ) -> Result<Delivery, ServiceError> {
+        if let Some(delivery) = self.replay(queue, wanted).await? {
             return Ok(delivery);
         }
-        let mut delivery = self.poll(queue, &wanted, deadline).await?;
-        self.fill(queue, &wanted, &mut delivery).await;
+        let mut delivery = self.poll(queue, wanted, deadline).await?;
+        self.fill(queue, wanted, &mut delivery).await;
         Ok(delivery)
     }
 
@@ -98,6 +156,9 @@ impl<S: Store> Gateway<S> {
         if wanted.short {
             let found = self.ask_all(queue, partitions, wanted, true).await?;
             return found.map_or_else(|| self.check_majority().map(|()| Delivery::empty()), Ok);
+        }
+        if self.disks.standby.is_on() {
+            return Box::pin(self.poll_leaders(queue, partitions, wanted, deadline)).await;
         }
         let ask_at = self.board_trust.ask_at(Instant::now());
         if let Some(ask_at) = ask_at {

@@ -20,6 +20,8 @@ use crate::operations::Gateway;
 /// flight. It doubles with each such claim.
 const EMPTY_PAUSE_MIN: Duration = Duration::from_millis(10);
 const EMPTY_PAUSE_MAX: Duration = Duration::from_millis(50);
+/// The pause between the queries of a poll that cannot use this node's boards.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 const CUT_OFF: &str = "this node reaches no majority of the cluster";
 
 impl<S: Store> Gateway<S> {
@@ -57,6 +59,27 @@ impl<S: Store> Gateway<S> {
             }
         }
         self.check_majority().map(|()| None)
+    }
+
+    /// Waits by querying the leaders, because the boards of a node in standby never change.
+    pub(super) async fn poll_leaders(
+        &self,
+        queue: &Arc<QueueInfo>,
+        partitions: &[PartitionId],
+        wanted: &Wanted,
+        deadline: Instant,
+    ) -> Result<Delivery, ServiceError> {
+        let _waiting = self.figures.polls_waiting.enter();
+        loop {
+            if let Some(delivery) = self.ask_all(queue, partitions, wanted, true).await? {
+                return Ok(delivery);
+            }
+            self.check_majority()?;
+            if Instant::now() >= deadline || *self.draining.borrow() {
+                return Ok(Delivery::empty());
+            }
+            tokio::time::sleep_until(deadline.min(Instant::now() + LEADER_POLL_INTERVAL)).await;
+        }
     }
 
     /// A node that is cut off cannot say that there is nothing.

@@ -4,12 +4,16 @@ use squorum_proto::queue::{self as proto, Addressee, SealedContent};
 use squorum_queue::StoredMessage;
 use squorum_sealing::AccountKey;
 use squorum_store::Store;
-use squorum_topics::notification;
+use squorum_topics::{SubscriptionId, notification};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId};
 use thiserror::Error;
+use tokio::time::Instant;
 
 use super::SealingKey;
+use super::data_keys::is_kms_data_key;
+use super::keys::reuse_period;
+use super::service::service_failed;
 use crate::operations::Gateway;
 
 /// Stands for the digest of a sealed message, which is sealed with its body.
@@ -60,16 +64,27 @@ impl SealingKey {
 }
 
 impl<S: Store> Gateway<S> {
-    /// The message as it was sent, or as its topic delivers it.
+    /// Returns the message as it was sent, or as its topic delivers it. Waits for the KMS until
+    /// `kms_deadline` at most.
     pub(crate) async fn open(
         &self,
         queue: &QueueInfo,
         stored: &StoredMessage,
+        kms_deadline: Instant,
     ) -> Result<MessageEnvelope, OpenError> {
         let (mut envelope, addressee) = decode(stored)?;
         let damaged = OpenError::Damaged(envelope.id);
-        if !envelope.key_id.is_empty() {
-            let key = self.opening_key(queue, &envelope.key_id).await?;
+        if is_kms_data_key(&envelope.key_id) {
+            let (keys, name) = (&self.sealer.data_keys, &envelope.key_id);
+            let key = keys.get(name, reuse_period(queue), kms_deadline).await;
+            let key = key.map_err(|error| {
+                let (id, _) = label_of(stored).unwrap_or((envelope.id, String::new()));
+                keys.unreadable.record(queue, name, id, error.to_string());
+                service_failed(error)
+            })?;
+            envelope = unseal(envelope, &key.key)?;
+        } else if !envelope.key_id.is_empty() {
+            let key = self.opening_key(&envelope.key_id).await?;
             envelope = unseal(envelope, &*key.ok_or(damaged.clone())?)?;
         }
         let Some(addressee) = addressee else {
@@ -77,6 +92,20 @@ impl<S: Store> Gateway<S> {
         };
         notification::delivered(envelope, &addressee, queue.attributes.is_fifo()).ok_or(damaged)
     }
+}
+
+/// Returns the id that consumers see and the message group. Neither is encrypted.
+pub(crate) fn label_of(stored: &StoredMessage) -> Option<(MessageId, String)> {
+    let (envelope, addressee) = decode(stored).ok()?;
+    let subscription = addressee.and_then(|it| it.subscription.as_ref().try_into().ok());
+    let id = subscription.map_or(envelope.id, |it| SubscriptionId(it).copy_of(envelope.id));
+    Some((id, envelope.group_id))
+}
+
+/// Returns the name of the KMS data key that an encoded envelope needs, if any.
+pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
+    let name = proto::MessageEnvelope::decode(envelope).ok()?.key_id;
+    is_kms_data_key(&name).then_some(name)
 }
 
 fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Option<Addressee>), OpenError> {
@@ -120,7 +149,6 @@ fn context(key: &str, id: MessageId) -> Vec<u8> {
 mod tests {
     use squorum_sealing::Key;
     use squorum_types::Timestamp;
-    use tokio::time::Instant;
 
     use super::*;
 

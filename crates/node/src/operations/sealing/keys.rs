@@ -6,16 +6,18 @@ use parking_lot::Mutex;
 use squorum_identities::{
     Change, ChangeError, Identities, IdentityError, Record, RecordKey, RecordKind,
 };
-use squorum_meta::read;
-use squorum_proto::identity::{AccountKey as KeyRecord, Sealing};
+use squorum_meta::{ClusterId, read};
+use squorum_proto::identity::{AccountKey as KeyRecord, Sealing, ServiceKeys};
 use squorum_sealing::{AccountKey, DataKey, Key, MasterKeyRing, MasterKeys};
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Timestamp};
 use tokio::time::Instant;
 
+use super::data_keys::DataKeys;
 use super::sealed_by;
-use super::service::{KeyService, QueueKeys, is_service_key, service_failed};
+use super::service::{KeyService, QueueKeys, service_failed};
+use super::state::KmsState;
 use crate::operations::{Gateway, read_error, service_error};
 
 /// Keys in memory, at most.
@@ -31,10 +33,14 @@ const PAGE_ROWS: usize = 256;
 #[derive(Debug)]
 pub(crate) struct Sealer {
     master: Option<Arc<MasterKeyRing>>,
-    pub(super) service: Option<KeyService>,
+    pub(crate) service: Option<KeyService>,
     // Held for a lookup or an insertion.
     known: Mutex<Known>,
     pub(super) queue_keys: QueueKeys,
+    pub(crate) data_keys: Arc<DataKeys>,
+    pub(crate) kms_state: Mutex<KmsState>,
+    /// The name of the cluster's master key, if it has one, as of a revision of meta's identities.
+    pub(super) current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
 }
 
 #[derive(Debug, Default)]
@@ -61,12 +67,20 @@ impl SealingKey {
 }
 
 impl Sealer {
-    pub(crate) fn new(master: Option<Arc<MasterKeyRing>>, service: Option<KeyService>) -> Sealer {
+    pub(crate) fn new(
+        master: Option<Arc<MasterKeyRing>>,
+        service: Option<KeyService>,
+        cluster: ClusterId,
+    ) -> Sealer {
+        let kms = service.as_ref().map(|service| Arc::clone(&service.kms));
         Sealer {
             master,
             service,
             known: Mutex::default(),
             queue_keys: QueueKeys::default(),
+            data_keys: Arc::new(DataKeys::new(kms, cluster)),
+            kms_state: Mutex::default(),
+            current_master_key: Mutex::default(),
         }
     }
 
@@ -92,9 +106,10 @@ impl<S: Store> Gateway<S> {
         let Some(key_id) = self.service_key_of(queue).filter(|_| own.is_some()) else {
             return Ok(own);
         };
-        let sealing = self.get::<Sealing>(&RecordKey::sealing());
-        let sealing = sealing.map_err(service_error)?;
-        let since = Timestamp(sealing.map_or(0, |sealing| sealing.value.begun_at_ms));
+        let kms_keys = self.get::<ServiceKeys>(&RecordKey::service_keys());
+        let kms_keys = kms_keys.map_err(service_error)?;
+        let first = kms_keys.and_then(|keys| keys.value.keys.into_iter().next());
+        let since = Timestamp(first.map_or(u64::MAX, |key| key.created_at_ms));
         let named = self.service_sealing_key(queue, key_id, since).await;
         Ok(named.map_err(service_failed)?.or(own))
     }
@@ -221,16 +236,11 @@ impl<S: Store> Gateway<S> {
         Ok(counts.into_iter().collect())
     }
 
-    /// What opens messages that name this key; `None`: the cluster has no such key.
+    /// Returns the account key with this name, or `None` if the cluster has no such key.
     pub(super) async fn opening_key(
         &self,
-        queue: &QueueInfo,
         name: &str,
     ) -> Result<Option<Arc<AccountKey>>, ServiceError> {
-        if is_service_key(name) {
-            let key = self.service_opening_key(queue, name).await;
-            return key.map(Some).map_err(service_failed);
-        }
         if let Some(key) = self.account_opening_key(name).map_err(key_failed)? {
             return Ok(Some(key));
         }

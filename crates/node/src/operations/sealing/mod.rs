@@ -5,17 +5,23 @@
 //! keys       the keys of accounts, and the data keys made from them
 //! content    what of a message is sealed
 //! rows       records of meta that hold secrets
-//! service    keys that an external service keeps
+//! service    the KMS keys that queues name
+//! data_keys  unwraps the data keys of stored messages
+//! unreadable the messages whose data keys are unavailable
+//! state      whether this node can encrypt and decrypt
 //! ```
 //!
 //! `apply` looks into nothing that is sealed, and needs no key.
 
 mod content;
+mod data_keys;
 mod keys;
 mod rows;
 mod service;
+mod state;
+mod unreadable;
 
-pub(crate) use self::content::OpenError;
+pub(crate) use self::content::{OpenError, kms_data_key_of, label_of};
 pub(crate) use self::keys::{Sealer, SealingKey};
-pub(crate) use self::rows::{is_secret, sealed_by};
+pub(crate) use self::rows::{is_secret, seal_row, sealed_by};
 pub use self::service::KeyService;

@@ -31,6 +31,23 @@ fn parts(value: &[u8]) -> Option<(&str, &[u8])> {
     Some((std::str::from_utf8(name).ok()?, sealed))
 }
 
+/// Encrypts a record's value with one of `keys`.
+pub(crate) fn seal_row(
+    keys: &MasterKeys,
+    master_key: &str,
+    entropy: &dyn Entropy,
+    key: &[u8],
+    value: &[u8],
+) -> Result<Bytes, IdentityError> {
+    let mut nonce = [0; 12];
+    entropy.fill(&mut nonce);
+    let sealed = keys.seal(master_key, nonce, key, value).ok_or(LACKS_KEY)?;
+    let length = u8::try_from(master_key.len()).map_err(|_| LACKS_KEY)?;
+    Ok([&[SEALED, length], master_key.as_bytes(), &sealed]
+        .concat()
+        .into())
+}
+
 impl Sealer {
     /// A record's value, sealed by a master key.
     pub(crate) fn seal_row(
@@ -40,16 +57,8 @@ impl Sealer {
         key: &[u8],
         value: &[u8],
     ) -> Result<Bytes, IdentityError> {
-        let mut nonce = [0; 12];
-        entropy.fill(&mut nonce);
-        let keys = self.master_keys();
-        let sealed = keys
-            .and_then(|keys: std::sync::Arc<MasterKeys>| keys.seal(master_key, nonce, key, value));
-        let sealed = sealed.ok_or(LACKS_KEY)?;
-        let length = u8::try_from(master_key.len()).map_err(|_| LACKS_KEY)?;
-        Ok([&[SEALED, length], master_key.as_bytes(), &sealed]
-            .concat()
-            .into())
+        let keys = self.master_keys().ok_or(LACKS_KEY)?;
+        seal_row(&keys, master_key, entropy, key, value)
     }
 
     /// A record's value, readable.

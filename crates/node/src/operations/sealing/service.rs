@@ -3,11 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
 use squorum_kms::{KeyCache, Kms, KmsError};
-use squorum_sealing::AccountKey;
 use squorum_store::Store;
 use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
 use squorum_types::{QueueId, Timestamp};
@@ -16,8 +13,6 @@ use tokio::time::Instant;
 use super::keys::{SealingKey, reuse_period};
 use crate::operations::Gateway;
 
-/// What the names of keys begin with that a service has sealed; the sealed key follows, in base64.
-const PREFIX: &str = "kms:";
 /// The key of SQS itself, which is the account's here.
 const OWN_ALIAS: &str = "alias/aws/sqs";
 /// Queues that `squorum status` names for an unknown key, at most.
@@ -37,15 +32,9 @@ pub(super) struct QueueKeys {
     sealing: KeyCache<Arc<SealingKey>>,
     /// The same for queues that are older than the master key; `None`: the service does not know the id.
     inherited: KeyCache<Option<Arc<SealingKey>>>,
-    /// By the names that envelopes have.
-    opening: KeyCache<Arc<AccountKey>>,
     /// Queues whose key id the service does not know, with that id.
     // Held for a lookup or an insertion.
     unknown: Mutex<BTreeMap<QueueId, String>>,
-}
-
-pub(super) fn is_service_key(name: &str) -> bool {
-    name.starts_with(PREFIX)
 }
 
 impl<S: Store> Gateway<S> {
@@ -58,16 +47,16 @@ impl<S: Store> Gateway<S> {
 
     /// A data key of the service for a queue's messages.
     ///
-    /// Nobody has checked the key id of a queue that is older than the master key. If the service does not know it,
-    /// there is none, and the account's key seals.
+    /// The key id of a queue that predates the cluster's use of a KMS was never checked. If the KMS does not
+    /// know it, this returns `None`, and the account's key is used.
     pub(super) async fn service_sealing_key(
         &self,
         queue: &QueueInfo,
         key_id: &str,
-        sealed_since: Timestamp,
+        kms_since: Timestamp,
     ) -> Result<Option<Arc<SealingKey>>, KmsError> {
         let (keys, age_max) = (&self.sealer.queue_keys, reuse_period(queue));
-        let key = if queue.created_at < sealed_since {
+        let key = if queue.created_at < kms_since {
             let ask = || async {
                 match self.generate(key_id).await {
                     Err(KmsError::Refused(it)) if it.kind == KeyRefusal::NotFound => Ok(None),
@@ -106,44 +95,18 @@ impl<S: Store> Gateway<S> {
     }
 
     async fn generate(&self, key_id: &str) -> Result<Arc<SealingKey>, KmsError> {
-        let cluster = self.cluster.id.to_string();
-        let generated = self.kms()?.generate(key_id, &cluster).await?;
+        let (name, generated) = self.sealer.data_keys.generate(key_id).await?;
         let mut salt = [0; 16];
         self.entropy.fill(&mut salt);
-        let account_key = AccountKey::new(generated.key);
-        let key = Arc::new(SealingKey {
-            name: format!("{PREFIX}{}", STANDARD.encode(&generated.sealed)),
-            key: account_key.data_key(salt),
+        Ok(Arc::new(SealingKey {
+            name,
+            key: generated.key.data_key(salt),
             made_at: Instant::now(),
-        });
-        let opening = &self.sealer.queue_keys.opening;
-        opening.insert(&key.name, Arc::new(account_key));
-        Ok(key)
-    }
-
-    /// What opens messages that a service's key has sealed. The service is asked once in each reuse period.
-    pub(super) async fn service_opening_key(
-        &self,
-        queue: &QueueInfo,
-        name: &str,
-    ) -> Result<Arc<AccountKey>, KmsError> {
-        let ask = || async {
-            let sealed = name.strip_prefix(PREFIX).unwrap_or_default();
-            let sealed = STANDARD.decode(sealed).unwrap_or_default();
-            let cluster = self.cluster.id.to_string();
-            let key = self.kms()?.open(&sealed, &cluster).await?;
-            Ok(Arc::new(AccountKey::new(key)))
-        };
-        let opening = &self.sealer.queue_keys.opening;
-        opening.get(name, reuse_period(queue), ask).await
-    }
-
-    fn kms(&self) -> Result<&Kms, KmsError> {
-        let kms = self.sealer.service.as_ref().map(|service| &*service.kms);
-        kms.ok_or_else(|| KmsError::Unavailable("this node has no --kms-endpoint".to_owned()))
+        }))
     }
 }
 
+/// The details of an outage are for operators, who find them in the log and in `squorum status`.
 pub(super) fn service_failed(error: KmsError) -> ServiceError {
     match error {
         KmsError::Refused(refusal) => ServiceError::KeyRefused {
@@ -151,9 +114,9 @@ pub(super) fn service_failed(error: KmsError) -> ServiceError {
             message: refusal.message,
         },
         KmsError::Unavailable(reason) => {
-            tracing::warn!(reason, "a key cannot be had");
+            tracing::debug!(reason, "a data key is unavailable");
             ServiceError::KeyUnavailable {
-                reason: "the service that keeps the queue's key does not answer",
+                reason: "the KMS is unavailable",
             }
         }
     }

@@ -4,6 +4,7 @@ mod prepared;
 mod queue_sizes;
 mod room;
 mod scarcity;
+mod standby;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

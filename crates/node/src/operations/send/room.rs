@@ -10,6 +10,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use squorum_cluster::ClusterView;
 use squorum_log::{Log, Space};
+use squorum_proto::cluster::SpaceReport;
 use squorum_store::Store;
 use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
@@ -17,6 +18,7 @@ use tokio::time::Instant;
 
 use super::queue_sizes::queue_sizes;
 use super::scarcity::{MemberRoom, Scarcity};
+use super::standby::{Standby, future_room};
 use crate::disk_budget::Budget;
 use crate::proposals::ShardHandle;
 
@@ -33,6 +35,7 @@ pub(crate) struct DiskRoom<S> {
     log: Log,
     shards: Arc<[ShardHandle]>,
     view: ClusterView,
+    pub(crate) standby: Standby,
     // Held for a few instructions.
     last: Mutex<Last>,
 }
@@ -69,6 +72,7 @@ impl<S: Store> DiskRoom<S> {
             log,
             shards,
             view,
+            standby: Standby::default(),
             last: Mutex::default(),
         }
     }
@@ -96,9 +100,32 @@ impl<S: Store> DiskRoom<S> {
         Some(room_bytes)
     }
 
+    /// Returns true if deleted messages in this node's state may keep a member in standby from having
+    /// room, so that they should be compacted away although this disk has space.
+    pub(crate) fn should_shrink(&self) -> bool {
+        let alive = self.view.watch_alive().borrow().clone();
+        let others = alive
+            .iter()
+            .filter_map(|node| self.view.report(*node)?.space);
+        let reports: Vec<_> = others.chain(self.standby.report()).collect();
+        reports.iter().any(|member| {
+            future_room(member, &reports).is_some_and(|room| room < member.state_bytes_max / 2)
+        })
+    }
+
     fn look_at_disks(&self) -> Option<Scarcity> {
-        let space = self.log.space()?;
-        let (fullest, gateways) = self.fullest(space);
+        let members = self.members();
+        let reports: Vec<_> = members.iter().filter_map(|(_, report)| *report).collect();
+        let rooms = members.iter().map(|(room, report)| {
+            let future = report.and_then(|report| future_room(&report, &reports));
+            MemberRoom {
+                room_bytes: future.unwrap_or(room.room_bytes),
+                ..*room
+            }
+        });
+        let fullest = rooms.min_by_key(|member| member.room_bytes)?;
+        let gateways = self.view.watch_alive().borrow().len();
+        let space = self.log.space().unwrap_or(fullest.space);
         let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
         // No queue holds more than the disk does.
         let measures = fullest.is_too_little_for(used_bytes);
@@ -113,22 +140,26 @@ impl<S: Store> DiskRoom<S> {
         Some(Scarcity::new(fullest, gateways, queue_bytes))
     }
 
-    /// The member with the least room, and how many there are to let messages in. One that is not heard
-    /// holds up nobody: what it misses it gets when it is back.
-    fn fullest(&self, space: Space) -> (MemberRoom, usize) {
-        let own = MemberRoom {
-            node: self.view.node(),
-            room_bytes: Budget::new(space, self.store.disk_needs()).room_bytes,
-            space,
-        };
+    /// Returns the disks of this node and of the live members, as far as their sizes are known. A member
+    /// that is down holds up no sends: it catches up when it is back.
+    fn members(&self) -> Vec<(MemberRoom, Option<SpaceReport>)> {
+        let own = self.log.space().map(|space| {
+            let room = MemberRoom {
+                node: self.view.node(),
+                room_bytes: Budget::new(space, self.store.disk_needs()).room_bytes,
+                space,
+            };
+            (room, self.standby.report())
+        });
         let alive = self.view.watch_alive().borrow().clone();
-        let others = alive.iter().filter(|node| **node != own.node);
-        let rooms = others.filter_map(|node| {
+        let others = alive.iter().filter(|node| **node != self.view.node());
+        let others = others.filter_map(|node| {
             let report = self.view.report(*node)?;
-            let disk = report.disk?;
+            // Older versions pass on the size 0 that some file systems report.
+            let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
             // The first release does not say it.
             let room_bytes = report.room_bytes;
-            Some(MemberRoom {
+            let room = MemberRoom {
                 node: *node,
                 room_bytes: room_bytes
                     .unwrap_or_else(|| Budget::room_of_other(disk.free_bytes, disk.total_bytes)),
@@ -136,9 +167,9 @@ impl<S: Store> DiskRoom<S> {
                     free_bytes: disk.free_bytes,
                     total_bytes: disk.total_bytes,
                 },
-            })
+            };
+            Some((room, report.space))
         });
-        let fullest = rooms.chain([own]).min_by_key(|member| member.room_bytes);
-        (fullest.unwrap_or(own), alive.len())
+        others.chain(own).collect()
     }
 }

@@ -13,12 +13,8 @@ use squorum_log::Space;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId};
 
-/// For every so many bytes that a queue holds, it must leave one byte of room.
-const QUEUE_SHARE: u64 = 32;
-/// One in so many bytes of a disk comes and goes by itself: the log grows until it is purged, and a flush
-/// brings to the disk at once what came over a while.
-const SWING_SHARE: u64 = 16;
-const SWING_BYTES_MAX: u64 = 64 << 20;
+use crate::disk_budget::room_to_leave;
+
 /// Looks at the disks until what was let in shows there, with each message in the log and in a file of
 /// the state.
 const LOOKS: u64 = 4;
@@ -34,8 +30,7 @@ pub(crate) struct MemberRoom {
 impl MemberRoom {
     /// Whether a queue that holds so much takes no more messages.
     pub(super) fn is_too_little_for(&self, held_bytes: u64) -> bool {
-        let swing_bytes = SWING_BYTES_MAX.min(self.space.total_bytes / SWING_SHARE);
-        self.room_bytes < held_bytes / QUEUE_SHARE + held_bytes.min(swing_bytes)
+        self.room_bytes < room_to_leave(held_bytes, self.space)
     }
 }
 

@@ -28,6 +28,7 @@ use self::past::PastCheckpoints;
 pub(crate) use self::start::make_room;
 use crate::disk_budget::{Budget, Level};
 use crate::figures::Figures;
+use crate::operations::Started;
 use crate::options::CheckpointOptions;
 use crate::proposals::{MetaHandle, ShardHandle};
 
@@ -45,6 +46,7 @@ pub(crate) struct Checkpointer<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Vec<ShardHandle>,
     pub(crate) figures: Arc<Figures>,
+    pub(crate) gateway: Started<S>,
 }
 
 impl<S: Store> Checkpointer<S> {
@@ -61,16 +63,17 @@ impl<S: Store> Checkpointer<S> {
         // The log of before the start counts, so that a crash loop does not grow it.
         let mut written_at_last = 0;
         let mut past = PastCheckpoints::new(self.options.log_bytes_kept);
+        let mut lacks_space = false;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let health = self.log.health();
             let grown = health.written_bytes - written_at_last;
-            let is_scarce = self.level() > Level::Plenty;
+            let is_scarce = lacks_space || self.level() > Level::Plenty;
             let interval = match is_scarce {
                 true => self.options.interval.min(EARLY_INTERVAL),
                 false => self.options.interval,
             };
-            let old = grown > 0 && last.elapsed() >= interval;
+            let old = (grown > 0 || lacks_space) && last.elapsed() >= interval;
             if grown < self.options.log_bytes && !old {
                 continue;
             }
@@ -79,10 +82,18 @@ impl<S: Store> Checkpointer<S> {
             let checkpoint = self.checkpoint(&mut past, health.written_bytes, is_scarce);
             match checkpoint.await {
                 Ok(()) => {
+                    if std::mem::take(&mut lacks_space) {
+                        tracing::info!("the state can be written to disk again");
+                    }
                     let took = last.elapsed();
                     self.figures.checkpoints.record(took);
                     let took_ms = took.as_millis() as u64;
                     tracing::debug!(took_ms, log_bytes = grown, "checkpoint is done");
+                }
+                Err(CheckpointFailure::Store(error)) if error.is_no_space() => {
+                    if !std::mem::replace(&mut lacks_space, true) {
+                        tracing::warn!(%error, "the disk is full: the state stays in memory and in the log");
+                    }
                 }
                 // The groups and the log report their failures themselves, and the process ends. The
                 // store's failure shows in the node's health, and ends the process at the next commit.
@@ -150,7 +161,15 @@ impl<S: Store> Checkpointer<S> {
 
     fn budget(&self) -> Option<Budget> {
         let space = self.log.space()?;
-        Some(Budget::new(space, self.store.disk_needs()))
+        let mut budget = Budget::new(space, self.store.disk_needs());
+        if self
+            .gateway
+            .get()
+            .is_some_and(|it| it.disks.should_shrink())
+        {
+            budget.level = budget.level.max(Level::Tight);
+        }
+        Some(budget)
     }
 
     fn level(&self) -> Level {

@@ -1,0 +1,133 @@
+//! Finds the KMS keys that stored data still depends on.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use futures::stream::{self, StreamExt};
+use squorum_identities::{Identities, RecordKey};
+use squorum_proto::identity::ServiceKeys;
+use squorum_queue::scan_envelopes;
+use squorum_store::{Store, StoreError};
+use squorum_types::ShardId;
+use tokio::time::Instant;
+
+use super::KeyOverview;
+use crate::node::Node;
+use crate::operations::sealing::kms_data_key_of;
+
+const SCAN_TIME: Duration = Duration::from_secs(6);
+const KMS_TIME: Duration = Duration::from_secs(4);
+const KMS_CALLS_MAX: usize = 16;
+const DATA_KEYS_MAX: usize = 4096;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NeededKmsKeys {
+    /// By ARN, or by the configured name if the KMS has not told this node the ARN.
+    pub keys: BTreeMap<String, KmsKeyUse>,
+    /// `None` if messages were not examined.
+    pub messages: Option<MessageScan>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KmsKeyUse {
+    /// The ids of the master keys that it wraps and that are in use.
+    pub master_keys: Vec<String>,
+    pub messages: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MessageScan {
+    /// False if the scan reached one of its limits, so that other keys may be needed too.
+    pub is_complete: bool,
+    /// Messages whose KMS key is unknown, because the KMS did not unwrap their data key.
+    pub unidentified: u64,
+}
+
+impl<S: Store> Node<S> {
+    /// Returns the KMS keys of the master keys in use and, if `scans_messages`, of stored messages.
+    pub async fn needed_kms_keys(
+        &self,
+        overview: &KeyOverview,
+        scans_messages: bool,
+    ) -> NeededKmsKeys {
+        let mut needed = NeededKmsKeys::default();
+        let gateway = self.gateway();
+        let records = gateway.get::<ServiceKeys>(&RecordKey::service_keys());
+        let Some(records) = records.ok().flatten() else {
+            return needed;
+        };
+        let arns = gateway.sealer.kms_state.lock().arns.clone();
+        let current = overview.sealing.iter().map(|(name, _)| name);
+        let in_use = current.chain(overview.secrets.iter().map(|(name, _)| name));
+        let in_use: Vec<_> = in_use.filter_map(|name| name.split('/').next()).collect();
+        let keys = &records.value.keys;
+        for key in keys {
+            if in_use.contains(&key.id.as_str()) || keys.last() == Some(key) {
+                let name = arns.get(&key.id).unwrap_or(&key.sealed_by);
+                let uses = needed.keys.entry(name.clone()).or_default();
+                uses.master_keys.push(key.id.clone());
+            }
+        }
+        if scans_messages {
+            needed.messages = Some(self.add_keys_of_messages(&mut needed.keys).await);
+        }
+        needed
+    }
+
+    async fn add_keys_of_messages(&self, keys: &mut BTreeMap<String, KmsKeyUse>) -> MessageScan {
+        let gateway = self.gateway();
+        let (store, shards) = (gateway.store.clone(), gateway.shards.len());
+        let counted = tokio::task::spawn_blocking(move || count_data_keys(&store, shards));
+        let Ok(Ok((counts, has_ended))) = counted.await else {
+            return MessageScan::default();
+        };
+        let has_all_messages =
+            shards == usize::from(gateway.cluster.shard_count) && !gateway.disks.standby.is_on();
+        let mut scan = MessageScan {
+            is_complete: has_ended && has_all_messages,
+            unidentified: 0,
+        };
+        let deadline = Instant::now() + KMS_TIME;
+        let identify = |(name, count): (String, u64)| async move {
+            if Instant::now() >= deadline {
+                return (None, count);
+            }
+            let key = gateway.sealer.data_keys.get(&name, Duration::MAX, deadline);
+            (key.await.ok().and_then(|key| key.kms_key_arn), count)
+        };
+        let identified = stream::iter(counts).map(identify);
+        let mut identified = identified.buffer_unordered(KMS_CALLS_MAX);
+        while let Some((arn, count)) = identified.next().await {
+            match arn {
+                Some(arn) => keys.entry(arn.to_string()).or_default().messages += count,
+                None => scan.unidentified += count,
+            }
+        }
+        scan
+    }
+}
+
+/// Counts the messages under each KMS data key. The flag is true if all messages were seen. Blocks.
+fn count_data_keys<S: Store>(
+    store: &S,
+    shards: usize,
+) -> Result<(BTreeMap<String, u64>, bool), StoreError> {
+    let (snapshot, started) = (store.snapshot(), std::time::Instant::now());
+    let mut counts = BTreeMap::new();
+    for shard in (0..).map(ShardId).take(shards) {
+        let scanned = scan_envelopes(&snapshot, shard, |envelope| {
+            if let Some(name) = kms_data_key_of(envelope) {
+                *counts.entry(name).or_default() += 1;
+            }
+            match counts.len() < DATA_KEYS_MAX && started.elapsed() < SCAN_TIME {
+                true => ControlFlow::Continue(()),
+                false => ControlFlow::Break(()),
+            }
+        });
+        if scanned?.is_break() {
+            return Ok((counts, false));
+        }
+    }
+    Ok((counts, true))
+}

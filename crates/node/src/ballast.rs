@@ -1,0 +1,80 @@
+//! Disk space that a node holds back for the day when another program fills its disk.
+//!
+//! The ballast is a directory of files that have blocks allocated but a length of zero, so copies and
+//! backups of the data directory do not grow. It holds no data and may be deleted at any time.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use rustix::fs::{FallocateFlags, fallocate};
+use rustix::io::retry_on_intr;
+
+const DIRECTORY: &str = "ballast";
+const FILES_MAX: usize = 1024;
+/// The unit of `st_blocks`.
+const BLOCK_BYTES: u64 = 512;
+
+/// All methods block. Only the holder of the log's lock may change the ballast.
+#[derive(Clone, Debug)]
+pub struct Ballast {
+    directory: PathBuf,
+}
+
+impl Ballast {
+    pub fn of(data_directory: &Path) -> Ballast {
+        Ballast {
+            directory: data_directory.join(DIRECTORY),
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        allocated_bytes(&self.directory)
+    }
+
+    /// Allocates files of `file_bytes` each until the ballast has grown by `bytes`.
+    pub(crate) fn grow(&self, bytes: u64, file_bytes: u64) -> io::Result<()> {
+        fs::create_dir_all(&self.directory)?;
+        let paths = (0..FILES_MAX).map(|number| self.directory.join(number.to_string()));
+        let unused = paths.filter(|path| allocated_bytes(path) < file_bytes / 2);
+        for path in unused.take((bytes / file_bytes) as usize) {
+            let file = File::create(path)?;
+            retry_on_intr(|| fallocate(&file, FallocateFlags::KEEP_SIZE, 0, file_bytes))?;
+        }
+        Ok(())
+    }
+
+    /// Frees at least `bytes`, or all that there is, and returns the number of bytes freed.
+    pub fn release(&self, bytes: u64) -> u64 {
+        let mut released = 0;
+        for entry in fs::read_dir(&self.directory)
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            if released >= bytes {
+                break;
+            }
+            let (path, file_bytes) = (entry.path(), allocated_bytes(&entry.path()));
+            // XFS frees the blocks of a removed file only later, but those of a truncated one at once.
+            let _ = File::create(&path);
+            if fs::remove_file(&path).is_ok() {
+                released += file_bytes;
+            }
+        }
+        released
+    }
+}
+
+/// Returns the space that a file or a directory tree occupies. Unreadable parts count as empty.
+pub(crate) fn allocated_bytes(path: &Path) -> u64 {
+    let Ok(metadata) = fs::symlink_metadata(path) else {
+        return 0;
+    };
+    if !metadata.is_dir() {
+        return metadata.blocks() * BLOCK_BYTES;
+    }
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    entries.map(|entry| allocated_bytes(&entry.path())).sum()
+}

@@ -1,0 +1,129 @@
+//! Unwraps the KMS data keys of stored messages, and tracks the messages whose keys are unavailable.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
+use squorum_kms::{DecryptedKey, KeyCache, Kms, KmsError};
+use squorum_meta::ClusterId;
+use squorum_sealing::AccountKey;
+use tokio::time::{Instant, timeout_at};
+
+use super::unreadable::Unreadable;
+
+/// Envelopes name a KMS data key by this prefix and the wrapped key in base64.
+const PREFIX: &str = "kms:";
+/// A failure is reused for this long, so that a backlog under one bad key does not flood the KMS.
+const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
+const FAILURES_MAX: usize = 4096;
+
+pub(super) fn is_kms_data_key(name: &str) -> bool {
+    name.starts_with(PREFIX)
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct UnwrappedKey {
+    pub(super) key: Arc<AccountKey>,
+    pub(crate) kms_key_arn: Option<Arc<str>>,
+}
+
+impl From<DecryptedKey> for UnwrappedKey {
+    fn from(decrypted: DecryptedKey) -> UnwrappedKey {
+        UnwrappedKey {
+            key: Arc::new(AccountKey::new(decrypted.key)),
+            kms_key_arn: decrypted.kms_key_arn.map(Arc::from),
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct DataKeys {
+    kms: Option<Arc<Kms>>,
+    cluster: ClusterId,
+    cache: KeyCache<UnwrappedKey>,
+    failures: Mutex<HashMap<String, (KmsError, Instant)>>,
+    pub(crate) unreadable: Unreadable,
+}
+
+impl DataKeys {
+    pub(super) fn new(kms: Option<Arc<Kms>>, cluster: ClusterId) -> DataKeys {
+        DataKeys {
+            kms,
+            cluster,
+            cache: KeyCache::default(),
+            failures: Mutex::default(),
+            unreadable: Unreadable::default(),
+        }
+    }
+
+    /// Generates a data key, and returns it with the name that envelopes use for it.
+    pub(super) async fn generate(&self, key_id: &str) -> Result<(String, UnwrappedKey), KmsError> {
+        let cluster = self.cluster.to_string();
+        let generated = self.kms()?.generate(key_id, &cluster).await?;
+        let name = format!("{PREFIX}{}", STANDARD.encode(&generated.wrapped));
+        let key = UnwrappedKey::from(generated.plaintext);
+        self.cache.insert(&name, key.clone());
+        Ok((name, key))
+    }
+
+    /// Returns a data key, from the cache if it is younger than `age_max`. A KMS call that outlasts
+    /// `deadline` continues in the background and fills the cache for the next caller.
+    pub(crate) async fn get(
+        self: &Arc<Self>,
+        name: &str,
+        age_max: Duration,
+        deadline: Instant,
+    ) -> Result<UnwrappedKey, KmsError> {
+        if let Some(key) = self.cache.cached(name, age_max) {
+            return Ok(key);
+        }
+        if let Some(error) = self.recent_failure(name) {
+            return Err(error);
+        }
+        let (keys, owned_name) = (Arc::clone(self), name.to_owned());
+        let call = tokio::spawn(async move { keys.decrypt(&owned_name, age_max).await });
+        match timeout_at(deadline, call).await {
+            Ok(Ok(result)) => result,
+            // As in any outage, an expired key is better than none.
+            _ => self
+                .cache
+                .cached(name, Duration::MAX)
+                .ok_or_else(|| KmsError::Unavailable("it has not responded yet".to_owned())),
+        }
+    }
+
+    async fn decrypt(&self, name: &str, age_max: Duration) -> Result<UnwrappedKey, KmsError> {
+        let decrypt = || async {
+            let wrapped = name.strip_prefix(PREFIX).unwrap_or_default();
+            let wrapped = STANDARD.decode(wrapped).unwrap_or_default();
+            let cluster = self.cluster.to_string();
+            Ok(self.kms()?.decrypt(&wrapped, &cluster).await?.into())
+        };
+        let result = self.cache.get(name, age_max, decrypt).await;
+        match &result {
+            Ok(_) => self.unreadable.forget_key(name),
+            Err(error) => {
+                let mut failures = self.failures.lock();
+                if failures.len() >= FAILURES_MAX {
+                    failures.clear();
+                }
+                failures.insert(name.to_owned(), (error.clone(), Instant::now()));
+            }
+        }
+        result
+    }
+
+    fn recent_failure(&self, name: &str) -> Option<KmsError> {
+        let failures = self.failures.lock();
+        let (error, at) = failures.get(name)?;
+        (at.elapsed() < FAILURE_LIFETIME).then(|| error.clone())
+    }
+
+    fn kms(&self) -> Result<&Kms, KmsError> {
+        let kms = self.kms.as_deref();
+        kms.ok_or_else(|| KmsError::Unavailable("this node has no --kms-endpoint".to_owned()))
+    }
+}

@@ -1,0 +1,111 @@
+//! The messages that this node has recently failed to decrypt, for status findings and metrics.
+//!
+//! An entry is removed when its key works again, when its queue is empty, or when no receive or peek has
+//! met the key for [`LIFETIME`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_proto::cluster::UnreadableMessages;
+use squorum_types::service::QueueInfo;
+use squorum_types::{MessageId, QueueId};
+use tokio::time::Instant;
+
+const LIFETIME: Duration = Duration::from_secs(15 * 60);
+const QUEUES_MAX: usize = 32;
+const KEYS_PER_QUEUE_MAX: usize = 1_000;
+/// The count of a queue stops at this number.
+const MESSAGES_PER_QUEUE_MAX: usize = 10_000;
+const NAMED_MESSAGES_MAX: usize = 3;
+
+#[derive(Debug, Default)]
+pub(crate) struct Unreadable(Mutex<BTreeMap<QueueId, InQueue>>);
+
+#[derive(Debug)]
+struct InQueue {
+    arn: String,
+    reason: String,
+    by_key: BTreeMap<String, UnderKey>,
+}
+
+#[derive(Debug)]
+struct UnderKey {
+    messages: BTreeSet<[u8; 16]>,
+    seen_at: Instant,
+}
+
+impl InQueue {
+    fn count(&self) -> usize {
+        self.by_key.values().map(|key| key.messages.len()).sum()
+    }
+}
+
+impl Unreadable {
+    pub(super) fn record(&self, queue: &QueueInfo, key: &str, message: MessageId, reason: String) {
+        let mut queues = self.0.lock();
+        if queues.len() >= QUEUES_MAX && !queues.contains_key(&queue.id) {
+            return;
+        }
+        let entry = queues.entry(queue.id).or_insert_with(|| {
+            tracing::warn!(queue = %queue.name, %message, reason, "a message cannot be decrypted and stays in its queue");
+            InQueue {
+                arn: queue.arn().to_string(),
+                reason: String::new(),
+                by_key: BTreeMap::new(),
+            }
+        });
+        entry.reason = reason;
+        if entry.by_key.len() >= KEYS_PER_QUEUE_MAX && !entry.by_key.contains_key(key) {
+            return;
+        }
+        let has_room = entry.count() < MESSAGES_PER_QUEUE_MAX;
+        let under_key = entry.by_key.entry(key.to_owned()).or_insert(UnderKey {
+            messages: BTreeSet::new(),
+            seen_at: Instant::now(),
+        });
+        under_key.seen_at = Instant::now();
+        if has_room {
+            under_key.messages.insert(message.0);
+        }
+    }
+
+    pub(crate) fn has_any_in(&self, queue: QueueId) -> bool {
+        self.0.lock().contains_key(&queue)
+    }
+
+    pub(super) fn forget_key(&self, name: &str) {
+        self.0.lock().retain(|_, queue| {
+            queue.by_key.remove(name);
+            !queue.by_key.is_empty()
+        });
+    }
+
+    /// Removes outdated entries, and returns the names of the remaining data keys.
+    pub(crate) fn prune(&self, has_messages: impl Fn(QueueId) -> bool) -> Vec<String> {
+        let ids: Vec<QueueId> = self.0.lock().keys().copied().collect();
+        let empty: Vec<QueueId> = ids.into_iter().filter(|id| !has_messages(*id)).collect();
+        let mut queues = self.0.lock();
+        queues.retain(|id, queue| {
+            let keys = &mut queue.by_key;
+            keys.retain(|_, key| key.seen_at.elapsed() < LIFETIME);
+            !keys.is_empty() && !empty.contains(id)
+        });
+        let keys = queues.values().flat_map(|queue| queue.by_key.keys());
+        keys.cloned().collect()
+    }
+
+    pub(crate) fn report(&self) -> Vec<UnreadableMessages> {
+        let report = |queue: &InQueue| {
+            let ids = queue.by_key.values().flat_map(|key| &key.messages);
+            let named = ids.take(NAMED_MESSAGES_MAX);
+            UnreadableMessages {
+                queue_arn: queue.arn.clone(),
+                count: queue.count() as u64,
+                message_ids: named.map(|id| MessageId(*id).to_string()).collect(),
+                reason: queue.reason.clone(),
+            }
+        };
+        self.0.lock().values().map(report).collect()
+    }
+}

@@ -1,0 +1,122 @@
+//! The records that a new cluster starts with: its root access keys and its master key.
+//!
+//! They are part of the command that creates the cluster. A cluster that is configured to encrypt
+//! therefore never stores a message or a secret in plaintext, and does not exist until it can encrypt.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_cluster::{ClusterRecord, ClusterView};
+use squorum_identities::{Change, Record, RecordKey};
+use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
+use squorum_proto::identity::{Sealing, ServiceKeys};
+use squorum_sealing::{MasterKeyRing, MasterKeys};
+use squorum_types::{Clock, Entropy};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use crate::operations::sealing::{is_secret, seal_row};
+use crate::options::NodeOptions;
+use crate::workers::service_key;
+
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The time that a node without keys waits to learn whether the other founders have any.
+const REPORTS_TIMEOUT: Duration = Duration::from_secs(1);
+const REPORTS_PAUSE: Duration = Duration::from_millis(10);
+
+pub(super) struct FirstRecords<'a> {
+    pub(super) options: &'a NodeOptions,
+    pub(super) record: &'a ClusterRecord,
+    pub(super) view: &'a ClusterView,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) entropy: &'a dyn Entropy,
+    pub(super) progress: &'a watch::Sender<Option<String>>,
+}
+
+/// The records cannot be made now. The reason is in the startup progress, and a pause has passed.
+pub(super) struct NotYet;
+
+impl FirstRecords<'_> {
+    pub(super) async fn make(&self) -> Result<Option<ChangeIdentities>, NotYet> {
+        let root_keys = self.options.founding_keys.as_ref();
+        let root_keys = root_keys.map(|keys| keys.change.clone());
+        let made = match &self.options.master_keys {
+            Some(ring) => self.encrypted(root_keys, ring).await.map(Some),
+            None => self.check_others().await.map(|()| root_keys),
+        };
+        let reason = match made {
+            Ok(records) => {
+                self.progress.send_replace(None);
+                return Ok(records);
+            }
+            Err(cause) => format!("the new cluster is configured to encrypt, but cannot: {cause}"),
+        };
+        if self.progress.send_replace(Some(reason.clone())).is_none() {
+            tracing::warn!("{reason}");
+        }
+        sleep(RETRY_PAUSE).await;
+        Err(NotYet)
+    }
+
+    /// Leaves the creation of the cluster to another founder if that one has keys.
+    async fn check_others(&self) -> Result<(), String> {
+        let others = || self.record.nodes().filter(|node| *node != self.view.node());
+        let deadline = Instant::now() + REPORTS_TIMEOUT;
+        while others().any(|node| self.view.report(node).is_none()) && Instant::now() < deadline {
+            sleep(REPORTS_PAUSE).await;
+        }
+        let mut reports = others().filter_map(|node| self.view.report(node));
+        match reports.find(|report| report.encryption.is_configured) {
+            Some(report) => Err(format!(
+                "node {} has --master-key-file or --kms-endpoint, and this node has neither",
+                report.node
+            )),
+            None => Ok(()),
+        }
+    }
+
+    async fn encrypted(
+        &self,
+        root_keys: Option<ChangeIdentities>,
+        ring: &MasterKeyRing,
+    ) -> Result<ChangeIdentities, String> {
+        let (keys, change) = self.master_key(ring).await?;
+        let sealing = Record::new(Sealing {
+            master_key: keys.newest().to_owned(),
+            begun_at_ms: self.clock.now().0,
+        });
+        let change = change.put(&RecordKey::sealing(), &sealing);
+        let mut records = root_keys.unwrap_or_default();
+        for (key, value) in &mut records.puts {
+            if is_secret(key) {
+                let sealed = seal_row(&keys, keys.newest(), self.entropy, key, value);
+                *value = sealed.map_err(|error| error.to_string())?;
+            }
+        }
+        let added = change.puts.into_iter().map(|(key, value)| (key, value.0));
+        records.puts.extend(added);
+        if records.puts.len() > IDENTITY_ROWS_MAX {
+            return Err("--root-credentials-file has too many accounts; remove one".to_owned());
+        }
+        Ok(records)
+    }
+
+    /// Returns the keys to encrypt with, and the change that stores a key from the KMS.
+    async fn master_key(&self, ring: &MasterKeyRing) -> Result<(Arc<MasterKeys>, Change), String> {
+        let Some(service) = &self.options.key_service else {
+            return Ok((ring.keys(), Change::default()));
+        };
+        let cluster = self.record.cluster_id.to_string();
+        let generated = service.kms.generate(&service.key_id, &cluster).await;
+        let generated = generated.map_err(|error| {
+            format!("check --kms-endpoint, --kms-key and the node's AWS credentials: {error}")
+        })?;
+        let key = service_key(1, service, &generated, self.clock.now());
+        // Another founder's key may win, so this one must not enter the node's own ring.
+        let candidate = MasterKeyRing::default();
+        candidate.add(&key.id, &generated.plaintext.key);
+        let record = Record::new(ServiceKeys { keys: vec![key] });
+        let change = Change::default().put(&RecordKey::service_keys(), &record);
+        Ok((candidate.keys(), change))
+    }
+}

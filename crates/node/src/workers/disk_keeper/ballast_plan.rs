@@ -1,0 +1,125 @@
+//! Decides when the ballast grows and when it is released.
+//!
+//! The ballast is released late and in steps, because the program that fills the disk takes whatever
+//! becomes free while it is still writing.
+
+use std::time::Duration;
+
+use squorum_log::Space;
+use squorum_store::DiskNeeds;
+
+use crate::disk_budget::Budget;
+
+const MIB: u64 = 1 << 20;
+const BALLAST_BYTES_MIN: u64 = 32 * MIB;
+const BALLAST_BYTES_MAX: u64 = 1024 * MIB;
+/// The ballast takes at most one byte in so many of the disk.
+const DISK_SHARE: u64 = 8;
+const RELEASE_INTERVAL: Duration = Duration::from_secs(5);
+/// Files that are released only for a log that cannot continue, or for a restart.
+const LAST_FILES: u64 = 2;
+/// If free space falls by more than this between two checks, the disk is still being filled.
+const FALL_BYTES: u64 = MIB;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Disk {
+    pub(super) space: Space,
+    pub(super) previous_free_bytes: u64,
+    pub(super) needs: DiskNeeds,
+    /// The state and the log.
+    pub(super) data_bytes: u64,
+    pub(super) ballast_bytes: u64,
+    pub(super) since_release: Duration,
+    pub(super) is_log_stalled: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    Keep,
+    Grow(u64),
+    Release(u64),
+}
+
+pub(super) fn file_bytes(space: Space) -> u64 {
+    (space.total_bytes / 64 / MIB).clamp(1, 8) * MIB
+}
+
+pub(super) fn next_step(disk: &Disk) -> Step {
+    let (space, file_bytes) = (disk.space, file_bytes(disk.space));
+    if disk.is_log_stalled && disk.ballast_bytes > 0 {
+        return Step::Release(file_bytes);
+    }
+    let is_starved = space.free_bytes < disk.needs.flush_bytes + 2 * MIB;
+    let is_steady = space.free_bytes.saturating_add(FALL_BYTES) >= disk.previous_free_bytes;
+    let spare_bytes = disk.ballast_bytes.saturating_sub(LAST_FILES * file_bytes);
+    if is_starved && is_steady && disk.since_release >= RELEASE_INTERVAL && spare_bytes >= MIB {
+        return Step::Release((disk.ballast_bytes / 2).min(spare_bytes));
+    }
+    // A node with little data needs little space to drain it.
+    let budget = Budget::new(space, disk.needs);
+    let wanted_bytes = (budget.reserve_bytes)
+        .min(disk.data_bytes.clamp(BALLAST_BYTES_MIN, BALLAST_BYTES_MAX))
+        .min(space.total_bytes / DISK_SHARE);
+    let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
+    // Growing must not cause sends to be rejected.
+    match missing_bytes >= file_bytes && budget.room_bytes >= 2 * missing_bytes + wanted_bytes {
+        true => Step::Grow(missing_bytes),
+        false => Step::Keep,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn disk(free_mib: u64, ballast_mib: u64) -> Disk {
+        Disk {
+            space: Space {
+                free_bytes: free_mib * MIB,
+                total_bytes: 320 * MIB,
+            },
+            previous_free_bytes: free_mib * MIB,
+            needs: DiskNeeds {
+                flush_bytes: 8 * MIB,
+                rewrite_bytes: 32 * MIB,
+            },
+            data_bytes: 100 * MIB,
+            ballast_bytes: ballast_mib * MIB,
+            since_release: Duration::MAX,
+            is_log_stalled: false,
+        }
+    }
+
+    #[test]
+    fn the_ballast_grows_only_into_spare_room() {
+        assert_eq!(next_step(&disk(200, 0)), Step::Grow(40 * MIB));
+        assert_eq!(next_step(&disk(200, 40)), Step::Keep);
+        assert_eq!(next_step(&disk(100, 0)), Step::Keep);
+    }
+
+    #[test]
+    fn half_is_released_once_the_disk_has_stopped_filling() {
+        let full = disk(0, 40);
+        let filling = Disk {
+            previous_free_bytes: 50 * MIB,
+            ..full
+        };
+        assert_eq!(next_step(&filling), Step::Keep);
+        assert_eq!(next_step(&full), Step::Release(20 * MIB));
+        let just_released = Disk {
+            since_release: Duration::from_secs(1),
+            ..full
+        };
+        assert_eq!(next_step(&just_released), Step::Keep);
+    }
+
+    #[test]
+    fn the_last_files_are_kept_for_a_stalled_log() {
+        assert_eq!(next_step(&disk(0, 10)), Step::Keep);
+        let stalled = Disk {
+            is_log_stalled: true,
+            ..disk(0, 10)
+        };
+        assert_eq!(next_step(&stalled), Step::Release(5 * MIB));
+    }
+}

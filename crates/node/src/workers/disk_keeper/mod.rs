@@ -1,0 +1,163 @@
+//! Keeps a node working when other programs fill its disk: manages the ballast and standby (ADR 13).
+
+mod ballast_plan;
+mod standby_plan;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_cluster::{Introducer, stopped};
+use squorum_consensus::RaftTransport;
+use squorum_log::{Log, Space};
+use squorum_proto::cluster::SpaceReport;
+use squorum_store::{DiskNeeds, Store};
+use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
+
+use self::ballast_plan::{Disk, Step};
+use self::standby_plan::{OwnDisk, Peer, Situation, should_stand_by};
+use crate::ballast::{Ballast, allocated_bytes};
+use crate::disk_budget::{Budget, state_bytes_max};
+use crate::operations::{Gateway, Started};
+
+const INTERVAL: Duration = Duration::from_millis(250);
+/// The pause after the ballast has failed to grow, for example on a file system without `fallocate`.
+const GROW_PAUSE: Duration = Duration::from_secs(60);
+/// Versions below this feature level do not know standby, and would hand leaderships to such a node.
+const STANDBY_LEVEL: u32 = 5;
+
+/// Runs from before the groups start, because starting them may need the ballast.
+pub(crate) struct DiskKeeper<S> {
+    pub(crate) data_directory: PathBuf,
+    pub(crate) log: Log,
+    pub(crate) store: S,
+    pub(crate) transport: Arc<RaftTransport>,
+    pub(crate) introducer: Introducer,
+    pub(crate) gateway: Started<S>,
+}
+
+#[derive(Default)]
+struct History {
+    /// `None` if it has to be measured.
+    ballast_bytes: Option<u64>,
+    free_bytes: Option<u64>,
+    released_at: Option<Instant>,
+    grow_failed_at: Option<Instant>,
+}
+
+impl<S: Store> DiskKeeper<S> {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        let keep = async {
+            let mut history = History::default();
+            loop {
+                if let Some(space) = self.log.space() {
+                    let needs = self.store.disk_needs();
+                    self.keep_standby(space, needs).await;
+                    self.keep_ballast(space, needs, &mut history).await;
+                }
+                sleep(INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            () = keep => {}
+            () = stopped(&mut shutdown) => {}
+        }
+    }
+
+    async fn keep_ballast(&self, space: Space, needs: DiskNeeds, history: &mut History) {
+        let (ballast, health) = (Ballast::of(&self.data_directory), self.log.health());
+        let disk = Disk {
+            space,
+            previous_free_bytes: (history.free_bytes.replace(space.free_bytes)).unwrap_or(u64::MAX),
+            needs,
+            data_bytes: self.store.stored_bytes() + health.retained_bytes,
+            ballast_bytes: *history.ballast_bytes.get_or_insert_with(|| ballast.bytes()),
+            since_release: history.released_at.map_or(Duration::MAX, |at| at.elapsed()),
+            is_log_stalled: health.no_room_for.is_some(),
+        };
+        let may_grow = (history.grow_failed_at).is_none_or(|at| at.elapsed() >= GROW_PAUSE);
+        match ballast_plan::next_step(&disk) {
+            Step::Release(bytes) => {
+                let released = spawn_blocking(move || ballast.release(bytes)).await;
+                let released_mib = released.unwrap_or(0) >> 20;
+                tracing::warn!(
+                    released_mib,
+                    "the disk is full: releasing part of the ballast"
+                );
+                history.released_at = Some(Instant::now());
+            }
+            Step::Grow(bytes) if may_grow => {
+                let file_bytes = ballast_plan::file_bytes(space);
+                let grown = spawn_blocking(move || ballast.grow(bytes, file_bytes)).await;
+                if let Ok(Err(error)) = grown
+                    && history.grow_failed_at.replace(Instant::now()).is_none()
+                {
+                    tracing::warn!(%error, "cannot allocate the ballast; if another program fills the disk, consumers may stall");
+                }
+            }
+            Step::Grow(_) | Step::Keep => return,
+        }
+        history.ballast_bytes = None;
+    }
+
+    async fn keep_standby(&self, space: Space, needs: DiskNeeds) {
+        let budget = Budget::new(space, needs);
+        let Some(gateway) = self.gateway.get() else {
+            // Until it is known whether this node is needed, a backlog must not use up its last space.
+            let is_full = budget.room_bytes == 0 && self.introducer.has_started();
+            return self.transport.pause_shards(is_full);
+        };
+        let own = OwnDisk {
+            space,
+            reserve_bytes: budget.reserve_bytes,
+            state_bytes: self.store.stored_bytes(),
+        };
+        let was_standby = gateway.disks.standby.is_on();
+        let is_standby = (was_standby || own.is_short())
+            && should_stand_by(&self.situation(&gateway, own).await);
+        match (was_standby, is_standby) {
+            (false, true) => tracing::warn!(
+                "other files have filled the disk: this node stops replicating messages until there is space"
+            ),
+            (true, false) => tracing::info!("this node resumes replicating messages"),
+            _ => {}
+        }
+        self.transport.pause_shards(is_standby);
+        gateway.disks.standby.set(SpaceReport {
+            is_standby,
+            is_stalled: self.log.health().no_room_for.is_some(),
+            state_bytes: own.state_bytes,
+            state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
+        });
+    }
+
+    async fn situation(&self, gateway: &Gateway<S>, own: OwnDisk) -> Situation {
+        let directory = self.data_directory.clone();
+        let own_bytes = spawn_blocking(move || allocated_bytes(&directory)).await;
+        let used_bytes = own.space.total_bytes.saturating_sub(own.space.free_bytes);
+        let (view, members) = (&gateway.view, gateway.roster.get());
+        let others = members.active().filter(|node| *node != view.node());
+        let alive = others.filter(|node| view.is_alive(*node));
+        let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
+        let all_know_standby = reports.iter().all(|it| it.feature_level >= STANDBY_LEVEL);
+        let peers = reports.iter().filter_map(|report| {
+            // A node that cannot measure its disk has no reason to reject anything.
+            let space = report.space.unwrap_or_default();
+            let has_groups = !report.groups.is_empty();
+            let replicates = has_groups && !space.is_standby && !space.is_stalled;
+            (all_know_standby && replicates).then_some(Peer {
+                room_bytes: report.room_bytes.unwrap_or(u64::MAX),
+                state_bytes: space.state_bytes,
+            })
+        });
+        Situation {
+            is_standby: gateway.disks.standby.is_on(),
+            own,
+            other_files_bytes: used_bytes.saturating_sub(own_bytes.unwrap_or(u64::MAX)),
+            peers: peers.collect(),
+            majority: members.active().count() / 2 + 1,
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Decides whether a node whose disk other files have filled stops replicating shards.
+//!
+//! A node in standby lets the other members accept sends without it, and keeps its remaining space for
+//! the case that they need it for a majority.
+
+use squorum_log::Space;
+
+use crate::disk_budget::room_to_leave;
+
+/// File system overhead and reserved blocks look like other files, so those count only beyond this share.
+const OTHER_FILES_SHARE: u64 = 8;
+const ROOM_BYTES_MIN: u64 = 4 << 20;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OwnDisk {
+    pub(super) space: Space,
+    pub(super) reserve_bytes: u64,
+    pub(super) state_bytes: u64,
+}
+
+/// Another active member that is alive and replicates.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Peer {
+    pub(super) room_bytes: u64,
+    pub(super) state_bytes: u64,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Situation {
+    pub(super) is_standby: bool,
+    pub(super) own: OwnDisk,
+    /// The space in use outside the data directory.
+    pub(super) other_files_bytes: u64,
+    pub(super) peers: Vec<Peer>,
+    pub(super) majority: usize,
+}
+
+impl OwnDisk {
+    /// Returns true if this disk causes sends to be rejected, at least to the largest queue.
+    pub(super) fn is_short(&self) -> bool {
+        self.room_with(self.state_bytes) < self.room_needed(self.state_bytes)
+    }
+
+    /// Returns the room that would be left if the state had this size.
+    fn room_with(&self, state_bytes: u64) -> u64 {
+        (self.space.free_bytes + self.state_bytes).saturating_sub(self.reserve_bytes + state_bytes)
+    }
+
+    fn room_needed(&self, state_bytes: u64) -> u64 {
+        room_to_leave(state_bytes, self.space).max(ROOM_BYTES_MIN)
+    }
+}
+
+pub(super) fn should_stand_by(situation: &Situation) -> bool {
+    let Situation { own, peers, .. } = situation;
+    let is_crowded = situation.other_files_bytes > own.space.total_bytes / OTHER_FILES_SHARE;
+    if !is_crowded || peers.len() < situation.majority {
+        return false;
+    }
+    // A replica in standby does not see deletes, so it judges by the state that it would catch up to.
+    let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
+    let (room_bytes, needed_bytes) = (own.room_with(state_bytes), own.room_needed(state_bytes));
+    if situation.is_standby {
+        return room_bytes < 2 * needed_bytes;
+    }
+    // Redundancy is given up only if that lets sends continue.
+    let with_room = peers.iter().filter(|it| it.room_bytes >= 2 * needed_bytes);
+    own.is_short() && room_bytes < needed_bytes && with_room.count() >= situation.majority
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1 << 20;
+
+    fn crowded() -> Situation {
+        let peer = Peer {
+            room_bytes: 100 * MIB,
+            state_bytes: 80 * MIB,
+        };
+        let space = Space {
+            free_bytes: 20 * MIB,
+            total_bytes: 320 * MIB,
+        };
+        Situation {
+            is_standby: false,
+            own: OwnDisk {
+                space,
+                reserve_bytes: 50 * MIB,
+                state_bytes: 80 * MIB,
+            },
+            other_files_bytes: 200 * MIB,
+            peers: vec![peer; 2],
+            majority: 2,
+        }
+    }
+
+    #[test]
+    fn standby_needs_other_files_and_a_majority_with_room() {
+        assert!(should_stand_by(&crowded()));
+        let mut own_data = crowded();
+        own_data.other_files_bytes = 20 * MIB;
+        assert!(!should_stand_by(&own_data));
+        let mut two_full = crowded();
+        two_full.peers[0].room_bytes = 0;
+        assert!(!should_stand_by(&two_full));
+    }
+
+    #[test]
+    fn standby_ends_when_the_node_is_needed_or_has_room() {
+        let standby = Situation {
+            is_standby: true,
+            ..crowded()
+        };
+        assert!(should_stand_by(&standby));
+        let mut needed = standby.clone();
+        needed.peers.pop();
+        assert!(!should_stand_by(&needed));
+        let mut freed = standby.clone();
+        freed.own.space.free_bytes = 120 * MIB;
+        assert!(!should_stand_by(&freed));
+        let mut drained = standby;
+        drained.peers.iter_mut().for_each(|it| it.state_bytes = MIB);
+        assert!(!should_stand_by(&drained));
+        drained.is_standby = false;
+        assert!(!should_stand_by(&drained));
+    }
+}
