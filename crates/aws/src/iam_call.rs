@@ -70,7 +70,11 @@ impl IamCall {
             action: echo(name),
             version,
         })?;
-        let request = model::read(action.members(), parameters).map_err(IamError::Validation)?;
+        let request = match service {
+            IamService::Iam => model::read_without_quoting(action.members(), parameters),
+            IamService::Sts => model::read(action.members(), parameters),
+        };
+        let request = request.map_err(IamError::Validation)?;
         Ok(IamCall { action, request })
     }
 

@@ -23,6 +23,8 @@ pub struct Reason {
     pub policy: Option<String>,
     pub is_managed: bool,
     pub sid: Option<String>,
+    /// The position of the statement in its policy, from 0.
+    pub statement_index: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,59 +1,100 @@
-//! Policies that every AWS account has from the start, as far as they are about what Squorum serves.
+//! The AWS managed policies, reduced to the statements about services that Squorum provides.
 
-/// A policy that nobody made and nobody can change.
+/// A policy that exists in every account and cannot be changed.
 #[derive(Clone, Copy, Debug)]
 pub struct AwsManaged {
     pub name: &'static str,
-    /// As AWS has it.
+    /// The policy's ID at AWS.
     pub id: &'static str,
+    /// The version at AWS from which `document` is derived.
+    pub version: u32,
+    /// The first feature level that knows the policy. An older node cannot authorize a principal
+    /// whose record refers to it.
+    pub feature_level: u32,
     pub document: &'static str,
 }
 
 impl AwsManaged {
+    const ARN_PREFIX: &str = "arn:aws:iam::aws:policy/";
+
     pub fn arn(&self) -> String {
-        format!("arn:aws:iam::aws:policy/{}", self.name)
+        format!("{}{}", Self::ARN_PREFIX, self.name)
+    }
+
+    /// Returns whether `arn` names an AWS managed policy, whether or not Squorum has it.
+    pub fn is_arn(arn: &str) -> bool {
+        arn.starts_with(Self::ARN_PREFIX)
     }
 
     pub fn find(arn: &str) -> Option<&'static AwsManaged> {
-        let name = arn.strip_prefix("arn:aws:iam::aws:policy/")?;
+        let name = arn.strip_prefix(Self::ARN_PREFIX)?;
         AWS_MANAGED.iter().find(|policy| policy.name == name)
     }
 }
 
-pub const AWS_MANAGED: [AwsManaged; 7] = [
+pub const AWS_MANAGED: [AwsManaged; 9] = [
     AwsManaged {
         name: "AdministratorAccess",
         id: "ANPAIWMBCKSKIEE64ZLYK",
+        version: 1,
+        feature_level: 3,
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "AmazonSNSFullAccess",
         id: "ANPAJWEKLCXXUNT2SOLSG",
-        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["sns:*"],"Resource":"*"}]}"#,
+        version: 2,
+        feature_level: 3,
+        document: r#"{"Version":"2012-10-17","Statement":[{"Sid":"SNSFullAccess","Effect":"Allow","Action":"sns:*","Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "AmazonSNSReadOnlyAccess",
         id: "ANPAIZGQCQTFOFPMHSB6W",
-        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["sns:GetTopicAttributes","sns:List*"],"Resource":"*"}]}"#,
+        version: 2,
+        feature_level: 3,
+        document: r#"{"Version":"2012-10-17","Statement":[{"Sid":"SNSReadOnlyAccess","Effect":"Allow","Action":["sns:GetTopicAttributes","sns:List*","sns:CheckIfPhoneNumberIsOptedOut","sns:GetEndpointAttributes","sns:GetDataProtectionPolicy","sns:GetPlatformApplicationAttributes","sns:GetSMSAttributes","sns:GetSMSSandboxAccountStatus","sns:GetSubscriptionAttributes"],"Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "AmazonSQSFullAccess",
         id: "ANPAI65L554VRJ33ECQS6",
+        version: 1,
+        feature_level: 3,
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["sqs:*"],"Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "AmazonSQSReadOnlyAccess",
         id: "ANPAIUGSSQY362XGCM6KW",
-        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["sqs:GetQueueAttributes","sqs:GetQueueUrl","sqs:ListDeadLetterSourceQueues","sqs:ListQueues","sqs:ListMessageMoveTasks","sqs:ListQueueTags"],"Resource":"*"}]}"#,
+        version: 4,
+        feature_level: 3,
+        document: r#"{"Version":"2012-10-17","Statement":[{"Sid":"AmazonSQSReadOnlyAccess","Effect":"Allow","Action":["sqs:GetQueueAttributes","sqs:GetQueueUrl","sqs:ListDeadLetterSourceQueues","sqs:ListQueues","sqs:ListMessageMoveTasks","sqs:ListQueueTags"],"Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "IAMFullAccess",
         id: "ANPAI7XKCFMBPM3QQRRVQ",
+        version: 2,
+        feature_level: 3,
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["iam:*"],"Resource":"*"}]}"#,
     },
     AwsManaged {
         name: "IAMReadOnlyAccess",
         id: "ANPAJKSO7NDY4T57MWDSQ",
-        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["iam:Get*","iam:List*","iam:Simulate*"],"Resource":"*"}]}"#,
+        version: 4,
+        feature_level: 3,
+        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["iam:GenerateCredentialReport","iam:GenerateServiceLastAccessedDetails","iam:Get*","iam:List*","iam:SimulateCustomPolicy","iam:SimulatePrincipalPolicy"],"Resource":"*"}]}"#,
+    },
+    // `squorum:*` is excluded because AWS gives no customer control over the service's machines.
+    AwsManaged {
+        name: "PowerUserAccess",
+        id: "ANPAJYRXTHIB4FOVS3ZXS",
+        version: 12,
+        feature_level: 5,
+        document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","NotAction":["iam:*","organizations:*","account:*","squorum:*"],"Resource":"*"},{"Effect":"Allow","Action":["iam:CreateServiceLinkedRole","iam:DeleteServiceLinkedRole","iam:ListRoles"],"Resource":"*"}]}"#,
+    },
+    AwsManaged {
+        name: "ReadOnlyAccess",
+        id: "ANPAILL3HVNFSB6DCOWYQ",
+        version: 192,
+        feature_level: 5,
+        document: r#"{"Version":"2012-10-17","Statement":[{"Sid":"ReadOnlyActions","Effect":"Allow","Action":["iam:Generate*","iam:Get*","iam:List*","iam:Simulate*","sns:Check*","sns:Get*","sns:List*","sqs:Get*","sqs:List*","sqs:Receive*","sts:GetAccessKeyInfo","sts:GetCallerIdentity","sts:GetSessionToken"],"Resource":"*"}]}"#,
     },
 ];

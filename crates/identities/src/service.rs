@@ -69,6 +69,9 @@ pub trait Identities: Send + Sync + 'static {
     /// Returns when every member knows of the change.
     fn change(&self, change: Change) -> impl Future<Output = Result<(), ChangeError>> + Send;
 
+    /// The feature level that every member supports, and below which none can be rolled back.
+    fn feature_level(&self) -> u32;
+
     /// Time by the clocks of all members, by which signatures are judged.
     fn now(&self) -> Timestamp;
 

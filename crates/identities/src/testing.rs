@@ -121,6 +121,10 @@ impl<T: HasIdentities> Identities for T {
         Ok(())
     }
 
+    fn feature_level(&self) -> u32 {
+        squorum_types::FEATURE_LEVEL
+    }
+
     fn now(&self) -> Timestamp {
         Timestamp(self.identities().now.load(Ordering::Relaxed))
     }

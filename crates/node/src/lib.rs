@@ -55,7 +55,7 @@ pub use self::observe::{
 };
 pub use self::operations::{
     Gateway, KeyService, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview,
-    speaks_only_tls,
+    is_bootstrapped, speaks_only_tls,
 };
 pub use self::options::{CheckpointOptions, FoundingKeys, NodeOptions};
 pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

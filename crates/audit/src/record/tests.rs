@@ -15,6 +15,7 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
         policy: None,
         is_managed: false,
         sid: Some("NobodySends".to_owned()),
+        statement_index: 0,
     });
     let event = Event {
         action: "SendMessage",

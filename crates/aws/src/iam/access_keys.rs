@@ -171,7 +171,14 @@ pub(super) fn last_used(
     let id = &request.access_key_id;
     let holder = context.get::<KeyHolder>(&RecordKey::key_holder(id))?;
     let holder = holder.filter(|holder| holder.account == context.account().as_str());
-    let holder = holder.ok_or_else(|| IamError::NoSuchAccessKey { id: id.clone() })?;
+    // AWS does not reveal whether the key exists in another account.
+    let holder = holder.ok_or_else(|| {
+        let caller = context.caller.credential.principal.arn();
+        IamError::AccessDenied(format!(
+            "User: {caller} is not authorized to perform iam:GetAccessKeyLastUsed on resource: \
+             access key {id}"
+        ))
+    })?;
     let used = match context.get::<KeyUse>(&RecordKey::key_use(id))? {
         Some(used) => json!({
             "LastUsedDate": shown::time(used.at_ms),

@@ -24,6 +24,11 @@ pub(crate) enum IamError {
     NoSuchBoundary { arn: String },
     #[error("Policy {arn} version {version} does not exist or is not attachable.")]
     NoSuchVersion { arn: String, version: String },
+    #[error(
+        "Squorum does not support the AWS managed policy {arn}. ListPolicies shows the ones that \
+         it provides."
+    )]
+    UnsupportedPolicy { arn: String },
 
     // What is in the way
     #[error("{kind} with name {name} already exists.")]
@@ -60,9 +65,11 @@ pub(crate) enum IamError {
     Validation(String),
     #[error("{0}")]
     InvalidInput(String),
+    #[error("{0}")]
+    InvalidParameterValue(&'static str),
     #[error(transparent)]
     MalformedPolicy(#[from] PolicyError),
-    #[error("Could not find operation {action} for version {version}")]
+    #[error("Squorum does not support the operation {action} for version {version}.")]
     UnknownAction {
         action: String,
         version: &'static str,
@@ -124,6 +131,7 @@ impl IamError {
             | E::NoSuchAccessKey { .. }
             | E::NoSuchLoginProfile { .. }
             | E::NoSuchPolicy { .. }
+            | E::UnsupportedPolicy { .. }
             | E::NotAttachable { .. }
             | E::NoSuchBoundary { .. }
             | E::NoSuchVersion { .. } => ("NoSuchEntity", 404),
@@ -136,6 +144,7 @@ impl IamError {
             E::PackedPolicyTooLarge { .. } => ("PackedPolicyTooLarge", 400),
             E::Validation(_) => ("ValidationError", 400),
             E::InvalidInput(_) => ("InvalidInput", 400),
+            E::InvalidParameterValue(_) => ("InvalidParameterValue", 400),
             E::MalformedPolicy(_) => ("MalformedPolicyDocument", 400),
             E::UnknownAction { .. } => ("InvalidAction", 400),
             E::Malformed(_) => ("MalformedInput", 400),

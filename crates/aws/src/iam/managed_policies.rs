@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use squorum_identities::{
-    AwsManaged, Change, Identities, Record, RecordKey, policy_arn, policy_key,
+    AwsManaged, Change, ChangeError, Identities, Record, RecordKey, policy_arn, policy_key,
 };
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
 use squorum_types::AccountId;
@@ -31,6 +31,17 @@ impl<I: Identities> Context<'_, I> {
         }
     }
 
+    /// Fails if a record or a session may not refer to the policy yet, because a node that is not
+    /// upgraded or is rolled back would not know it.
+    pub(crate) fn check_referable(&self, arn: &str) -> Result<(), IamError> {
+        match AwsManaged::find(arn) {
+            Some(policy) if policy.feature_level > self.identities.feature_level() => {
+                Err(ChangeError::NotYet.into())
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// A policy of the caller's account, which alone he can change.
     pub(super) fn own_policy(
         &self,
@@ -48,8 +59,9 @@ impl<I: Identities> Context<'_, I> {
         account: &AccountId,
         arn: &str,
     ) -> Result<(RecordKey, Record<ManagedPolicy>), IamError> {
-        if !arn.starts_with("arn:") || arn.split(':').count() < 6 {
-            return Err(IamError::validation("Invalid ARN:  Could not be parsed!"));
+        if AwsManaged::is_arn(arn) {
+            let arn = arn.to_owned();
+            return Err(IamError::UnsupportedPolicy { arn });
         }
         let Some(key) = policy_key(arn) else {
             return Err(IamError::InvalidInput(format!("ARN {arn} is not valid.")));
@@ -115,7 +127,7 @@ impl<I: Identities> Context<'_, I> {
         difference: i32,
     ) -> Result<Change, IamError> {
         if AwsManaged::find(arn).is_some() {
-            return Ok(change);
+            return self.check_referable(arn).map(|()| change);
         }
         let (key, mut found) = self.own_policy(arn)?;
         let count = of(&mut found.value);
@@ -130,7 +142,7 @@ pub(super) fn arn_of(policy: &ManagedPolicy) -> String {
 
 pub(super) fn of_aws(policy: &AwsManaged) -> ManagedPolicy {
     let version = PolicyVersion {
-        number: 1,
+        number: policy.version,
         document: policy.document.to_owned(),
         created_at_ms: AWS_MADE_AT_MS,
     };
@@ -142,8 +154,8 @@ pub(super) fn of_aws(policy: &AwsManaged) -> ManagedPolicy {
         created_at_ms: AWS_MADE_AT_MS,
         updated_at_ms: AWS_MADE_AT_MS,
         versions: vec![version],
-        default_version: 1,
-        last_version: 1,
+        default_version: policy.version,
+        last_version: policy.version,
         ..ManagedPolicy::default()
     }
 }

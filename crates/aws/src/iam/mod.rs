@@ -25,6 +25,7 @@ mod generated;
 mod holder;
 mod inline_policies;
 mod managed_policies;
+mod matched_statements;
 mod paging;
 mod permission;
 mod permissions;

@@ -147,7 +147,7 @@ fn existing<H: Holder>(
 fn existing_policy(context: &Context<'_, impl Identities>, arn: &str) -> Result<Subject, IamError> {
     let tags = match context.policy(arn) {
         Ok(policy) => policy.tags,
-        Err(IamError::NoSuchPolicy { .. }) => Vec::new(),
+        Err(IamError::NoSuchPolicy { .. } | IamError::UnsupportedPolicy { .. }) => Vec::new(),
         Err(error) => return Err(error),
     };
     Ok(Subject {

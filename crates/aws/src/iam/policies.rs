@@ -101,7 +101,10 @@ pub(super) fn get(
     if AwsManaged::find(&request.policy_arn).is_some() {
         uses_of_aws(context)?.write(&mut policy);
     }
-    Ok(json!({"Policy": shown_whole(&policy)}))
+    let mut shown = shown_whole(&policy);
+    // Unlike CreatePolicy, this returns the list even if it is empty.
+    shown["Tags"] = policy.tags.iter().map(shown::tag).collect();
+    Ok(json!({"Policy": shown}))
 }
 
 /// AWS's own policies come first.

@@ -70,7 +70,8 @@ pub(super) fn get(
     context: &Context<'_, impl Identities>,
     request: &VersionNamed,
 ) -> Result<Value, IamError> {
-    let policy = context.policy(&request.policy_arn)?;
+    let policy = context.policy(&request.policy_arn);
+    let policy = policy.map_err(|error| request.about_version(error))?;
     let version = &policy.versions[request.place(&policy)?];
     Ok(json!({"PolicyVersion": shown(&policy, version)}))
 }
@@ -98,7 +99,7 @@ pub(super) async fn set_default(
         policy.updated_at_ms = context.now_ms();
         Ok(Value::Null)
     });
-    edited.await
+    edited.await.map_err(|error| request.about_version(error))
 }
 
 pub(super) async fn delete(
@@ -114,10 +115,21 @@ pub(super) async fn delete(
         policy.versions.remove(place);
         Ok(Value::Null)
     });
-    edited.await
+    edited.await.map_err(|error| request.about_version(error))
 }
 
 impl VersionNamed {
+    /// AWS reports a missing policy as a missing version.
+    fn about_version(&self, error: IamError) -> IamError {
+        match error {
+            IamError::NoSuchPolicy { arn } => IamError::NoSuchVersion {
+                arn,
+                version: self.version_id.clone(),
+            },
+            error => error,
+        }
+    }
+
     fn place(&self, policy: &ManagedPolicy) -> Result<usize, IamError> {
         let mut versions = policy.versions.iter();
         let place = versions.position(|version| format!("v{}", version.number) == self.version_id);

@@ -55,7 +55,11 @@ pub(super) async fn create(
         trust::set(context.identities, role, document)
     };
     let role = entities::create::<Role>(context, &request.entity, complete).await?;
-    Ok(json!({"Role": shown_whole(context, role)?}))
+    let mut shown = shown_whole(context, role)?;
+    // AWS omits both from this response, even if the request sets them.
+    shown["Description"] = Value::Null;
+    shown["MaxSessionDuration"] = Value::Null;
+    Ok(json!({"Role": shown}))
 }
 
 pub(super) fn get(
@@ -63,7 +67,10 @@ pub(super) fn get(
     request: &RoleNamed,
 ) -> Result<Value, IamError> {
     let (_, found) = context.find::<Role>(&request.role_name)?;
-    Ok(json!({"Role": shown_whole(context, found.value)?}))
+    let mut shown = shown_whole(context, found.value)?;
+    // Squorum does not track the use of roles, so this is always what AWS returns for an unused one.
+    shown["RoleLastUsed"] = json!({});
+    Ok(json!({"Role": shown}))
 }
 
 pub(super) fn list(
@@ -99,8 +106,10 @@ pub(super) async fn update_description(
     request: UpdateRole,
 ) -> Result<Value, IamError> {
     update(context, &request).await?;
-    let role_name = request.role_name;
-    get(context, &RoleNamed { role_name })
+    let (_, found) = context.find::<Role>(&request.role_name)?;
+    let mut shown = shown_whole(context, found.value)?;
+    shown["MaxSessionDuration"] = Value::Null;
+    Ok(json!({"Role": shown}))
 }
 
 pub(super) async fn update_trust(

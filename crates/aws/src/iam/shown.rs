@@ -34,7 +34,8 @@ pub(crate) fn boundary(arn: &str) -> Value {
     match arn {
         "" => Value::Null,
         arn => json!({
-            "PermissionsBoundaryType": "PermissionsBoundaryPolicy",
+            // AWS returns this value, although its API model lists "PermissionsBoundaryPolicy".
+            "PermissionsBoundaryType": "Policy",
             "PermissionsBoundaryArn": arn,
         }),
     }

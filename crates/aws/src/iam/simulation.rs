@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::{
-    AttachedPolicy, Identity, Policy, PolicyKind, PolicyType, Principal, Request, Verdict, judge,
+    AttachedPolicy, Identity, Policy, PolicyKind, Principal, Request, Verdict, judge,
 };
 use squorum_identities::{Identities, role_principal, user_principal};
 use squorum_proto::identity::{Entity, Role, User};
@@ -14,6 +14,7 @@ use squorum_types::AccountId;
 use super::context::Context;
 use super::error::IamError;
 use super::holder::Holder;
+use super::matched_statements::Sources;
 use super::paging::Paging;
 use super::simulated_keys::{ContextEntry, SimulatedKeys};
 
@@ -46,11 +47,17 @@ pub(super) fn run(
     mut request: Simulation,
 ) -> Result<Value, IamError> {
     request.check_size()?;
-    let principal = principal(context, &request)?;
+    let mut sources = Sources::default();
+    let principal = principal(context, &request, &mut sources)?;
     let policy = match &request.resource_policy {
         Some(text) => Some(parse(text, PolicyKind::Resource)?),
         None => None,
     };
+    if let Some(text) = &request.resource_policy {
+        sources.add(None, text);
+    }
+    let trust = trusts_account(&principal.account)?;
+    let boundary = boundary_alone(&principal);
     if request.resource_arns.is_empty() {
         request.resource_arns.push("*".to_owned());
     }
@@ -61,20 +68,58 @@ pub(super) fn run(
     let results = numbers.map(|number| {
         let resource = &resources[number % resources.len()];
         let keys = SimulatedKeys::new(&request.context_entries);
+        let action = &actions[number / resources.len()];
+        let trust = action
+            .eq_ignore_ascii_case("sts:AssumeRole")
+            .then_some(&trust);
         let asked = Request {
             principal: &principal,
-            action: &actions[number / resources.len()],
+            action,
             resource,
             resource_account: request.owner_of(resource).unwrap_or(&principal.account),
-            resource_policy: policy.as_ref(),
+            resource_policy: policy.as_ref().or(trust),
             keys: &keys,
         };
         let verdict = judge(&asked);
-        let mut shown = shown(&asked, &verdict);
+        let mut shown = shown(&asked, &verdict, &sources);
+        if let Some(boundary) = &boundary {
+            let verdict = judge(&Request {
+                principal: boundary,
+                resource_account: &boundary.account,
+                resource_policy: trust,
+                ..asked
+            });
+            shown["PermissionsBoundaryDecisionDetail"] =
+                json!({"AllowedByPermissionsBoundary": verdict.is_allowed()});
+        }
         shown["MissingContextValues"] = keys.missing().into();
+        if resource != "*" {
+            add_resource_results(&mut shown);
+        }
         Ok((format!("{number:09}"), shown))
     });
     request.paging.page("EvaluationResults", results)
+}
+
+/// Returns a trust policy that leaves the decision to the caller's own policies. A simulation does
+/// not read the role's real one.
+fn trusts_account(account: &str) -> Result<Policy, IamError> {
+    let principal = json!({"AWS": account});
+    let statement = json!({"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": principal});
+    parse(
+        &json!({"Statement": statement}).to_string(),
+        PolicyKind::Trust,
+    )
+}
+
+/// Returns the principal with its permissions boundary as its only policy, if it has a boundary.
+fn boundary_alone(principal: &Principal) -> Option<Principal> {
+    let boundary = principal.boundary.clone()?;
+    Some(Principal {
+        policies: vec![boundary],
+        boundary: None,
+        ..principal.clone()
+    })
 }
 
 impl Simulation {
@@ -99,20 +144,21 @@ impl Simulation {
 fn principal(
     context: &Context<'_, impl Identities>,
     request: &Simulation,
+    sources: &mut Sources,
 ) -> Result<Principal, IamError> {
     let mut principal = match &request.policy_source_arn {
-        Some(arn) => existing(context, arn)?,
+        Some(arn) => existing(context, arn, sources)?,
         None => imagined(context.account(), request.caller_arn.as_deref())?,
     };
     for (place, text) in request.policy_input_list.iter().enumerate() {
         let name = format!("PolicyInputList.{}", place + 1);
-        principal.policies.push(attached(name, text)?);
+        principal.policies.push(attached(name, text, sources)?);
     }
     match &request.permissions_boundary_policy_input_list[..] {
         [] => {}
         [text] => {
             let name = "PermissionsBoundaryPolicyInputList.1".to_owned();
-            principal.boundary = Some(attached(name, text)?);
+            principal.boundary = Some(attached(name, text, sources)?);
         }
         _ => {
             let text = "Only one permissions boundary can be simulated.";
@@ -123,7 +169,11 @@ fn principal(
 }
 
 /// A user or a role of the account with his own policies.
-fn existing(context: &Context<'_, impl Identities>, arn: &str) -> Result<Principal, IamError> {
+fn existing(
+    context: &Context<'_, impl Identities>,
+    arn: &str,
+    sources: &mut Sources,
+) -> Result<Principal, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let invalid = || IamError::InvalidInput(format!("Invalid Entity Arn: {arn}"));
     let is_meant = |own: String| (own == arn).then_some(()).ok_or_else(invalid);
@@ -131,15 +181,42 @@ fn existing(context: &Context<'_, impl Identities>, arn: &str) -> Result<Princip
         let (_, mut found) = context.find::<User>(name)?;
         let entity = found.value.entity();
         is_meant(User::arn(entity))?;
+        add_sources::<User>(context, entity, sources)?;
         return Ok(user_principal(context.identities, entity)?);
     }
     if arn.contains(":role/") {
         let (_, mut found) = context.find::<Role>(name)?;
         let entity = found.value.entity();
         is_meant(Role::arn(entity))?;
+        add_sources::<Role>(context, entity, sources)?;
         return Ok(role_principal(context.identities, entity, "simulation")?);
     }
+    if arn.contains(":group/") {
+        let text = "Squorum does not support IAM groups.";
+        return Err(IamError::InvalidInput(text.to_owned()));
+    }
     Err(invalid())
+}
+
+/// Records the entity's documents, and renames its inline policies as AWS does in simulations.
+fn add_sources<H: Holder>(
+    context: &Context<'_, impl Identities>,
+    entity: &mut Entity,
+    sources: &mut Sources,
+) -> Result<(), IamError> {
+    for policy in &mut entity.inline_policies {
+        policy.name = format!("{}_{}_{}", H::WORD, entity.name, policy.name);
+        sources.add(Some(&policy.name), &policy.document);
+    }
+    let boundary = Some(&entity.permissions_boundary).filter(|arn| !arn.is_empty());
+    for arn in entity.attached_policies.iter().chain(boundary) {
+        let policy = context.policy(arn)?;
+        let mut versions = policy.versions.iter();
+        if let Some(version) = versions.find(|it| it.number == policy.default_version) {
+            sources.add(Some(arn), &version.document);
+        }
+    }
+    Ok(())
 }
 
 /// A user who need not exist.
@@ -168,7 +245,8 @@ fn imagined(account: &AccountId, arn: Option<&str>) -> Result<Principal, IamErro
     ))
 }
 
-fn attached(name: String, text: &str) -> Result<AttachedPolicy, IamError> {
+fn attached(name: String, text: &str, sources: &mut Sources) -> Result<AttachedPolicy, IamError> {
+    sources.add(Some(&name), text);
     Ok(AttachedPolicy {
         name,
         is_managed: false,
@@ -181,33 +259,29 @@ fn parse(text: &str, kind: PolicyKind) -> Result<Policy, IamError> {
     policy.map_err(|error| IamError::InvalidInput(error.to_string()))
 }
 
-fn shown(request: &Request<'_>, verdict: &Verdict) -> Value {
+fn shown(request: &Request<'_>, verdict: &Verdict, sources: &Sources) -> Value {
     let (decision, reason) = match verdict {
         Verdict::Allowed(reason) => ("allowed", reason.as_ref()),
         Verdict::Denied(reason) => ("explicitDeny", Some(reason)),
         Verdict::NotAllowed(_) => ("implicitDeny", None),
     };
-    let matched = reason.map(|reason| {
-        let policy_type = match reason.policy_type {
-            PolicyType::Resource => "resource",
-            _ if reason.is_managed => "user-managed",
-            _ => "none",
-        };
-        json!({"SourcePolicyId": reason.policy, "SourcePolicyType": policy_type})
-    });
-    let by_boundary = request.principal.boundary.as_ref().map(|_| {
-        let refuses = match verdict {
-            Verdict::Allowed(_) => false,
-            Verdict::Denied(reason) => reason.policy_type == PolicyType::Boundary,
-            Verdict::NotAllowed(policy_type) => *policy_type == PolicyType::Boundary,
-        };
-        json!({"AllowedByPermissionsBoundary": !refuses})
-    });
+    let matched = reason.map(|reason| sources.describe(reason));
     json!({
         "EvalActionName": request.action,
         "EvalResourceName": request.resource,
         "EvalDecision": decision,
         "MatchedStatements": matched.into_iter().collect::<Value>(),
-        "PermissionsBoundaryDecisionDetail": by_boundary,
     })
+}
+
+/// Adds the members that AWS returns when the request names a resource.
+fn add_resource_results(result: &mut Value) {
+    result["EvalDecisionDetails"] = json!({});
+    result["ResourceSpecificResults"] = json!([{
+        "EvalResourceName": result["EvalResourceName"],
+        "EvalResourceDecision": result["EvalDecision"],
+        "MatchedStatements": result["MatchedStatements"],
+        "MissingContextValues": result["MissingContextValues"],
+        "PermissionsBoundaryDecisionDetail": result["PermissionsBoundaryDecisionDetail"],
+    }]);
 }

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::{Identity, Policy, PolicyKind, Request, judge};
@@ -28,7 +30,9 @@ pub(super) struct AssumeRole {
     serial_number: Option<String>,
     token_code: Option<String>,
     #[serde(default)]
-    tags: Vec<Value>,
+    tags: Vec<SessionTag>,
+    #[serde(default)]
+    transitive_tag_keys: Vec<String>,
     source_identity: Option<String>,
     #[serde(default)]
     provided_contexts: Vec<Value>,
@@ -40,10 +44,19 @@ struct ManagedArn {
     arn: String,
 }
 
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct SessionTag {
+    key: String,
+}
+
 pub(super) fn assume(
     context: &Context<'_, impl Identities>,
     request: &AssumeRole,
 ) -> Result<Value, IamError> {
+    // AWS validates the parameters before it authorizes the caller.
+    request.parse_role_arn()?;
+    request.check_tags()?;
     if context.caller.credential.principal.identity == Identity::Root {
         let text = "Roles may not be assumed by root accounts.";
         return Err(IamError::AccessDenied(text.to_owned()));
@@ -75,27 +88,48 @@ pub(super) fn assume(
 }
 
 impl AssumeRole {
+    /// Returns the account and the resource part of the role's ARN.
+    fn parse_role_arn(&self) -> Result<(&str, &str), IamError> {
+        let parts: Vec<&str> = self.role_arn.splitn(6, ':').collect();
+        match parts[..] {
+            ["arn", _, "iam", "", account, path] if path.starts_with("role/") => {
+                Ok((account, path))
+            }
+            _ => Err(IamError::validation(format!(
+                "{} is invalid",
+                self.role_arn
+            ))),
+        }
+    }
+
+    fn check_tags(&self) -> Result<(), IamError> {
+        let keys: BTreeSet<_> = self.tags.iter().map(|tag| tag.key.to_lowercase()).collect();
+        if keys.len() < self.tags.len() {
+            return Err(IamError::InvalidParameterValue(
+                "Duplicate tag keys found. Please note that Tag keys are case insensitive.",
+            ));
+        }
+        let mut transitive = self.transitive_tag_keys.iter();
+        if !transitive.all(|key| keys.contains(&key.to_lowercase())) {
+            return Err(IamError::InvalidParameterValue(
+                "The specified transitive tag key must be included in the requested tags.",
+            ));
+        }
+        Ok(())
+    }
+
     /// The role, if it trusts the caller. Others do not learn whether there is one.
     fn role(&self, context: &Context<'_, impl Identities>) -> Result<(AccountId, Role), IamError> {
-        let parts: Vec<&str> = self.role_arn.splitn(6, ':').collect();
-        let (account, path) = match parts[..] {
-            ["arn", _, "iam", "", account, path] if path.starts_with("role/") => (account, path),
-            _ => {
-                return Err(IamError::validation(format!(
-                    "{} is invalid",
-                    self.role_arn
-                )));
-            }
-        };
+        let (account, path) = self.parse_role_arn()?;
         let account = AccountId::parse(account);
-        let account = account.ok_or_else(|| self.refusal(context, "sts:AssumeRole"))?;
+        let account = account.ok_or_else(|| self.refusal(context))?;
         let name = path.rsplit('/').next().unwrap_or_default();
         let role = context.get::<Role>(&RecordKey::role(&account, name))?;
         let role = role.filter(|role| {
             let entity = role.entity.as_ref();
             entity.is_some_and(|entity| role_arn(entity) == self.role_arn)
         });
-        let role = role.ok_or_else(|| self.refusal(context, "sts:AssumeRole"))?;
+        let role = role.ok_or_else(|| self.refusal(context))?;
         self.judge(context, &account, &role)?;
         Ok((account, role))
     }
@@ -124,27 +158,33 @@ impl AssumeRole {
             resource_policy: Some(&trust_policy),
             keys: &Both(&keys, context.caller.keys),
         });
-        // Sessions have nothing of this here, so that nobody is allowed it.
-        let more = [
-            (!self.tags.is_empty(), "sts:TagSession"),
-            (self.source_identity.is_some(), "sts:SetSourceIdentity"),
-            (!self.provided_contexts.is_empty(), "sts:SetContext"),
+        if !verdict.is_allowed() {
+            return Err(self.refusal(context));
+        }
+        let unsupported = [
+            (!self.tags.is_empty(), "session tags (sts:TagSession)"),
+            (
+                self.source_identity.is_some(),
+                "source identities (sts:SetSourceIdentity)",
+            ),
+            (
+                !self.provided_contexts.is_empty(),
+                "provided contexts (sts:SetContext)",
+            ),
         ];
-        let refused = match verdict.is_allowed() {
-            true => more
-                .iter()
-                .find(|(is_asked, _)| *is_asked)
-                .map(|(_, action)| *action),
-            false => Some("sts:AssumeRole"),
-        };
-        refused.map_or(Ok(()), |action| Err(self.refusal(context, action)))
+        match unsupported.iter().find(|(is_requested, _)| *is_requested) {
+            Some((_, feature)) => Err(IamError::AccessDenied(format!(
+                "Squorum does not support {feature}."
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Without a reason: it would tell whom the role trusts.
-    fn refusal(&self, context: &Context<'_, impl Identities>, action: &str) -> IamError {
+    fn refusal(&self, context: &Context<'_, impl Identities>) -> IamError {
         let (caller, role) = (context.caller.credential.principal.arn(), &self.role_arn);
         IamError::AccessDenied(format!(
-            "User: {caller} is not authorized to perform: {action} on resource: {role}"
+            "User: {caller} is not authorized to perform: sts:AssumeRole on resource: {role}"
         ))
     }
 
@@ -193,6 +233,7 @@ impl AssumeRole {
         }
         for arn in &managed_policies {
             context.policy_for(account, arn)?;
+            context.check_referable(arn)?;
         }
         Ok(SessionToken {
             is_limited: size > 0,

@@ -45,9 +45,7 @@ pub(super) fn refuse_second_factor(
     match (serial_number, code) {
         (None, None) => Ok(()),
         _ => Err(IamError::AccessDenied(
-            "MultiFactorAuthentication failed, unable to validate MFA code.  Please verify your MFA \
-             serial number is valid and associated with this user."
-                .to_owned(),
+            "MultiFactorAuthentication failed: Squorum does not support MFA devices.".to_owned(),
         )),
     }
 }

@@ -35,6 +35,7 @@ impl From<Ground<'_>> for Reason {
             policy: ground.policy.map(|policy| policy.name.clone()),
             is_managed: ground.policy.is_some_and(|policy| policy.is_managed),
             sid: ground.statement.sid.clone(),
+            statement_index: ground.statement.index,
         }
     }
 }

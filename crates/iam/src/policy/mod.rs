@@ -63,9 +63,14 @@ impl Policy {
         }
         let statements = statements.iter();
         let statements = statements.map(|json| Statement::parse(json, kind, has_variables));
-        Ok(Policy {
-            statements: statements.collect::<Result<_, _>>()?,
-        })
+        Ok(Policy::new(statements.collect::<Result<_, _>>()?))
+    }
+
+    fn new(mut statements: Vec<Statement>) -> Policy {
+        for (index, statement) in statements.iter_mut().enumerate() {
+            statement.index = index;
+        }
+        Policy { statements }
     }
 
     /// The accounts, users, roles and sessions that statements name under `AWS`, as they are written there, but for

@@ -23,6 +23,8 @@ const MEMBERS: [&str; 9] = [
 #[derive(Clone, Debug)]
 pub(crate) struct Statement {
     pub(crate) sid: Option<String>,
+    /// The position in the policy, from 0.
+    pub(crate) index: usize,
     pub(crate) effect: Effect,
     pub(crate) who: Who,
     actions: Listed<ActionPattern>,
@@ -56,6 +58,7 @@ impl Statement {
         let who = Who::parse(members, kind)?;
         Ok(Statement {
             sid: parse_sid(json)?.map(str::to_owned),
+            index: 0,
             effect,
             who,
             actions: actions.parse_each(|text| ActionPattern::parse(text, kind))?,
@@ -81,6 +84,7 @@ impl Statement {
     pub(super) fn says_nothing() -> Statement {
         Statement {
             sid: None,
+            index: 0,
             effect: Effect::Allow,
             who: Who::EverybodyButRoot,
             actions: Listed {

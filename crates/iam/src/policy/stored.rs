@@ -27,7 +27,7 @@ impl Policy {
         let others = others.filter(|(name, _)| !MEMBERS.contains(&name.as_str()));
         let others = others.filter(|member| says_deny(member));
         statements.extend(others.map(|_| Statement::denies_all_but_root()));
-        Policy { statements }
+        Policy::new(statements)
     }
 }
 

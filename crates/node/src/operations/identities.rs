@@ -105,6 +105,10 @@ impl<S: Store> Identities for Gateway<S> {
         Ok(())
     }
 
+    fn feature_level(&self) -> u32 {
+        *self.meta.feature_level.borrow()
+    }
+
     fn now(&self) -> Timestamp {
         self.meta.wall()
     }
@@ -112,6 +116,11 @@ impl<S: Store> Identities for Gateway<S> {
     fn entropy(&self) -> &dyn Entropy {
         &*self.entropy
     }
+}
+
+/// Returns whether this node's state store already belongs to a cluster.
+pub fn is_bootstrapped(store: &impl Store) -> Result<bool, StoreError> {
+    Ok(read::cluster(store)?.is_some())
 }
 
 /// Whether the nodes of a cluster speak only TLS to each other, as this node's disk has it.

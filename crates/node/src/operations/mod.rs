@@ -34,7 +34,7 @@ mod topic_service;
 
 pub(crate) use self::capacity::Capacity;
 pub use self::gateway::Gateway;
-pub use self::identities::speaks_only_tls;
+pub use self::identities::{is_bootstrapped, speaks_only_tls};
 pub(crate) use self::identities::{read_error, service_error};
 pub(crate) use self::leader_service::LeaderService;
 pub use self::locate::PartitionPlace;

@@ -98,7 +98,7 @@ async fn managed_policies_and_who_uses_them() {
             ),
             (
                 &on_ana("AttachUserPolicy", "reader-reader-reader"),
-                "ValidationError: Invalid ARN:  Could not be parsed!",
+                "InvalidInput: ARN reader-reader-reader is not valid.",
             ),
             (&boundary, "<PutUserPermissionsBoundaryResponse"),
             (

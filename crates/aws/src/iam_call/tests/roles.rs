@@ -18,7 +18,11 @@ async fn roles_trust_whom_they_were_told_to_trust() {
     let id = between(&user, "<UserId>", "<").to_owned();
     account
         .follow(&[
-            (&create, "<MaxSessionDuration>3600</MaxSessionDuration>"),
+            (&create, "<RoleName>reader</RoleName>"),
+            (
+                "Action=GetRole&RoleName=reader",
+                "<MaxSessionDuration>3600<",
+            ),
             (
                 &create,
                 "EntityAlreadyExists: Role with name reader already exists.",

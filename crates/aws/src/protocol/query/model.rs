@@ -79,7 +79,22 @@ pub(crate) const fn map(
 
 /// The JSON of a request, or what is wrong with it in AWS's words. What the model does not know is left out.
 pub(crate) fn read(fields: &[Field], parameters: &Parameter) -> Result<Value, String> {
-    let mut violations = Violations::default();
+    check(fields, parameters, Violations::default())
+}
+
+/// Like [`read`], but errors do not quote the invalid value. This is the format that IAM uses.
+pub(crate) fn read_without_quoting(
+    fields: &[Field],
+    parameters: &Parameter,
+) -> Result<Value, String> {
+    check(fields, parameters, Violations::without_values())
+}
+
+fn check(
+    fields: &[Field],
+    parameters: &Parameter,
+    mut violations: Violations,
+) -> Result<Value, String> {
     let value = structure(fields, parameters, "", &mut violations);
     match violations.into_text() {
         Some(text) => Err(text),

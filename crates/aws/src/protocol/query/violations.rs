@@ -13,9 +13,17 @@ pub(super) struct Violations {
     constraints: Vec<String>,
     /// The first value that is refused in a sentence of its own.
     sentence: Option<String>,
+    omits_values: bool,
 }
 
 impl Violations {
+    pub(super) fn without_values() -> Violations {
+        Violations {
+            omits_values: true,
+            ..Violations::default()
+        }
+    }
+
     pub(super) fn missing(&mut self, place: &str) {
         self.constraint(None, place, "Member must not be null");
     }
@@ -95,11 +103,14 @@ impl Violations {
 
     fn constraint(&mut self, value: Option<&str>, place: &str, text: impl Display) {
         if self.constraints.len() < TOLD_MAX {
-            let value =
-                value.map_or_else(|| "null".to_owned(), |value| format!("'{}'", echo(value)));
+            let value = match value {
+                None => "null ".to_owned(),
+                Some(_) if self.omits_values => String::new(),
+                Some(value) => format!("'{}' ", echo(value)),
+            };
             let place = echo(place);
             self.constraints.push(format!(
-                "Value {value} at '{place}' failed to satisfy constraint: {text}"
+                "Value {value}at '{place}' failed to satisfy constraint: {text}"
             ));
         }
     }
