@@ -81,16 +81,17 @@ class Signer:
         )
         return request.having(authorization=f"{ALGORITHM} {', '.join(parts)}")
 
-    def presign(self, request: Request, expires_seconds: int = 600) -> Request:
+    def presign(self, request: Request, expires_seconds: int | None = 600) -> Request:
         """By parameters of the query; the host is the one header that is signed."""
         moment = self._moment()
         parameters = {
             "X-Amz-Algorithm": ALGORITHM,
             "X-Amz-Credential": f"{self.key.id}/{self._scope(moment)}",
             "X-Amz-Date": moment,
-            "X-Amz-Expires": str(expires_seconds),
             "X-Amz-SignedHeaders": "host",
         }
+        if expires_seconds is not None:
+            parameters["X-Amz-Expires"] = str(expires_seconds)
         if self.key.token is not None:
             parameters["X-Amz-Security-Token"] = self.key.token
         request = replace(request, query=(*request.query, *parameters.items()))

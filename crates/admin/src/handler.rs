@@ -88,7 +88,7 @@ impl<S: Store> Handler for RouterHandler<S> {
 /// Says why nobody is let in. A browser or a scraper is asked for a name and a password.
 fn refused(error: &AccessError) -> axum::response::Response {
     let status = StatusCode::from_u16(error.status()).unwrap_or(StatusCode::FORBIDDEN);
-    let mut response = (status, format!("{error}\n")).into_response();
+    let mut response = (status, error.client_message() + "\n").into_response();
     if status == StatusCode::UNAUTHORIZED {
         let asked = HeaderValue::from_static("Basic realm=\"squorum\"");
         response.headers_mut().insert(WWW_AUTHENTICATE, asked);

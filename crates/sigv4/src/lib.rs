@@ -17,6 +17,7 @@ mod claim;
 mod credentials;
 mod digest;
 mod error;
+mod explanation;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod path;
@@ -31,6 +32,7 @@ pub use self::claim::Claim;
 pub use self::credentials::Credentials;
 pub use self::digest::sha256_hex;
 pub use self::error::{SignatureError, SignatureErrorKind};
+pub use self::explanation::EXPLANATION_START;
 pub use self::path::is_normal_path;
 pub use self::read::read_claim;
 pub use self::sign::sign;

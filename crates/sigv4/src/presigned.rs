@@ -8,14 +8,16 @@ use crate::{ALGORITHM, Claim, SignatureError};
 
 /// A week.
 const EXPIRES_SECONDS_MAX: u64 = 604_800;
-const FIELDS: [&str; 6] = [
+/// The validity of a URL without `X-Amz-Expires`.
+const EXPIRES_SECONDS_DEFAULT: u64 = 15 * 60;
+const FIELDS: [&str; 5] = [
     "X-Amz-Algorithm",
     "X-Amz-Credential",
     "X-Amz-Signature",
     "X-Amz-SignedHeaders",
     "X-Amz-Date",
-    "X-Amz-Expires",
 ];
+const EXPIRES: &str = "X-Amz-Expires";
 const TOKEN: &str = "X-Amz-Security-Token";
 
 /// The query of a request, which may have a signature.
@@ -41,7 +43,8 @@ impl<'a> Presigned<'a> {
 
     /// Whether it names any part of a signature.
     pub(crate) fn is_signed(&self) -> bool {
-        !self.parameters.is_empty() && FIELDS.iter().chain([&TOKEN]).any(|name| self.has(name))
+        let mut names = FIELDS.iter().chain([&EXPIRES, &TOKEN]);
+        !self.parameters.is_empty() && names.any(|name| self.has(name))
     }
 
     pub(crate) fn is_version_2(&self) -> bool {
@@ -59,18 +62,15 @@ impl<'a> Presigned<'a> {
         if fields.contains(&None) {
             return Err(incomplete(&fields));
         }
-        let [
-            algorithm,
-            credential,
-            signature,
-            signed_headers,
-            date,
-            expires,
-        ] = fields.map(Option::unwrap_or_default);
+        let [algorithm, credential, signature, signed_headers, date] =
+            fields.map(Option::unwrap_or_default);
         if algorithm != ALGORITHM {
             return Err(SignatureError::Unsupported);
         }
-        let expires = expires.parse().ok();
+        let expires = match self.has(EXPIRES) {
+            true => self.take(EXPIRES).and_then(|text| text.parse().ok()),
+            false => Some(EXPIRES_SECONDS_DEFAULT),
+        };
         let expires = expires.filter(|seconds| (1..=EXPIRES_SECONDS_MAX).contains(seconds));
         claim(Fields {
             credential,

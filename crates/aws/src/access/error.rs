@@ -11,6 +11,9 @@ use crate::protocol::{Fault, ResponseClass};
 pub enum AccessError {
     #[error(transparent)]
     Signature(#[from] SignatureError),
+    /// The signature does not match. The explanation is for the client only and is never logged.
+    #[error("{}", SignatureError::DoesNotMatch)]
+    SignatureMismatch { explanation: String },
     /// There is no such access key, it is inactive, or its token is not of this cluster.
     #[error("The security token included in the request is invalid.")]
     InvalidToken,
@@ -56,14 +59,24 @@ pub struct Denial {
 }
 
 impl AccessError {
+    /// Returns the message for the client, which may be more detailed than the one for logs.
+    pub fn client_message(&self) -> String {
+        match self {
+            AccessError::SignatureMismatch { explanation } => format!("{self}{explanation}"),
+            _ => self.to_string(),
+        }
+    }
+
     pub(crate) fn fault(&self) -> Fault {
+        const MISMATCH: (&str, &str, u16) = (
+            "com.amazon.coral.service#InvalidSignatureException",
+            "SignatureDoesNotMatch",
+            403,
+        );
         let (json_type, query_code, status) = match self {
+            AccessError::SignatureMismatch { .. } => MISMATCH,
             AccessError::Signature(error) => match error.kind() {
-                SignatureErrorKind::SignatureDoesNotMatch => (
-                    "com.amazon.coral.service#InvalidSignatureException",
-                    "SignatureDoesNotMatch",
-                    403,
-                ),
+                SignatureErrorKind::SignatureDoesNotMatch => MISMATCH,
                 SignatureErrorKind::IncompleteSignature => (
                     "com.amazon.coral.service#IncompleteSignatureException",
                     "IncompleteSignature",
@@ -111,7 +124,7 @@ impl AccessError {
                 500 => ResponseClass::Internal,
                 _ => ResponseClass::ClientError,
             },
-            message: self.to_string(),
+            message: self.client_message(),
             query_message: None,
             closes_connection: status == 403,
             has_capital_message: matches!(self, AccessError::Denied(_)),
@@ -135,7 +148,10 @@ impl AccessError {
     pub(crate) fn is_failed_proof(&self) -> bool {
         matches!(
             self,
-            AccessError::Signature(_) | AccessError::InvalidToken | AccessError::ExpiredToken
+            AccessError::Signature(_)
+                | AccessError::SignatureMismatch { .. }
+                | AccessError::InvalidToken
+                | AccessError::ExpiredToken
         )
     }
 }

@@ -188,7 +188,7 @@ impl Gate {
         };
         // What is signed is the path that this one comes to, not the one that would be served.
         if !is_normal_path(knock.head.uri.path()) {
-            return Err(SignatureError::DoesNotMatch.into());
+            return Err(mismatch(&claim, knock));
         }
         let service = knock
             .services
@@ -297,8 +297,16 @@ fn check(
     credential: &Credential,
 ) -> Result<Arc<ScopedKey>, AccessError> {
     let key = credential.signing_key(&claim.day, &claim.region, &claim.service);
-    claim.check(knock.head, knock.body, &key.key)?;
-    Ok(key)
+    match claim.check(knock.head, knock.body, &key.key) {
+        Ok(()) => Ok(key),
+        Err(SignatureError::DoesNotMatch) => Err(mismatch(claim, knock)),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn mismatch(claim: &Claim<'_>, knock: Knock<'_>) -> AccessError {
+    let explanation = claim.explain(knock.head, knock.body);
+    AccessError::SignatureMismatch { explanation }
 }
 
 fn keys<'a>(requester: &'a Requester, demand: &Demand<'a>) -> RequestKeys<'a> {

@@ -27,6 +27,12 @@ impl Fault {
         }
     }
 
+    /// Returns the message without the canonical request, whose query may contain a message body.
+    pub(super) fn audit_message(&self) -> &str {
+        let parts = self.message.split_once(squorum_sigv4::EXPLANATION_START);
+        parts.map_or(&self.message, |(message, _)| message)
+    }
+
     pub(super) fn query_message(&self) -> &str {
         self.query_message.unwrap_or(&self.message)
     }

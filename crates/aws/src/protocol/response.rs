@@ -140,7 +140,7 @@ impl Response {
             status: fault.status,
             class: fault.class,
             closes_connection: fault.closes_connection,
-            error: Some((fault.query_code, fault.message.clone())),
+            error: Some((fault.query_code, fault.audit_message().to_owned())),
             ..Response::success(content_type, body)
         }
     }

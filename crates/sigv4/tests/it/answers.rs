@@ -282,8 +282,8 @@ fn malformed_signatures_are_incomplete() {
             UNSUPPORTED,
         ),
         (
-            unsigned(presigned),
-            "AWS query-string parameters must include 'X-Amz-Expires'. Re-examine the query-string parameters.",
+            unsigned(&presigned.replace("X-Amz-Date", "Other")),
+            "AWS query-string parameters must include 'X-Amz-Date'. Re-examine the query-string parameters.",
         ),
         (
             unsigned(&format!("{presigned}&X-Amz-Expires=604801")),
