@@ -104,7 +104,7 @@ async fn simulations_say_what_would_be_allowed() {
             (
                 &form,
                 "<EvalDecision>allowed</EvalDecision><EvalResourceName>*</EvalResourceName>\
-                <MatchedStatements><member><SourcePolicyId>PolicyInputList.1<",
+                <MatchedStatements><member><EndPosition><Column>64</Column><Line>2</Line></EndPosition><SourcePolicyId>PolicyInputList.1<",
             ),
             (
                 &form,
