@@ -113,7 +113,8 @@ def test_settings_are_all_explained(tmp_path):
     assert told == {key: defaults[key] for key in told}
     given = tmp_path / "all.toml"
     given.write_text(re.sub(r"^# (?=[a-z-]+ = )", "", text, flags=re.MULTILINE))
-    run([squorum, "config", "check", given])
+    # Unlike `config check`, this does not need the keys and certificates that the examples name.
+    run([squorum, "config", "show", "--config", given])
 
 
 def test_unit_starts_with_a_socket_that_is_told(tmp_path):

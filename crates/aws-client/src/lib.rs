@@ -3,11 +3,20 @@
 //! The SDK supplies credentials, profiles, regions, signing and retries. Its requests use the same
 //! transport as Squorum's own, so certificates are verified in the same way everywhere.
 
+mod ini;
+mod profiles;
 mod transport;
+mod user_credentials;
 
 use aws_config::{BehaviorVersion, ConfigLoader};
 
+pub use self::ini::{IniError, Section, parse_ini};
+pub use self::profiles::{Profiles, ProfilesError, expand_home, variable};
 pub use self::transport::Transport;
+pub use self::user_credentials::{
+    ProfileCredentialsError, environment_credentials, process_credentials, profile_credentials,
+    user_region,
+};
 
 /// Returns a loader of the standard AWS configuration whose credential providers use `transport`.
 ///

@@ -29,6 +29,8 @@ const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
 pub struct Transport {
     /// Loaded on first use, so that plain HTTP works on a system without CA certificates.
     tls: Arc<OnceLock<Arc<ClientConfig>>>,
+    /// If set, receives every request, whatever its URL.
+    destination: Option<Address>,
 }
 
 impl Transport {
@@ -36,7 +38,14 @@ impl Transport {
     pub fn with_tls(tls: Arc<ClientConfig>) -> Transport {
         Transport {
             tls: Arc::new(OnceLock::from(tls)),
+            destination: None,
         }
+    }
+
+    /// Returns a transport that connects only to `destination`.
+    pub(crate) fn only_to(mut self, destination: Address) -> Transport {
+        self.destination = Some(destination);
+        self
     }
 
     fn tls(&self) -> Result<Arc<ClientConfig>, CertificateError> {
@@ -49,6 +58,7 @@ impl Transport {
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, ConnectorError> {
         let (address, request) = split(request).map_err(ConnectorError::user)?;
+        let address = self.destination.clone().unwrap_or(address);
         let tls = address.is_encrypted.then(|| self.tls()).transpose();
         let tls = tls.map_err(|error| ConnectorError::user(error.into()))?;
         let response = exchange(&address, tls, request, RESPONSE_BYTES_MAX).await;

@@ -11,6 +11,8 @@ use crate::sqs::{Credentials, Endpoint};
 use crate::tag::{GROUPS_MAX, TAG_BYTES};
 use crate::workload::Workload;
 
+/// The access key id and secret for a cluster without authentication.
+const PLACEHOLDER_KEY: &str = "bench";
 const CONNECTIONS_MAX: u64 = 4_096;
 /// Shorter ones would measure the sampling.
 const TIMELINE_INTERVAL_MIN: Duration = Duration::from_millis(10);
@@ -145,28 +147,19 @@ pub struct Arguments {
     )]
     pub server_pids: Vec<u32>,
 
-    #[arg(
-        long,
-        env = "AWS_ACCESS_KEY_ID",
-        hide_env_values = true,
-        default_value = "bench"
-    )]
-    pub access_key_id: String,
+    /// Access key to sign with [default: that of the AWS profile, or "bench"].
+    #[arg(long, env = "AWS_ACCESS_KEY_ID", hide_env_values = true)]
+    pub access_key_id: Option<String>,
 
-    #[arg(
-        long,
-        env = "AWS_SECRET_ACCESS_KEY",
-        hide_env_values = true,
-        default_value = "bench",
-        hide_default_value = true
-    )]
-    pub secret_access_key: String,
+    #[arg(long, env = "AWS_SECRET_ACCESS_KEY", hide_env_values = true)]
+    pub secret_access_key: Option<String>,
 
     #[arg(long, env = "AWS_SESSION_TOKEN", hide_env_values = true)]
     pub session_token: Option<String>,
 
-    #[arg(long, env = "AWS_REGION", default_value = "us-east-1")]
-    pub region: String,
+    /// Region to sign for [default: AWS_DEFAULT_REGION, that of the AWS profile, or us-east-1].
+    #[arg(long, env = "AWS_REGION")]
+    pub region: Option<String>,
 
     /// Do not sign requests, to see what signatures cost.
     #[arg(long)]
@@ -307,7 +300,10 @@ impl Arguments {
 
     fn credentials(&self) -> Result<Option<Credentials>, Error> {
         let is_printable = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
-        if !is_printable(&self.access_key_id) || !is_printable(&self.region) {
+        let access_key_id = self.access_key_id.as_deref().unwrap_or(PLACEHOLDER_KEY);
+        let secret = self.secret_access_key.as_deref().unwrap_or(PLACEHOLDER_KEY);
+        let region = self.region.as_deref().unwrap_or("us-east-1");
+        if !is_printable(access_key_id) || !is_printable(region) {
             let reason = "the access key id and the region must be printable ASCII";
             return Err(Error::Argument(reason.to_owned()));
         }
@@ -320,10 +316,10 @@ impl Arguments {
             }
         };
         Ok((!self.unsigned).then(|| Credentials {
-            access_key_id: self.access_key_id.clone(),
-            secret_access_key: self.secret_access_key.clone(),
+            access_key_id: access_key_id.to_owned(),
+            secret_access_key: secret.to_owned(),
             session_token: token,
-            region: self.region.clone(),
+            region: region.to_owned(),
         }))
     }
 }

@@ -1,22 +1,22 @@
 //! Asks the admin port of a node: what the commands beside `squorum serve` stand on.
 
 use std::str::FromStr;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderValue};
 use hyper::{Method, Request};
 use serde::Serialize;
 use squorum_admin::{OWNER_HEADER, SERVICE};
-use squorum_sigv4::sign;
 use thiserror::Error;
 
-use crate::credentials::{credentials, region};
+use crate::credentials::{CredentialsError, Signer, configured_sts};
 use crate::exchange::{Address, Trust, exchange};
 pub(crate) use crate::exchange::{AskError, NEXT_STEP_UNSIGNED, NodeResponse};
 use crate::owner::local_owner_token;
 
 const PORT_DEFAULT: u16 = 9325;
+const SQS_PORT_DEFAULT: u16 = 9324;
 
 /// What every command takes that asks a node.
 #[derive(Clone, Debug, clap::Args)]
@@ -57,17 +57,26 @@ impl std::fmt::Display for AdminArguments {
     }
 }
 
+impl AdminArguments {
+    /// Loads the user's credentials. The admin port does not serve STS, so a role is assumed at the
+    /// configured endpoint, or else at the default SQS port of the same host.
+    fn signer(&self) -> Result<Option<Signer>, CredentialsError> {
+        let sts = configured_sts().unwrap_or_else(|| Address {
+            port: SQS_PORT_DEFAULT,
+            ..self.admin.0.clone()
+        });
+        Signer::load(&sts, self.trust.file().as_deref())
+    }
+}
+
 impl AdminUrl {
-    /// Adds what a closed cluster asks for: the token of a node on this machine, and a signature. Health asks
-    /// for neither.
+    /// Adds the owner token of a node on this machine, and a signature.
     fn prove(
         &self,
         request: Request<Bytes>,
         owner_token: Option<String>,
+        signer: Option<&Signer>,
     ) -> Result<Request<Bytes>, AskError> {
-        if request.uri().path().starts_with("/health/") {
-            return Ok(request);
-        }
         let (mut head, body) = request.into_parts();
         // No other machine is told the token of this one.
         let is_here = matches!(self.0.host.as_str(), "localhost" | "127.0.0.1" | "[::1]");
@@ -76,17 +85,8 @@ impl AdminUrl {
             let token = HeaderValue::try_from(token).map_err(local)?;
             head.headers.insert(OWNER_HEADER, token);
         }
-        if let Some(credentials) = credentials() {
-            let now = SystemTime::now().duration_since(UNIX_EPOCH);
-            let now_ms = now.unwrap_or_default().as_millis() as u64;
-            sign(
-                &mut head,
-                &body,
-                &credentials,
-                region().as_str(),
-                SERVICE,
-                now_ms,
-            );
+        if let Some(signer) = signer {
+            signer.sign(&mut head, &body, SERVICE);
         }
         Ok(Request::from_parts(head, body))
     }
@@ -164,10 +164,20 @@ fn ask(
     let address = &admin.admin.0;
     let authority = HeaderValue::try_from(address.authority()).map_err(local)?;
     request.headers_mut().insert(HOST, authority);
-    let request = admin.admin.prove(request, owner_token)?;
+    // Unusable credentials matter only if the node turns out to require a signature.
+    let mut unusable = None;
+    if !request.uri().path().starts_with("/health/") {
+        let signer = admin.signer().unwrap_or_else(|error| {
+            unusable = Some(error);
+            None
+        });
+        request = admin.admin.prove(request, owner_token, signer.as_ref())?;
+    }
     let answer = exchange(address, &admin.trust, request, timeout)?;
     match answer.status {
-        401 => Err(AskError::Unsigned),
+        401 => Err(unusable.map_or(AskError::Unsigned, |error| {
+            AskError::Refused(format!("the node requires a signature: {error}"))
+        })),
         403 => {
             let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
             Err(AskError::Refused(reason))

@@ -1,42 +1,140 @@
-//! Whose keys commands sign with, and nodes that ask other services: those that the AWS CLI and every SDK would take.
+//! Finds the credentials and the region with which commands sign, as the AWS CLI would.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use squorum_identities::Profile;
-use squorum_sigv4::Credentials;
+use hyper::http::request::Parts;
+use squorum_aws_client::{
+    ProfileCredentialsError, Profiles, ProfilesError, Transport, environment_credentials,
+    expand_home, profile_credentials, user_region, variable,
+};
+use squorum_http::client::Address;
+use squorum_sigv4::{Credentials, sign};
+use squorum_tls::{CertificateError, client_config};
 use squorum_types::Region;
+use thiserror::Error;
 
-/// From the environment, else from the file of shared credentials. `None`: there are none, and an open
-/// cluster asks for none.
-pub fn credentials() -> Option<Credentials> {
-    let set = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-    if let (Some(id), Some(secret)) = (set("AWS_ACCESS_KEY_ID"), set("AWS_SECRET_ACCESS_KEY")) {
-        return Some(Credentials {
-            access_key_id: id,
-            secret,
-            token: set("AWS_SESSION_TOKEN"),
-        });
-    }
-    let home = || Some(PathBuf::from(set("HOME")?).join(".aws/credentials"));
-    let file = set("AWS_SHARED_CREDENTIALS_FILE").map(PathBuf::from);
-    let text = std::fs::read_to_string(file.or_else(home)?).ok()?;
-    let name = set("AWS_PROFILE").unwrap_or_else(|| "default".to_owned());
-    let mut profiles = Profile::read_all(&text).ok()?.into_iter();
-    let profile = profiles.find(|profile| profile.name == name)?;
-    Some(Credentials {
-        access_key_id: profile.access_key_id,
-        secret: profile.secret,
-        token: profile.token,
-    })
+use crate::exchange::block_on;
+
+/// Temporary credentials are replaced this long before they expire.
+const REFRESH_MARGIN: Duration = Duration::from_secs(60);
+
+/// Keeps a command that makes many requests from running a process or assuming a role for each.
+static CACHED: Mutex<Option<Signer>> = Mutex::new(None);
+
+#[derive(Debug, Error)]
+pub enum CredentialsError {
+    #[error(transparent)]
+    Profiles(#[from] ProfilesError),
+    #[error(transparent)]
+    Provider(#[from] ProfileCredentialsError),
+    #[error(transparent)]
+    Certificate(#[from] CertificateError),
+    #[error("the access key id or the session token contains quotes, spaces or control characters")]
+    InvalidCharacter,
+    #[error("cannot start the runtime: {0}")]
+    Runtime(#[from] std::io::Error),
 }
 
-pub fn region() -> Region {
-    let set = |name| {
-        std::env::var(name)
-            .ok()
-            .and_then(|text| Region::parse(&text))
+/// The user's credentials and region.
+#[derive(Clone, Debug)]
+pub struct Signer {
+    pub credentials: Credentials,
+    pub region: Region,
+    expires_at: Option<SystemTime>,
+}
+
+impl Signer {
+    /// Returns `None` if the user has no credentials. A profile's role is assumed at `sts`, whose
+    /// certificate is verified with `ca`.
+    pub fn load(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
+        let mut cached = CACHED.lock().unwrap_or_else(PoisonError::into_inner);
+        if !cached.as_ref().is_some_and(Signer::is_fresh) {
+            *cached = block_on(Box::pin(resolve(sts, ca)))??;
+        }
+        Ok(cached.clone())
+    }
+
+    fn is_fresh(&self) -> bool {
+        let soon = SystemTime::now() + REFRESH_MARGIN;
+        self.expires_at.is_none_or(|expiry| expiry > soon)
+    }
+
+    pub(crate) fn sign(&self, head: &mut Parts, body: &[u8], service: &str) {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH);
+        let now_ms = now.unwrap_or_default().as_millis() as u64;
+        let region = self.region.as_str();
+        sign(head, body, &self.credentials, region, service, now_ms);
+    }
+}
+
+async fn resolve(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
+    let profiles = Profiles::load();
+    let region = region_of(profiles.as_ref().ok()).await;
+    let found = match environment_credentials().await {
+        Some(found) => Some(found),
+        None => {
+            let transport = match ca.filter(|_| sts.is_encrypted) {
+                Some(ca) => Transport::with_tls(client_config(Some(ca))?),
+                None => Transport::default(),
+            };
+            profile_credentials(profiles?, region.as_str(), sts, transport).await?
+        }
     };
-    set("AWS_REGION")
-        .or_else(|| set("AWS_DEFAULT_REGION"))
+    let Some(found) = found else {
+        return Ok(None);
+    };
+    let (id, token) = (found.access_key_id(), found.session_token());
+    let mut sent = id.bytes().chain(token.unwrap_or_default().bytes());
+    if !sent.all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'"' | b'\'')) {
+        return Err(CredentialsError::InvalidCharacter);
+    }
+    let credentials = Credentials {
+        access_key_id: id.to_owned(),
+        secret: found.secret_access_key().to_owned(),
+        token: token.map(str::to_owned),
+    };
+    Ok(Some(Signer {
+        credentials,
+        region,
+        expires_at: found.expiry(),
+    }))
+}
+
+async fn region_of(profiles: Option<&Profiles>) -> Region {
+    let region = user_region(profiles).await;
+    region
+        .as_deref()
+        .and_then(Region::parse)
         .unwrap_or_default()
+}
+
+/// Returns the user's region, or the default one.
+pub fn region() -> Region {
+    let profiles = Profiles::load().ok();
+    block_on(Box::pin(region_of(profiles.as_ref()))).unwrap_or_default()
+}
+
+/// Returns the CA bundle that `AWS_CA_BUNDLE` or the selected profile names.
+pub fn ca_bundle() -> Option<PathBuf> {
+    let path = variable("AWS_CA_BUNDLE").or_else(|| profile_setting("ca_bundle"))?;
+    Some(expand_home(&path))
+}
+
+/// Returns the STS endpoint that the environment or the selected profile names.
+pub(crate) fn configured_sts() -> Option<Address> {
+    let url = variable("AWS_ENDPOINT_URL_STS")
+        .or_else(|| variable("AWS_ENDPOINT_URL"))
+        .or_else(|| profile_setting("endpoint_url"))?;
+    endpoint_address(&url)
+}
+
+/// Parses an endpoint URL with the default ports that the SDKs use.
+pub fn endpoint_address(url: &str) -> Option<Address> {
+    Address::parse(url, |is_encrypted| if is_encrypted { 443 } else { 80 })
+}
+
+fn profile_setting(key: &str) -> Option<String> {
+    Profiles::load().ok()?.get(key).map(str::to_owned)
 }

@@ -17,15 +17,14 @@ const ANSWER_BYTES_MAX: usize = 16 << 20;
 /// Whose certificates are believed.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct Trust {
-    /// The authority of the node's certificate, in PEM [default: that of AWS_CA_BUNDLE, or those of this machine]
+    /// The authority of the node's certificate, in PEM [default: AWS_CA_BUNDLE, the profile's ca_bundle, or the system's CAs]
     #[arg(long, global = true, env = "SQUORUM_CA", value_name = "FILE")]
     pub(crate) ca: Option<PathBuf>,
 }
 
 impl Trust {
-    fn file(&self) -> Option<PathBuf> {
-        let bundle = || std::env::var_os("AWS_CA_BUNDLE").map(PathBuf::from);
-        let file = self.ca.clone().or_else(bundle);
+    pub(crate) fn file(&self) -> Option<PathBuf> {
+        let file = self.ca.clone().or_else(crate::credentials::ca_bundle);
         file.filter(|file| !file.as_os_str().is_empty())
     }
 }
@@ -87,22 +86,28 @@ pub(crate) fn exchange(
         .is_encrypted
         .then(|| client_config(trust.file().as_deref()));
     let tls = tls.transpose()?;
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| AskError::Local(error.to_string()))?;
-    let answer = runtime.block_on(async {
+    let answer = block_on(async {
         let answer = client::exchange(address, tls, request, ANSWER_BYTES_MAX);
         match tokio::time::timeout(timeout, answer).await {
             Ok(answer) => Ok(answer?),
             Err(_) => Err(AskError::TimedOut(timeout)),
         }
     });
-    // A resolver that hangs has a thread, which is not waited for.
-    runtime.shutdown_background();
+    let answer = answer.map_err(|error| AskError::Local(error.to_string()))?;
     let (head, body) = answer?.into_parts();
     Ok(NodeResponse {
         status: head.status.as_u16(),
         body,
     })
+}
+
+/// Runs a future on the calling thread.
+pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> std::io::Result<T> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let output = runtime.block_on(future);
+    // Do not wait for the thread of a resolver that hangs.
+    runtime.shutdown_background();
+    Ok(output)
 }

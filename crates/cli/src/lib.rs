@@ -8,6 +8,7 @@ mod exchange;
 mod health;
 mod keys;
 mod look;
+mod new_profile;
 mod node;
 mod owner;
 mod policy;

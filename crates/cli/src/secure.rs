@@ -11,6 +11,7 @@ use squorum_admin::api::access::{AccessReport, AccessStep, RootKeys, WouldRefuse
 use squorum_types::AccountId;
 
 use crate::client::{self, AdminArguments, AskError};
+use crate::new_profile::{ProfileNames, comment, section};
 use crate::owner::read_owner_token;
 use crate::say::{say, tell};
 use crate::table;
@@ -96,12 +97,8 @@ fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
         return Err(error);
     }
     let mut text = shown(arguments.output, &keys)?;
-    if arguments.output == Output::Text {
-        text += match (closes, arguments.new_root_key) {
-            (true, _) => CLOSED,
-            (false, true) => "",
-            (false, false) => PREPARED,
-        };
+    if arguments.output == Output::Text && !arguments.new_root_key {
+        text += &comment(if closes { CLOSED } else { PREPARED });
     }
     Ok(text)
 }
@@ -150,24 +147,24 @@ fn json(value: &impl Serialize) -> Result<String, AskError> {
     serde_json::to_string_pretty(value).map_err(|error| AskError::Local(error.to_string()))
 }
 
-/// In the format of `~/.aws/credentials`, so that it can be pasted there.
+/// Formats the keys as a valid credentials file.
 fn shown(output: Output, keys: &RootKeys) -> Result<String, AskError> {
     if output == Output::Json {
         return json(keys);
     }
     let mut text = String::new();
+    let mut names = ProfileNames::of_standard_output();
     for key in &keys.root_keys {
         let profile = match key.account.as_str() {
             AccountId::DEFAULT => "default",
             account => account,
         };
-        text += &format!(
-            "[{profile}]\naws_access_key_id = {}\naws_secret_access_key = {}\naws_account_id = {}\n\n",
-            key.access_key_id, key.secret_access_key, key.account
-        );
+        let profile = names.reserve(profile);
+        text += &section(&profile, &key.access_key_id, &key.secret_access_key);
+        text += &format!("aws_account_id = {}\n", key.account);
     }
     if !text.is_empty() {
-        text += "These are the keys of the accounts' roots. They are shown once: keep them in a safe place.\n";
+        text += &comment("These root keys are shown only once. Keep them in a safe place.");
     }
     Ok(text)
 }

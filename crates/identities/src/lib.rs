@@ -32,7 +32,7 @@ pub mod testing;
 pub use self::access_key::{AccessKeyKind, new_access_key_id, new_secret, new_unique_id};
 pub use self::aws_managed::{AWS_MANAGED, AwsManaged};
 pub use self::credential::{Credential, KeyUsed, ScopedKey, is_same_secret};
-pub use self::credentials_file::{CredentialsFileError, Profile, read_root_keys};
+pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
 pub use self::record::{Change, Record, RecordKey, RecordKind, policy_arn, role_arn, user_arn};
 pub use self::refusals::{ObservedRefusal, Refusals};
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};

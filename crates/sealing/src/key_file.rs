@@ -7,6 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use zeroize::Zeroizing;
 
 use crate::key::KEY_BYTES;
+use crate::master_keys::read_private;
 use crate::{MasterKeyError, MasterKeys};
 
 /// Adds a new key to a file of master keys, which is made if there is none. It seals once all nodes have it.
@@ -17,9 +18,8 @@ pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
     };
     let mut text = Zeroizing::new(String::new());
     if path.exists() {
-        MasterKeys::read(path)?;
-        *text = std::fs::read_to_string(path).map_err(written)?;
-        if !text.ends_with('\n') {
+        text = read_private(path)?;
+        if !text.is_empty() && !text.ends_with('\n') {
             text.push('\n');
         }
     }

@@ -1,4 +1,4 @@
-use std::io::{self, Read};
+use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,7 +14,6 @@ use crate::aead::{NONCE_BYTES, cipher, open, seal};
 use crate::{Key, SealError};
 
 const ID_CHARACTERS_MAX: usize = 64;
-const FILE_BYTES_MAX: u64 = 64 * 1024;
 /// What tells keys apart that have the same id on different nodes. Part of the persisted format.
 const FINGERPRINT_OF: &[u8] = b"squorum master key";
 const FINGERPRINT_BYTES: usize = 4;
@@ -22,12 +21,15 @@ const FINGERPRINT_BYTES: usize = 4;
 /// Why a file of master keys is of no use. No key is repeated.
 #[derive(Debug, Error)]
 pub enum MasterKeyError {
-    #[error("cannot read {}: {source}", path.display())]
-    Read { path: PathBuf, source: io::Error },
+    #[error("cannot read {}: {error}", path.display())]
+    Read { path: PathBuf, error: io::Error },
     #[error("cannot write {}: {source}", path.display())]
     Write { path: PathBuf, source: io::Error },
-    #[error("others than its owner can read {0}: its mode must be 0600")]
-    Readable(String),
+    #[error(
+        "{path} has mode {mode:04o}, which gives other users access: use 0600, or 0640 or 0440 if \
+         root owns the file (in Kubernetes, set defaultMode: 0440 and fsGroup)"
+    )]
+    Readable { path: String, mode: u32 },
     #[error("{0} has no key: a line is ID:KEY, with 32 random bytes in base64")]
     Empty(String),
     #[error(
@@ -55,24 +57,12 @@ struct MasterKey {
 impl MasterKeys {
     /// Reads a file with a line `ID:KEY` for each key.
     pub fn read(path: &Path) -> Result<MasterKeys, MasterKeyError> {
-        let failed = |source| MasterKeyError::Read {
-            path: path.to_owned(),
-            source,
-        };
-        let mut file = std::fs::File::open(path).map_err(failed)?;
-        let name = path.display().to_string();
-        if file.metadata().map_err(failed)?.mode() & 0o077 != 0 {
-            return Err(MasterKeyError::Readable(name));
-        }
-        let mut text = Zeroizing::new(String::new());
-        let read = file.by_ref().take(FILE_BYTES_MAX);
-        { read }.read_to_string(&mut text).map_err(failed)?;
-        MasterKeys::parse(&text, name)
+        MasterKeys::parse(&read_private(path)?, path.display().to_string())
     }
 
     pub(crate) fn parse(text: &str, path: String) -> Result<MasterKeys, MasterKeyError> {
         let mut keys: Vec<MasterKey> = Vec::new();
-        for (line, text) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
+        for (line, text) in (1..).zip(text.lines()) {
             let text = text.trim();
             if text.is_empty() || text.starts_with('#') {
                 continue;
@@ -158,6 +148,31 @@ impl MasterKey {
     }
 }
 
+/// Reads a file after checking its permissions.
+pub(crate) fn read_private(path: &Path) -> Result<Zeroizing<String>, MasterKeyError> {
+    let failed = |error| MasterKeyError::Read {
+        path: path.to_owned(),
+        error,
+    };
+    let file = std::fs::File::open(path).map_err(failed)?;
+    let metadata = file.metadata().map_err(failed)?;
+    let mode = metadata.mode() & 0o777;
+    // Reading a directory fails with a more useful error.
+    if !metadata.is_dir() && !is_private(metadata.uid(), mode) {
+        let path = path.display().to_string();
+        return Err(MasterKeyError::Readable { path, mode });
+    }
+    let bytes = squorum_secret_file::read_bytes(&file).map_err(failed)?;
+    Ok(squorum_secret_file::decode(&bytes))
+}
+
+/// Applies PostgreSQL's rule for private keys: only the owner has access, except that the group may
+/// read a file that root owns. Kubernetes secrets and systemd credentials have that form.
+fn is_private(owner: u32, mode: u32) -> bool {
+    let forbidden = if owner == 0 { 0o037 } else { 0o077 };
+    mode & forbidden == 0
+}
+
 fn fingerprint(key: &Key) -> String {
     let key = hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes());
     let tag = hmac::sign(&key, FINGERPRINT_OF);
@@ -166,6 +181,7 @@ fn fingerprint(key: &Key) -> String {
 }
 
 fn parse_line<'a>((id, key): (&'a str, &str)) -> Option<(&'a str, Key)> {
+    let id = id.trim_end();
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
     let is_id = (1..=ID_CHARACTERS_MAX).contains(&id.len()) && id.bytes().all(is_allowed);
     let key = Zeroizing::new(STANDARD.decode(key.trim()).ok()?);
@@ -194,7 +210,7 @@ mod tests {
     #[test]
     fn the_last_key_seals_and_all_open() {
         let old = parse("one:%\n").unwrap();
-        let both = parse("\u{feff}# keys\r\none:%\r\n\r\ntwo: %\r\n").unwrap();
+        let both = parse("# keys\r\none:%\r\n\r\n two : %").unwrap();
         assert!(both.newest().starts_with("two/") && both.names().count() == 2);
         let one = old.newest();
         let sealed = old.seal(one, [7; NONCE_BYTES], b"a", b"secret").unwrap();
@@ -226,12 +242,20 @@ mod tests {
     }
 
     #[test]
+    fn the_group_may_read_only_a_file_that_root_owns() {
+        for mode in [0o440, 0o640] {
+            assert!(is_private(0, mode) && !is_private(10_001, mode));
+        }
+        assert!(!is_private(0, 0o444) && !is_private(0, 0o460));
+    }
+
+    #[test]
     fn a_file_that_others_can_read_is_refused() {
         use std::os::unix::fs::PermissionsExt;
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("keys");
         std::fs::write(&path, format!("one:{KEY}\n")).unwrap();
-        for (mode, is_taken) in [(0o600, true), (0o400, true), (0o640, false), (0o604, false)] {
+        for (mode, is_taken) in [(0o600, true), (0o400, true), (0o660, false), (0o604, false)] {
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
             assert_eq!(MasterKeys::read(&path).is_ok(), is_taken, "{mode:o}");
         }

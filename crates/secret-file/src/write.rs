@@ -1,14 +1,14 @@
-//! Writes files of keys, which running nodes read again by themselves.
+//! Replaces key files, which running nodes reload.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, fchown};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::Path;
 
-/// Makes or replaces a file that only its owner reads. A reader finds the old one or the new one, whole, and a power
-/// cut does not bring the old one back.
+/// Creates a file with mode 0600, or replaces one atomically and durably.
 ///
-/// The file keeps its owner and the links to it: root renews what the node's user has to read.
+/// A replaced file keeps its owner, group, mode and symbolic links, so that the node's user can
+/// still read a file that root has renewed.
 pub fn write(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).or_else(|_| std::path::absolute(path))?;
     let draft = path.with_added_extension("squorum-draft");
@@ -19,6 +19,10 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
     let mut file = options.open(&draft)?;
     if let Ok(old) = fs::metadata(&path) {
         fchown(&file, Some(old.uid()), None)?;
+        // If the group cannot be kept, its permissions must not pass to another group.
+        let keeps_group = fchown(&file, None, Some(old.gid())).is_ok();
+        let mask = if keeps_group { 0o666 } else { 0o606 };
+        file.set_permissions(Permissions::from_mode(old.mode() & mask))?;
     }
     file.write_all(text.as_bytes())?;
     file.sync_all()?;
@@ -33,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn owner_links_and_neighbours_stay() -> io::Result<()> {
+    fn ownership_mode_links_and_other_files_are_kept() -> io::Result<()> {
         let directory = tempfile::tempdir()?;
         let [file, link, neighbour] =
             ["keys", "link", "keys.new"].map(|name| directory.path().join(name));
@@ -41,13 +45,16 @@ mod tests {
         write(&file, "old")?;
         symlink(&file, &link)?;
         // Only root can give a file away.
-        let _ = chown(&file, Some(4711), None);
-        let owner = fs::metadata(&file)?.uid();
+        let _ = chown(&file, Some(4711), Some(4712));
+        let old = fs::metadata(&file)?;
+        assert_eq!(old.mode() & 0o777, 0o600);
+        fs::set_permissions(&file, Permissions::from_mode(0o440))?;
         write(&link, "new")?;
         assert_eq!(fs::read_to_string(&file)?, "new");
         assert_eq!(fs::read_to_string(&neighbour)?, "other");
         let written = fs::metadata(&file)?;
-        assert_eq!((written.uid(), written.mode() & 0o777), (owner, 0o600));
+        assert_eq!((written.uid(), written.gid()), (old.uid(), old.gid()));
+        assert_eq!(written.mode() & 0o777, 0o440);
         Ok(())
     }
 }

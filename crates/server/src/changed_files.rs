@@ -1,5 +1,6 @@
-//! Files that are read again when they change, or when the process gets a SIGHUP.
+//! Reloads files when they change or when the process receives SIGHUP.
 
+use std::fmt::Display;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,40 +8,126 @@ use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{MissedTickBehavior, interval};
 
-/// How often the files are looked at.
-const INTERVAL: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Related files are not replaced atomically, so a reload waits until they stop changing, but for
+/// no more than this number of polls.
+const UNSETTLED_POLLS_MAX: u32 = 2;
 
-/// By this a changed file is known without reading it.
-type Stamp = Option<(u64, u64, i64, i64)>;
+/// Identifies a version of a file without reading it: device, inode, size and change time.
+type Stamp = Option<(u64, u64, u64, i64, i64)>;
 
-/// Calls `read` whenever the files have changed, until the runtime ends.
-pub(crate) fn follow(files: Vec<PathBuf>, read: impl Fn() + Send + 'static) -> std::io::Result<()> {
+/// Calls `reload` whenever the files have changed, until the runtime shuts down.
+///
+/// A failed reload is retried at every poll, because a file can become usable without changing: a
+/// certificate reaches its start date, or a directory becomes readable. `report` is not called
+/// again while the same files fail with the same error.
+pub(crate) fn follow<E: Display>(
+    files: Vec<PathBuf>,
+    reload: impl Fn() -> Result<(), E> + Send + 'static,
+    report: impl Fn(&E) + Send + 'static,
+) -> std::io::Result<()> {
     let mut hangup = signal(SignalKind::hangup())?;
+    let stamps = move || files.iter().map(|file| stamp(file)).collect::<Vec<_>>();
+    let mut tracker = Tracker::new(stamps());
     tokio::spawn(async move {
-        let mut looks = interval(INTERVAL);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let stamps = || files.iter().map(|file| stamp(file)).collect::<Vec<_>>();
-        let mut seen = stamps();
-        let mut taken = seen.clone();
+        let mut polls = interval(POLL_INTERVAL);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
-            let is_told = tokio::select! {
-                _ = looks.tick() => false,
+            let is_forced = tokio::select! {
+                _ = polls.tick() => false,
                 _ = hangup.recv() => true,
             };
-            let now = stamps();
-            // Several files do not change at once: they are read when all have stayed as they are for a while.
-            if is_told || (now == seen && now != taken) {
-                read();
-                taken.clone_from(&now);
+            if !tracker.should_reload(stamps(), is_forced) {
+                continue;
             }
-            seen = now;
+            match reload() {
+                Ok(()) => tracker.failure = None,
+                Err(error) if tracker.is_new_failure(error.to_string()) => report(&error),
+                Err(_) => {}
+            }
         }
     });
     Ok(())
 }
 
-/// Follows links, as it is those by which a Kubernetes secret changes.
+/// Decides when to reload and which failures to report.
+struct Tracker {
+    /// The files at the previous poll.
+    seen: Vec<Stamp>,
+    /// The files at the last reload.
+    attempted: Vec<Stamp>,
+    unsettled_polls: u32,
+    /// The error of the last reload.
+    failure: Option<String>,
+}
+
+impl Tracker {
+    fn new(stamps: Vec<Stamp>) -> Tracker {
+        Tracker {
+            attempted: stamps.clone(),
+            seen: stamps,
+            unsettled_polls: 0,
+            failure: None,
+        }
+    }
+
+    fn should_reload(&mut self, stamps: Vec<Stamp>, is_forced: bool) -> bool {
+        let is_settled = stamps == self.seen;
+        self.seen = stamps;
+        if !is_forced && !is_settled && self.unsettled_polls < UNSETTLED_POLLS_MAX {
+            self.unsettled_polls += 1;
+            return false;
+        }
+        self.unsettled_polls = 0;
+        if is_forced || self.seen != self.attempted {
+            self.attempted.clone_from(&self.seen);
+            self.failure = None;
+            return true;
+        }
+        self.failure.is_some()
+    }
+
+    fn is_new_failure(&mut self, error: String) -> bool {
+        self.failure.replace(error) != self.failure
+    }
+}
+
+/// Follows symbolic links, because Kubernetes updates a secret by replacing one. Unlike the
+/// modification time, the change time cannot be preserved by `cp -p`, and `chmod` updates it.
 fn stamp(path: &Path) -> Stamp {
     let file = std::fs::metadata(path).ok()?;
-    Some((file.ino(), file.len(), file.mtime(), file.mtime_nsec()))
+    let (seconds, nanoseconds) = (file.ctime(), file.ctime_nsec());
+    Some((file.dev(), file.ino(), file.len(), seconds, nanoseconds))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn version(number: u64) -> Vec<Stamp> {
+        vec![Some((0, number, 0, 0, 0))]
+    }
+
+    fn polls<const N: usize>(tracker: &mut Tracker, versions: [u64; N]) -> [bool; N] {
+        versions.map(|number| tracker.should_reload(version(number), false))
+    }
+
+    #[test]
+    fn files_are_reloaded_when_they_settle_or_keep_changing() {
+        let tracker = &mut Tracker::new(version(0));
+        assert_eq!(polls(tracker, [0, 1, 1, 1]), [false, false, true, false]);
+        assert_eq!(polls(tracker, [2, 3, 4]), [false, false, true]);
+        assert!(tracker.should_reload(version(4), true));
+    }
+
+    #[test]
+    fn a_failure_is_retried_and_reported_once_for_each_version() {
+        let tracker = &mut Tracker::new(version(0));
+        for number in [1, 2] {
+            assert_eq!(polls(tracker, [number; 2]), [false, true]);
+            assert!(tracker.is_new_failure("not yet valid".to_owned()));
+            assert_eq!(polls(tracker, [number]), [true]);
+            assert!(!tracker.is_new_failure("not yet valid".to_owned()));
+        }
+    }
 }

@@ -16,7 +16,7 @@ pub(crate) struct ConfigArguments {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Say whether `squorum serve --config` can use a file: exit code 0 if so, else 1.
+    /// Check a configuration file and the keys and certificates that it names: exit code 0 if usable, else 1.
     Check {
         /// The file
         #[arg(value_name = "FILE")]
@@ -52,7 +52,7 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
 
 fn check(file: PathBuf) -> anyhow::Result<String> {
     let text = format!("{} can be used.", file.display());
-    ServeArguments::of_file(file).resolve()?;
+    crate::named_files::check(&ServeArguments::of_file(file).resolve()?)?;
     Ok(text)
 }
 

@@ -28,10 +28,15 @@ impl Links {
             });
         };
         let encryption = Encryption::new(NodeIdentity::open(directory)?);
-        let followed = encryption.clone();
-        changed_files::follow(encryption.identity().files(), move || {
-            followed.identity().read_again();
-        })?;
+        let (reloaded, counted) = (encryption.clone(), encryption.clone());
+        changed_files::follow(
+            encryption.identity().files(),
+            move || reloaded.identity().read_again(),
+            move |error| {
+                counted.identity().count_failed_read();
+                tracing::error!(%error, "the node's new certificate is bad; using the previous one and retrying");
+            },
+        )?;
         Ok(Links {
             dialer: Arc::new(encryption.clone()),
             encryption: Some(encryption),

@@ -1,6 +1,7 @@
 //! The `squorum` binary: what runs a node, and the way to the other commands.
 
 mod audit;
+mod bench_credentials;
 mod changed_files;
 mod clock;
 mod config_command;
@@ -13,6 +14,7 @@ mod failure;
 mod greeting;
 mod links;
 mod master_keys;
+mod named_files;
 mod opening;
 mod output;
 mod root_keys;
@@ -66,7 +68,9 @@ fn run() -> anyhow::Result<ExitCode> {
         Command::Serve(arguments) => serve::run(arguments.resolve()?, &unknown)?,
         Command::Config(arguments) => return Ok(config_command::run(arguments, &matches)),
         Command::Ask(command) => return Ok(command.run()),
-        Command::Bench(arguments) => return Ok(squorum_bench::run(arguments)?),
+        Command::Bench(arguments) => {
+            return Ok(squorum_bench::run(bench_credentials::complete(arguments))?);
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

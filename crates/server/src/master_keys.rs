@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context;
-use squorum_cli::credentials::{credentials, region};
+use squorum_cli::credentials::Signer;
 use squorum_kms::Kms;
 use squorum_node::KeyService;
 use squorum_sealing::MasterKeyRing;
@@ -19,12 +19,16 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
     };
     let ring = Arc::new(MasterKeyRing::open(path.clone())?);
     let followed = Arc::clone(&ring);
-    changed_files::follow(vec![path.clone()], move || match followed.read_again() {
-        Ok(()) => tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
-        Err(error) => {
-            tracing::error!(%error, "the new file of master keys is bad: those read before stay");
-        }
-    })?;
+    changed_files::follow(
+        vec![path.clone()],
+        move || {
+            let reloaded = followed.read_again();
+            reloaded.inspect(
+                |()| tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
+            )
+        },
+        |error| tracing::error!(%error, "the new file of master keys is bad; using the previous keys and retrying"),
+    )?;
     Ok(Some(ring))
 }
 
@@ -33,13 +37,15 @@ pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<Ke
     let Some((address, key_id)) = &configuration.kms else {
         return Ok(None);
     };
-    let credentials = credentials().context(
+    let load = || Signer::load(address, None);
+    let signer = std::thread::scope(|scope| scope.spawn(load).join()).ok();
+    let signer = signer.transpose()?.flatten().context(
         "--kms-endpoint needs an access key: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials",
     )?;
     let ca = std::env::var_os("AWS_CA_BUNDLE").map(PathBuf::from);
     let ca = ca.filter(|file| !file.as_os_str().is_empty());
-    let region = region().as_str().to_owned();
-    let kms = Kms::new(address.clone(), ca.as_deref(), region, credentials)?;
+    let region = signer.region.as_str().to_owned();
+    let kms = Kms::new(address.clone(), ca.as_deref(), region, signer.credentials)?;
     Ok(Some(KeyService {
         kms: Arc::new(kms),
         key_id: key_id.clone(),

@@ -1,52 +1,126 @@
-//! `--root-credentials-file`: the access keys that a cluster is founded with.
+//! `--root-credentials-file`: the root access keys with which a cluster bootstraps.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use squorum_identities::{CredentialError, Identities, founding_change, read_root_keys};
+use squorum_aws_client::{Section, parse_ini, process_credentials};
+use squorum_identities::{CredentialError, Identities, Profile, check_root_keys, founding_change};
 use squorum_node::{ChangeIdentities, FoundingKeys, Gateway};
 use squorum_store::Store;
-use squorum_types::{Clock, Entropy};
+use squorum_types::{AccountId, Clock, Entropy};
 
-/// Keys of the roots of accounts, for a cluster that takes signed requests alone from the first one on.
-pub(crate) fn read_founding_keys(
-    file: &Path,
-    entropy: &dyn Entropy,
-    clock: &dyn Clock,
-) -> anyhow::Result<FoundingKeys> {
-    let context = || format!("--root-credentials-file {} is of no use", file.display());
-    let text = std::fs::read_to_string(file).with_context(context)?;
-    let keys = read_root_keys(&text).with_context(context)?;
-    let change = founding_change(&keys, entropy, clock.now());
-    let puts = change.puts.into_iter();
-    Ok(FoundingKeys {
-        digest: squorum_identities::digest_of(&keys),
-        change: ChangeIdentities {
-            expected: change.expected,
-            puts: puts.map(|(key, value)| (key, value.0)).collect(),
-            deletes: change.deletes,
-        },
-    })
+/// The validated contents of the file.
+pub(crate) struct RootKeys {
+    file: PathBuf,
+    keys: Vec<(AccountId, Profile)>,
+    /// The sections that define no access key.
+    pub(crate) skipped: Vec<String>,
 }
 
-/// Says so where a cluster that was founded before has other keys.
-pub(crate) fn warn_if_ignored<S: Store>(file: &Path, gateway: &Gateway<S>) {
-    let Ok(keys) = std::fs::read_to_string(file)
-        .map_err(drop)
-        .and_then(|text| read_root_keys(&text).map_err(drop))
-    else {
-        return;
-    };
-    // A key that cannot be read now, for want of the master key, is known all the same.
-    let is_unknown =
-        |id: &str| matches!(gateway.credential(id, None), Err(CredentialError::Unknown));
-    if keys
-        .iter()
-        .all(|(_, profile)| is_unknown(&profile.access_key_id))
-    {
-        tracing::warn!(
-            file = %file.display(),
-            "the cluster was founded without these root credentials: the file is ignored"
-        );
+impl RootKeys {
+    /// Reads the file at startup. After bootstrap the keys are not needed, so an error is only logged.
+    pub(crate) async fn at_startup(
+        file: Option<&Path>,
+        store: &impl Store,
+    ) -> anyhow::Result<Option<RootKeys>> {
+        let Some(file) = file else {
+            return Ok(None);
+        };
+        match RootKeys::read(file).await {
+            Ok(keys) => {
+                if !keys.skipped.is_empty() {
+                    let sections = &keys.skipped;
+                    tracing::warn!(?sections, file = %file.display(), "skipping sections that define no root access key");
+                }
+                Ok(Some(keys))
+            }
+            Err(error) if squorum_node::is_bootstrapped(store)? => {
+                tracing::warn!("{error:#}; ignoring it because the cluster already exists");
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(crate) async fn read(file: &Path) -> anyhow::Result<RootKeys> {
+        let context = || format!("--root-credentials-file {} is of no use", file.display());
+        let text = squorum_secret_file::read_text(file).with_context(context)?;
+        let (mut profiles, mut skipped) = (Vec::new(), Vec::new());
+        for section in parse_ini(&text).with_context(context)? {
+            match profile(&section).await.with_context(context)? {
+                Some(profile) => profiles.push(profile),
+                None => skipped.push(section.name),
+            }
+        }
+        Ok(RootKeys {
+            file: file.to_owned(),
+            keys: check_root_keys(profiles).with_context(context)?,
+            skipped,
+        })
+    }
+
+    /// Returns the change that creates the keys and enables authentication in a new cluster.
+    pub(crate) fn for_bootstrap(&self, entropy: &dyn Entropy, clock: &dyn Clock) -> FoundingKeys {
+        let change = founding_change(&self.keys, entropy, clock.now());
+        let puts = change.puts.into_iter();
+        FoundingKeys {
+            digest: squorum_identities::digest_of(&self.keys),
+            change: ChangeIdentities {
+                expected: change.expected,
+                puts: puts.map(|(key, value)| (key, value.0)).collect(),
+                deletes: change.deletes,
+            },
+        }
+    }
+
+    /// Logs a warning if the cluster has none of these keys.
+    pub(crate) fn warn_if_ignored<S: Store>(&self, gateway: &Gateway<S>) {
+        // A key that cannot be decrypted yet, because the master key is missing, still exists.
+        let is_unknown = |(_, profile): &(AccountId, Profile)| {
+            let found = gateway.credential(&profile.access_key_id, None);
+            matches!(found, Err(CredentialError::Unknown))
+        };
+        if self.keys.iter().all(is_unknown) {
+            tracing::warn!(
+                file = %self.file.display(),
+                "the cluster was founded without these root credentials: the file is ignored"
+            );
+        }
     }
 }
+
+/// Returns the key that a section contains or that its `credential_process` prints.
+async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
+    let setting = |key| section.get(key).unwrap_or_default().to_owned();
+    let mut profile = Profile {
+        name: section.profile_name().unwrap_or(&section.name).to_owned(),
+        access_key_id: setting("aws_access_key_id"),
+        secret: setting("aws_secret_access_key"),
+        account: section.settings.get("aws_account_id").cloned(),
+    };
+    if !profile.access_key_id.is_empty() || !profile.secret.is_empty() {
+        return Ok(Some(profile));
+    }
+    let Some(command) = section.get("credential_process") else {
+        // A role or a region is no root key. Anything else is probably a misspelled one.
+        let mut keys = section.settings.keys();
+        let is_misspelled = keys.any(|key| key.contains("access_key") || key.contains("secret"));
+        return Ok(is_misspelled.then_some(profile));
+    };
+    let printed = process_credentials(&profile.name, command).await?;
+    anyhow::ensure!(
+        printed.session_token().is_none_or(str::is_empty),
+        "the credential_process of section [{}] returns temporary credentials",
+        section.name
+    );
+    printed
+        .access_key_id()
+        .clone_into(&mut profile.access_key_id);
+    printed.secret_access_key().clone_into(&mut profile.secret);
+    let printed_account = printed.account_id().map(|id| id.as_str().to_owned());
+    profile.account = printed_account.or(profile.account);
+    Ok(Some(profile))
+}
+
+#[cfg(test)]
+mod tests;

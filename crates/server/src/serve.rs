@@ -26,7 +26,7 @@ use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::greeting::Greeting;
 use crate::links::Links;
 use crate::opening::StateStore;
-use crate::root_keys::{read_founding_keys, warn_if_ignored};
+use crate::root_keys::RootKeys;
 use crate::{audit, master_keys, opening, output, tls};
 
 /// How long to wait for tasks that still run at the end: they are dropped, not finished.
@@ -119,9 +119,6 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         Arc::clone(gateway.refusals_here()),
         audit.clone(),
     ));
-    if let Some(file) = &configuration.root_credentials_file {
-        warn_if_ignored(file, &gateway);
-    }
     owner.set(directory.new_owner_token(&*entropy)?);
     let (ingress, served) = (ingress(configuration.ingress.clone())?, Arc::clone(&gate));
     let server = Server::bind(ingress, LIMITS, public_url, gateway, served, entropy).await;
@@ -184,12 +181,12 @@ async fn start(
     };
     let clock = Arc::new(SystemClock::new());
     let keys = configuration.root_credentials_file.as_deref();
-    let keys = keys.map(|file| read_founding_keys(file, &*entropy, &*clock));
+    let keys = RootKeys::at_startup(keys, &store).await?;
     let options = NodeOptions {
         master_keys: master_keys::open(&configuration)?,
         key_service: master_keys::service(&configuration)?,
         encryption: links.encryption,
-        founding_keys: keys.transpose()?,
+        founding_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),
         name: configuration.name,
         seeds: configuration.seeds,
         advertise: configuration.advertise,
@@ -218,5 +215,9 @@ async fn start(
         }),
     };
     let node = Node::start(options, parts, progress).await;
-    Ok((node.inspect_err(|_| damage.leave_note())?, log, store))
+    let node = node.inspect_err(|_| damage.leave_note())?;
+    if let Some(keys) = keys {
+        keys.warn_if_ignored(node.gateway());
+    }
+    Ok((node, log, store))
 }

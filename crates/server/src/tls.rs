@@ -16,11 +16,13 @@ pub(crate) fn open(
         return Ok(None);
     };
     let certificate = ServedCertificate::open(files.clone())?;
-    let followed = Arc::clone(&certificate);
+    let (reloaded, counted) = (Arc::clone(&certificate), Arc::clone(&certificate));
     changed_files::follow(
         vec![files.certificate.clone(), files.key.clone()],
-        move || {
-            followed.read_again();
+        move || reloaded.read_again(),
+        move |error| {
+            counted.count_failed_read();
+            tracing::error!(%error, "the new certificate is bad; serving the previous one and retrying");
         },
     )?;
     Ok(Some(certificate))

@@ -11,7 +11,7 @@ use rcgen::{
 use thiserror::Error;
 use time::{Duration, OffsetDateTime};
 
-use crate::files::read_certificates;
+use crate::files::{read_certificates, read_key};
 use crate::node_identity::is_name;
 use crate::{CertificateError, PairFiles};
 
@@ -115,14 +115,18 @@ impl Authority {
             path: directory.to_owned(),
             reason: reason.to_string(),
         };
-        let read = |path| std::fs::read_to_string(path).map_err(|error| damaged(&error));
-        let key = KeyPair::from_pem(&read(&files.key)?).map_err(|error| damaged(&error))?;
+        let key = KeyPair::try_from(&read_key(&files.key)?).map_err(|error| damaged(&error))?;
+        let bundle = squorum_secret_file::read_text(&files.certificate);
+        let bundle = bundle.map_err(|error| damaged(&error))?;
+        if !bundle.contains("-----BEGIN ") {
+            return Err(damaged(&format!("{CA} must be in PEM")));
+        }
         let certificates = read_certificates(&files.certificate)?;
         let issuer = Issuer::from_ca_cert_der(&certificates[0], key);
         Ok(Authority {
             directory: directory.to_owned(),
             issuer: issuer.map_err(|error| damaged(&error))?,
-            certificate: read(&files.certificate)?,
+            certificate: bundle.as_str().to_owned(),
             expires_at: pair.expires_at,
             is_new: false,
         })

@@ -4,32 +4,43 @@ use std::sync::Arc;
 use rustls::{ClientConfig, RootCertStore};
 
 use crate::files::{damaged, read_certificates};
+use crate::server_verifier::ServerVerifier;
 use crate::{CertificateError, provider};
 
-/// For a client that trusts the authorities in a file, or else those of this machine.
+/// Returns a client configuration that trusts the certificates in `ca`, or else the system's CAs.
 pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, CertificateError> {
     let mut roots = RootCertStore::empty();
-    match ca {
+    let trusted = match ca {
         Some(path) => {
-            for certificate in read_certificates(path)? {
-                let added = roots.add(certificate);
+            let certificates = read_certificates(path)?;
+            for certificate in &certificates {
+                let added = roots.add(certificate.clone());
                 added.map_err(|error| damaged(path, "certificate", &error))?;
             }
+            certificates
         }
         None => {
             let found = rustls_native_certs::load_native_certs();
-            let (added, _) = roots.add_parsable_certificates(found.certs);
+            let (added, _) = roots.add_parsable_certificates(found.certs.iter().cloned());
             if added == 0 {
                 let reasons = found.errors.iter().map(ToString::to_string);
                 let reasons: Vec<_> = reasons.collect();
                 return Err(CertificateError::NoAuthorities(reasons.join("; ")));
             }
+            found.certs
         }
-    }
-    let config = ClientConfig::builder_with_provider(provider())
+    };
+    let provider = provider();
+    let verifier = ServerVerifier {
+        roots,
+        trusted,
+        algorithms: provider.signature_verification_algorithms,
+    };
+    let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("the provider has suites for both versions")
-        .with_root_certificates(roots)
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();
     Ok(Arc::new(config))
 }

@@ -6,17 +6,39 @@ use thiserror::Error;
 /// Why certificates are of no use.
 #[derive(Debug, Error)]
 pub enum CertificateError {
-    #[error("cannot read {}: {source}", path.display())]
-    Read { path: PathBuf, source: io::Error },
-    #[error("{} has no {what} in PEM", path.display())]
-    Missing { path: PathBuf, what: &'static str },
+    #[error("cannot read {}: {error}", path.display())]
+    Read { path: PathBuf, error: io::Error },
+    #[error("{} has no {what} in PEM: {found}", path.display())]
+    Missing {
+        path: PathBuf,
+        what: &'static str,
+        found: String,
+    },
+    #[error(
+        "the private key in {} is encrypted with a passphrase, which Squorum does not support: \
+         decrypt it with `openssl pkey -in FILE -out NEW_FILE`",
+        .0.display()
+    )]
+    EncryptedKey(PathBuf),
+    #[error(
+        "the private key in {} is damaged or of an unsupported type: use RSA with 2048 to 8192 \
+         bits, ECDSA with P-256, P-384 or P-521, or Ed25519",
+        .0.display()
+    )]
+    UnsupportedKey(PathBuf),
+    #[error(
+        "the certificate in {} is X.509 version {version}, and Squorum requires version 3: issue \
+         it again with a subjectAltName extension (`openssl x509 -req -extfile FILE`)",
+        path.display()
+    )]
+    Version { path: PathBuf, version: u32 },
     #[error("{} has a {what} that cannot be read: {reason}", path.display())]
     Damaged {
         path: PathBuf,
         what: &'static str,
         reason: String,
     },
-    #[error("the key in {} is not that of the certificate in {}", key.display(), certificate.display())]
+    #[error("the key in {} does not match the first certificate in {}", key.display(), certificate.display())]
     Mismatch { certificate: PathBuf, key: PathBuf },
     #[error("nodes that trust {} refuse the certificate in {}: {reason}", ca.display(), certificate.display())]
     Untrusted {

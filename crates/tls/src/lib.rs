@@ -18,7 +18,9 @@ mod files;
 pub mod fuzzing;
 mod node_identity;
 mod pair;
+mod pem;
 mod served;
+mod server_verifier;
 
 pub use self::authority::{Authority, AuthorityError, Issued};
 pub use self::client::client_config;

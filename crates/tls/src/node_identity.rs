@@ -81,15 +81,15 @@ impl NodeIdentity {
         self.failed_reads.load(Ordering::Relaxed)
     }
 
-    /// Takes the files as they are now; if they are bad, everything stays as it is.
-    pub fn read_again(&self) {
-        match read(&self.directory) {
-            Ok(new) => *self.configurations.write() = new,
-            Err(error) => {
-                self.failed_reads.fetch_add(1, Ordering::Relaxed);
-                tracing::error!(%error, "the node's new certificate is bad: it goes on with the old one");
-            }
-        }
+    pub fn count_failed_read(&self) {
+        self.failed_reads.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Reloads the files. On failure, the previous certificates stay in use.
+    pub fn read_again(&self) -> Result<(), CertificateError> {
+        let configurations = read(&self.directory)?;
+        *self.configurations.write() = configurations;
+        Ok(())
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use rustls::sign::CertifiedKey;
 use rustls::{Error, InconsistentKeys};
 use time::OffsetDateTime;
-use x509_parser::prelude::{FromDer, X509Certificate};
+use x509_parser::prelude::{FromDer, X509Certificate, X509Version};
 
 use crate::files::{damaged, read_certificates, read_key};
 use crate::{CertificateError, provider};
@@ -30,6 +30,12 @@ impl PairFiles {
         let certificates = read_certificates(path)?;
         let (_, leaf) = X509Certificate::from_der(&certificates[0])
             .map_err(|error| damaged(path, what, &error))?;
+        if leaf.version() != X509Version::V3 {
+            return Err(CertificateError::Version {
+                path: path.clone(),
+                version: leaf.version().0.saturating_add(1),
+            });
+        }
         let (begins, ends) = (leaf.validity().not_before, leaf.validity().not_after);
         let (begins_at, expires_at) = (begins.to_datetime(), ends.to_datetime());
         if now < begins_at {
@@ -51,7 +57,8 @@ impl PairFiles {
                 certificate: path.clone(),
                 key: self.key.clone(),
             },
-            error => damaged(&self.key, "private key", &error),
+            Error::InvalidCertificate(error) => damaged(path, what, &error),
+            _ => CertificateError::UnsupportedKey(self.key.clone()),
         })?;
         Ok(Pair {
             key: Arc::new(key),

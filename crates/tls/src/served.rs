@@ -43,19 +43,17 @@ impl ServedCertificate {
         self.failed_reads.load(Ordering::Relaxed)
     }
 
-    /// Takes the files as they are now; if they are bad, what is served stays.
-    pub fn read_again(&self) {
-        match self.files.read(OffsetDateTime::now_utc()) {
-            Ok(pair) => {
-                let expires_at = pair.expires_at;
-                *self.pair.write() = pair;
-                tracing::info!(%expires_at, "serves a new certificate");
-            }
-            Err(error) => {
-                self.failed_reads.fetch_add(1, Ordering::Relaxed);
-                tracing::error!(%error, "the new certificate is bad: the old one is served on");
-            }
-        }
+    pub fn count_failed_read(&self) {
+        self.failed_reads.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Reloads the files. On failure, the previous certificate stays in use.
+    pub fn read_again(&self) -> Result<(), CertificateError> {
+        let pair = self.files.read(OffsetDateTime::now_utc())?;
+        let expires_at = pair.expires_at;
+        *self.pair.write() = pair;
+        tracing::info!(%expires_at, "serves a new certificate");
+        Ok(())
     }
 }
 

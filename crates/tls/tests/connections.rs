@@ -77,13 +77,11 @@ async fn a_bad_pair_leaves_the_old_one_in_place() {
 
     issue("new.internal");
     std::fs::write(&files.key, old_key).unwrap();
-    certificate.read_again();
-    assert_eq!(certificate.failed_reads(), 1);
+    assert!(certificate.read_again().is_err());
     assert!(greet(&certificate, &ca, "old.internal").await.is_ok());
 
     issue("new.internal");
-    certificate.read_again();
-    assert_eq!(certificate.failed_reads(), 1);
+    certificate.read_again().unwrap();
     assert!(greet(&certificate, &ca, "new.internal").await.is_ok());
     assert!(greet(&certificate, &ca, "old.internal").await.is_err());
 }
@@ -109,7 +107,9 @@ fn what_is_of_no_use_is_said() {
     };
     let refused = swapped.read(now).unwrap_err().to_string();
     assert!(
-        refused.ends_with("node-key.pem has no certificate in PEM"),
+        refused.ends_with(
+            "node-key.pem has no certificate in PEM: its first block is labeled PRIVATE KEY"
+        ),
         "{refused}"
     );
     std::fs::remove_file(path.join("ca-key.pem")).unwrap();

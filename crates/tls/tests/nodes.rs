@@ -71,8 +71,7 @@ async fn a_pair_of_another_authority_does_not_replace_a_good_one() {
     for file in ["node1/node.pem", "node1/node-key.pem"] {
         fs::copy(other.path().join(file), own.path().join(file)).unwrap();
     }
-    one.read_again();
-    assert_eq!(one.failed_reads(), 1);
+    assert!(one.read_again().is_err());
     assert_eq!(greet(&one, two.client()).await.unwrap(), "hello");
 }
 

@@ -1,17 +1,16 @@
 //! Calls of IAM: the Query protocol on the SQS port, signed, with answers in JSON.
 
 use std::str::FromStr;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, CONTENT_TYPE, HOST};
 use hyper::{Method, Request};
 use serde_json::Value;
-use squorum_sigv4::{Credentials, sign};
 use thiserror::Error;
 
 use crate::client::{AskError, escaped};
-use crate::credentials::{credentials, region};
+use crate::credentials::{CredentialsError, Signer, endpoint_address};
 use crate::exchange::{Address, Trust, exchange};
 
 /// Longer than the node holds a request that it cannot decide.
@@ -43,9 +42,7 @@ impl FromStr for Endpoint {
         } else {
             text
         };
-        // As SDKs read the same variable.
-        let address = Address::parse(text, |is_encrypted| if is_encrypted { 443 } else { 80 });
-        address.map(Endpoint).ok_or(EndpointError)
+        endpoint_address(text).map(Endpoint).ok_or(EndpointError)
     }
 }
 
@@ -56,6 +53,8 @@ pub(super) enum IamError {
          ~/.aws/credentials by AWS_PROFILE; `squorum secure --prepare` makes the first keys of a cluster"
     )]
     NoKey,
+    #[error(transparent)]
+    Credentials(#[from] CredentialsError),
     #[error("{address}: {error}")]
     Unanswered { address: Address, error: AskError },
     #[error("the answer is no use, perhaps because it does not come from an SQS port: {0}")]
@@ -80,16 +79,16 @@ impl IamError {
 pub(super) struct Iam {
     address: Address,
     trust: Trust,
-    credentials: Credentials,
+    signer: Signer,
 }
 
 impl Iam {
     pub(super) fn new(Endpoint(address): Endpoint, trust: Trust) -> Result<Iam, IamError> {
-        let credentials = credentials().ok_or(IamError::NoKey)?;
+        let signer = Signer::load(&address, trust.file().as_deref())?.ok_or(IamError::NoKey)?;
         Ok(Iam {
             address,
             trust,
-            credentials,
+            signer,
         })
     }
 
@@ -172,17 +171,7 @@ impl Iam {
             error: AskError::Local(error.to_string()),
         })?;
         let (mut head, body) = request.into_parts();
-        let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let now_ms = now.unwrap_or_default().as_millis() as u64;
-        let (credentials, region) = (&self.credentials, region());
-        sign(
-            &mut head,
-            &body,
-            credentials,
-            region.as_str(),
-            "iam",
-            now_ms,
-        );
+        self.signer.sign(&mut head, &body, "iam");
         Ok(Request::from_parts(head, body))
     }
 }

@@ -19,7 +19,15 @@ pub(super) fn remove(iam: &Iam, id: &str) -> Result<String, IamError> {
 
 /// IAM wants to know whose key it is, which the key's last use tells.
 fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(), IamError> {
-    let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", id)])?;
+    let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", id)]);
+    // IAM also denies access to a key that does not exist.
+    let used = used.map_err(|error| match error {
+        IamError::Refused { code, message } if message.ends_with(id) => IamError::Refused {
+            code,
+            message: format!("this account has no access key {id}"),
+        },
+        error => error,
+    })?;
     let mut parameters = vec![("AccessKeyId", id)];
     // Without a name it is the root's.
     parameters.extend(used["UserName"].as_str().map(|name| ("UserName", name)));

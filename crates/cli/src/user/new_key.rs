@@ -2,6 +2,7 @@ use serde::Serialize;
 
 use super::iam::{Iam, IamError, text};
 use super::{Output, json};
+use crate::new_profile::{ProfileNames, comment, section};
 use crate::say::complain;
 
 /// An access key that was just made: nobody can be told its secret again.
@@ -38,11 +39,12 @@ impl NewKey {
             access_key_id,
             secret_access_key,
         } = self;
-        complain(format!(
-            "This is shown once. In ~/.aws/credentials, clients find it by AWS_PROFILE={user}."
-        ));
-        Ok(format!(
-            "[{user}]\naws_access_key_id = {access_key_id}\naws_secret_access_key = {secret_access_key}\n"
-        ))
+        let profile = ProfileNames::of_standard_output().reserve(user);
+        // A comment, in case standard error goes to the same file.
+        let note = format!(
+            "The secret is shown only once. In ~/.aws/credentials, select it with AWS_PROFILE={profile}."
+        );
+        complain(comment(&note).trim_end());
+        Ok(section(&profile, access_key_id, secret_access_key))
     }
 }

@@ -4,6 +4,7 @@
 mod address;
 mod arguments;
 mod check;
+mod file;
 mod ingress;
 mod memory;
 mod origin;
@@ -12,9 +13,8 @@ mod small_disk;
 mod tests;
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context;
 use squorum_http::Ingress;
 use squorum_http::client::Address;
 use squorum_tls::PairFiles;
@@ -22,6 +22,7 @@ use squorum_tls::PairFiles;
 use self::address::{ListenAddress, service_address};
 pub(crate) use self::arguments::ServeArguments;
 use self::check::host_name;
+use self::file::read_file;
 use self::memory::recent_writes_mib;
 pub(crate) use self::origin::{Setting, settings};
 
@@ -137,11 +138,4 @@ impl ServeArguments {
 
 fn local(port: u16) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], port))
-}
-
-fn read_file(path: &Path) -> anyhow::Result<ServeArguments> {
-    let text = std::fs::read_to_string(path)
-        .with_context(|| format!("cannot read the configuration {}", path.display()))?;
-    toml::from_str(&text)
-        .with_context(|| format!("cannot use the configuration {}", path.display()))
 }

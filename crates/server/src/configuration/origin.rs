@@ -1,12 +1,11 @@
 //! Each setting as people see it, and where it came from.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 
+use super::file::read_file;
 use super::{Configuration, MIB, ServeArguments, ingress};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +22,7 @@ pub(crate) fn settings(
     matches: &ArgMatches,
 ) -> anyhow::Result<Vec<Setting>> {
     let file = arguments.config.clone();
-    let in_file = file.as_deref().map(keys).transpose()?;
+    let in_file = file.as_deref().map(read_file::<toml::Table>).transpose()?;
     let given = arguments.with_defaults()?;
     let fitted = given.clone().on_its_disk();
     let settings = given.shown().into_iter().zip(fitted.shown());
@@ -49,12 +48,6 @@ fn origin(key: &str, matches: &ArgMatches, file: Option<(&PathBuf, &toml::Table)
             None => "default".to_owned(),
         },
     }
-}
-
-fn keys(path: &Path) -> anyhow::Result<toml::Table> {
-    let text = fs::read_to_string(path)
-        .with_context(|| format!("cannot read the configuration {}", path.display()))?;
-    Ok(text.parse()?)
 }
 
 impl Configuration {

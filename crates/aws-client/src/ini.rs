@@ -1,0 +1,133 @@
+//! Parses the INI syntax of `~/.aws/credentials` and `~/.aws/config` as the AWS CLI does.
+//!
+//! The AWS CLI uses Python's `configparser`, which accepts indented keys and `key: value` lines.
+//! The parser in `aws-config` rejects both, so files are parsed here and passed on in normal form.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use thiserror::Error;
+
+/// The section whose settings all other sections inherit. It is not the profile `default`.
+const INHERITED: &str = "DEFAULT";
+
+/// One section of a file.
+#[derive(Clone)]
+pub struct Section {
+    pub name: String,
+    /// Keys are in lower case. The lines of a multi-line value are separated by `\n`.
+    pub settings: BTreeMap<String, String>,
+}
+
+/// A syntax error. It does not quote the line, which may contain a secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum IniError {
+    #[error("line {0} is neither a section nor a setting")]
+    Line(usize),
+    #[error("line {0} comes before the first section, such as [default]")]
+    NoSection(usize),
+    #[error("line {0} contains NUL bytes; was UTF-16 text appended to the file?")]
+    MixedEncodings(usize),
+}
+
+/// Returns the sections in order. Unlike the AWS CLI, this accepts repeated sections and keys.
+pub fn parse_ini(text: &str) -> Result<Vec<Section>, IniError> {
+    let mut sections: Vec<Section> = Vec::new();
+    // The last key and its indentation. Lines that are indented further continue its value.
+    let mut open: Option<(String, usize)> = None;
+    for (number, line) in (1..).zip(text.lines()) {
+        let indentation = line.chars().take_while(|c| c.is_whitespace()).count();
+        let line = line.trim();
+        if line.contains('\0') {
+            return Err(IniError::MixedEncodings(number));
+        }
+        if line.is_empty() || line.starts_with(['#', ';']) {
+            continue;
+        }
+        if let Some((key, _)) = open.as_ref().filter(|(_, level)| indentation > *level)
+            && let Some(value) = sections.last_mut().and_then(|it| it.settings.get_mut(key))
+        {
+            value.push('\n');
+            value.push_str(line);
+        } else if let Some((name, _)) = line.strip_prefix('[').and_then(|it| it.split_once(']')) {
+            sections.push(Section {
+                name: name.trim().to_owned(),
+                settings: BTreeMap::new(),
+            });
+            open = None;
+        } else {
+            let section = sections.last_mut().ok_or(IniError::NoSection(number))?;
+            let (key, value) = line.split_once(['=', ':']).ok_or(IniError::Line(number))?;
+            let key = key.trim().to_lowercase();
+            section.settings.insert(key.clone(), value.trim().into());
+            open = Some((key, indentation));
+        }
+    }
+    Ok(inherit(sections))
+}
+
+fn inherit(sections: Vec<Section>) -> Vec<Section> {
+    let (inherited, mut sections): (Vec<_>, Vec<_>) =
+        sections.into_iter().partition(|it| it.name == INHERITED);
+    for (key, value) in inherited.iter().flat_map(|section| &section.settings) {
+        for section in &mut sections {
+            let setting = section.settings.entry(key.clone());
+            setting.or_insert_with(|| value.clone());
+        }
+    }
+    sections
+}
+
+impl Section {
+    /// Returns a setting unless it is absent or empty.
+    pub fn get(&self, key: &str) -> Option<&str> {
+        let value = self.settings.get(key)?.trim();
+        (!value.is_empty()).then_some(value)
+    }
+
+    /// Returns `name` for the section `[profile name]`, in which the name may be quoted.
+    pub fn profile_name(&self) -> Option<&str> {
+        let (kind, name) = self.name.split_once(char::is_whitespace)?;
+        (kind == "profile").then(|| name.trim().trim_matches(['"', '\'']))
+    }
+}
+
+impl fmt::Debug for Section {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "[{}]", self.name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[test]
+    fn indentation_is_relative_to_the_previous_key() {
+        let text = "[DEFAULT]\nregion: a\n[one] # c\n  Key : x=y:z # kept\n  s3 =\n    b = 1\n\
+                    ; c\n  [two]\n\tkey=2\nregion = b";
+        let sections = parse_ini(text).unwrap();
+        let [one, two] = &sections[..] else {
+            panic!("{sections:?}");
+        };
+        let values = ["key", "s3", "b", "region"].map(|key| one.get(key));
+        assert_eq!(
+            values,
+            [Some("x=y:z # kept"), Some("b = 1"), None, Some("a")]
+        );
+        assert_eq!((two.get("key"), two.get("region")), (Some("2"), Some("b")));
+    }
+
+    #[test]
+    fn errors_name_the_line() {
+        for (text, error) in [
+            ("\nkey = 1", IniError::NoSection(2)),
+            ("[a]\nsecret", IniError::Line(2)),
+            ("[a]\n[\0b\0]\0", IniError::MixedEncodings(2)),
+        ] {
+            assert_eq!(parse_ini(text).unwrap_err(), error);
+        }
+    }
+}

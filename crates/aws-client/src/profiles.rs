@@ -1,0 +1,158 @@
+//! Reads the shared AWS files and presents them to `aws-config` in the syntax that it accepts.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
+use thiserror::Error;
+
+use crate::ini::{IniError, Section, parse_ini};
+
+const DEFAULT_PROFILE: &str = "default";
+const PROCESS: &str = "credential_process";
+
+#[derive(Debug, Error)]
+pub enum ProfilesError {
+    #[error("cannot read {}: {error}", path.display())]
+    Read { path: PathBuf, error: io::Error },
+    #[error("cannot use {}: {error}", path.display())]
+    Syntax { path: PathBuf, error: IniError },
+    #[error("the profile {0} is in neither the AWS credentials file nor the AWS config file")]
+    NotFound(String),
+}
+
+/// The profiles of the credentials file and the config file, and the one that is selected.
+#[derive(Debug)]
+pub struct Profiles {
+    selected: String,
+    profiles: BTreeMap<String, Section>,
+}
+
+impl Profiles {
+    /// Reads the files that the AWS CLI would read. A file that does not exist is empty.
+    pub fn load() -> Result<Profiles, ProfilesError> {
+        let credentials = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")?;
+        let config = match read("AWS_CONFIG_FILE", "~/.aws/config") {
+            // After `sudo -u`, HOME may still be that of another user.
+            Err(ProfilesError::Read { .. }) => Vec::new(),
+            config => config?,
+        };
+        let selected = variable("AWS_PROFILE").or_else(|| variable("AWS_DEFAULT_PROFILE"));
+        let selected = selected.unwrap_or_else(|| DEFAULT_PROFILE.to_owned());
+        let profiles = merge(credentials, config);
+        if selected != DEFAULT_PROFILE && !profiles.contains_key(&selected) {
+            return Err(ProfilesError::NotFound(selected));
+        }
+        Ok(Profiles { selected, profiles })
+    }
+
+    pub(crate) fn selected(&self) -> &str {
+        &self.selected
+    }
+
+    /// Returns a setting of the selected profile.
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.profiles.get(&self.selected)?.get(key)
+    }
+
+    /// Overrides a setting of the selected profile.
+    pub(crate) fn set(&mut self, key: &str, value: String) {
+        if let Some(profile) = self.profiles.get_mut(&self.selected) {
+            profile.settings.insert(key.to_owned(), value);
+        }
+    }
+
+    /// Returns the name of the selected profile in [`sdk_files`](Self::sdk_files).
+    pub fn sdk_name(&self) -> String {
+        escape(&self.selected)
+    }
+
+    /// Returns the profiles as input for `aws-config`.
+    pub fn sdk_files(&self) -> EnvConfigFiles {
+        let mut text = String::new();
+        for (name, profile) in &self.profiles {
+            text += &format!("[profile {}]\n", escape(name));
+            for key in profile.settings.keys().filter(|key| is_plain_key(key)) {
+                if let Some(value) = profile.get(key) {
+                    text += &format!("{key} = {}\n", sdk_value(key, value));
+                }
+            }
+        }
+        let files = EnvConfigFiles::builder();
+        files.with_contents(EnvConfigFileKind::Config, text).build()
+    }
+}
+
+/// Returns an environment variable unless it is unset or empty.
+pub fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// Replaces a leading `~` with the home directory.
+pub fn expand_home(path: &str) -> PathBuf {
+    match (Path::new(path).strip_prefix("~"), std::env::home_dir()) {
+        (Ok(rest), Some(home)) => home.join(rest),
+        _ => path.into(),
+    }
+}
+
+fn read(name: &str, default: &str) -> Result<Vec<Section>, ProfilesError> {
+    let path = expand_home(variable(name).as_deref().unwrap_or(default));
+    match squorum_secret_file::read_text(&path) {
+        Ok(text) => parse_ini(&text).map_err(|error| ProfilesError::Syntax { path, error }),
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Ok(Vec::new())
+        }
+        Err(error) => Err(ProfilesError::Read { path, error }),
+    }
+}
+
+/// Merges sections by profile name. The first value of a setting wins.
+fn merge(credentials: Vec<Section>, config: Vec<Section>) -> BTreeMap<String, Section> {
+    let is_profile = |it: &Section| it.name == DEFAULT_PROFILE || it.profile_name().is_some();
+    let has_key = |section: &Section| section.get("aws_access_key_id").is_some();
+    let name_of = |it: &Section| it.profile_name().unwrap_or(&it.name).to_owned();
+    let with_keys = credentials.iter().filter(|it| has_key(it));
+    let with_keys: Vec<String> = with_keys.map(name_of).collect();
+    let mut profiles: BTreeMap<String, Section> = BTreeMap::new();
+    let config = config.into_iter().filter(is_profile);
+    for mut section in credentials.into_iter().chain(config) {
+        let name = name_of(&section);
+        // The AWS CLI prefers a key in the credentials file to a process; `aws-config` does not.
+        if with_keys.contains(&name) {
+            section.settings.remove(PROCESS);
+        }
+        if let Some(earlier) = profiles.remove(&name) {
+            // A token belongs to the key beside it.
+            if has_key(&earlier) {
+                section.settings.remove("aws_session_token");
+            }
+            section.settings.extend(earlier.settings);
+        }
+        profiles.insert(name, section);
+    }
+    profiles
+}
+
+fn is_plain_key(key: &str) -> bool {
+    !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
+fn sdk_value(key: &str, value: &str) -> String {
+    match key {
+        "source_profile" => escape(value),
+        // `aws-config` cuts a line at " #" or " ;", but not a continuation line. The shell skips `:`.
+        PROCESS => format!(":\n {}", value.replace('\n', " ")),
+        _ => value.lines().next().unwrap_or_default().to_owned(),
+    }
+}
+
+/// Percent-encodes the characters that `aws-config` does not accept in the name of a profile.
+fn escape(name: &str) -> String {
+    let escape_byte = |byte: u8| match byte.is_ascii_alphanumeric() || b"_-/.@:+".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    name.bytes().map(escape_byte).collect()
+}

@@ -1,0 +1,141 @@
+//! Resolves the credentials and the region of a user who runs a command.
+//!
+//! The sources are the environment and the selected profile, including `credential_process` and
+//! `role_arn`. Instance and container metadata are never used, and roles are assumed at a Squorum
+//! endpoint, never at AWS.
+
+use std::error::Error;
+use std::time::Duration;
+
+use aws_config::Region;
+use aws_config::credential_process::CredentialProcessProvider;
+use aws_config::environment::{
+    EnvironmentVariableCredentialsProvider, EnvironmentVariableRegionProvider,
+};
+use aws_config::meta::region::ProvideRegion;
+use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvider};
+use aws_config::provider_config::ProviderConfig;
+use aws_config::retry::RetryConfig;
+use aws_credential_types::Credentials;
+use aws_credential_types::provider::error::CredentialsError;
+use aws_credential_types::provider::{ProvideCredentials, future};
+use aws_smithy_types::error::ErrorMetadata;
+use squorum_http::client::Address;
+use thiserror::Error;
+
+use crate::Transport;
+use crate::profiles::{Profiles, variable};
+
+/// Long enough for a `credential_process` that asks the user to unlock a password manager.
+const DEADLINE: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Error)]
+#[error("cannot load the credentials of the profile {profile}: {reason}")]
+pub struct ProfileCredentialsError {
+    profile: String,
+    reason: String,
+}
+
+/// Returns the credentials in `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`.
+pub async fn environment_credentials() -> Option<Credentials> {
+    let provider = EnvironmentVariableCredentialsProvider::new();
+    provider.provide_credentials().await.ok()
+}
+
+/// Returns the region from the environment, or else from the selected profile.
+pub async fn user_region(profiles: Option<&Profiles>) -> Option<String> {
+    let from_environment = EnvironmentVariableRegionProvider::new().region().await;
+    let from_environment = from_environment.map(|region| region.to_string());
+    // `aws-config` does not skip an empty AWS_REGION.
+    let from_environment = from_environment.filter(|region| !region.is_empty());
+    if let Some(region) = from_environment.or_else(|| variable("AWS_DEFAULT_REGION")) {
+        return Some(region);
+    }
+    let profiles = profiles?;
+    let provider = ProfileFileRegionProvider::builder()
+        .profile_files(profiles.sdk_files())
+        .profile_name(profiles.sdk_name())
+        .build();
+    let region = ProvideRegion::region(&provider).await;
+    region.map(|region| region.to_string())
+}
+
+/// Returns the credentials of the selected profile, or `None` if it defines none.
+///
+/// Roles are assumed at `sts`, through `transport`.
+pub async fn profile_credentials(
+    mut profiles: Profiles,
+    region: &str,
+    sts: &Address,
+    transport: Transport,
+) -> Result<Option<Credentials>, ProfileCredentialsError> {
+    // Environment variables override this setting, so the transport enforces the destination too.
+    profiles.set("endpoint_url", sts.to_string());
+    let config = ProviderConfig::without_region()
+        .with_region(Some(Region::new(region.to_owned())))
+        .with_use_fips(Some(false))
+        .with_use_dual_stack(Some(false))
+        .with_retry_config(RetryConfig::disabled())
+        .with_http_client(transport.only_to(sts.clone()));
+    let provider = ProfileFileCredentialsProvider::builder()
+        .configure(&config)
+        .profile_files(profiles.sdk_files())
+        .profile_name(profiles.sdk_name())
+        .with_custom_provider("Ec2InstanceMetadata", NoMetadata)
+        .with_custom_provider("EcsContainer", NoMetadata)
+        .build();
+    match provide(&provider).await {
+        Ok(credentials) => Ok(Some(credentials)),
+        Err(error @ CredentialsError::CredentialsNotLoaded(_)) if error.source().is_none() => {
+            Ok(None)
+        }
+        Err(error) => {
+            let role = profiles.get("role_arn");
+            let step = role.map(|role| format!("cannot assume {role} at {sts}: "));
+            Err(ProfileCredentialsError {
+                profile: profiles.selected().to_owned(),
+                reason: step.unwrap_or_default() + &root_cause(&error),
+            })
+        }
+    }
+}
+
+/// Runs the `credential_process` of a profile.
+pub async fn process_credentials(
+    profile: &str,
+    command: &str,
+) -> Result<Credentials, ProfileCredentialsError> {
+    let provider = CredentialProcessProvider::new(command.replace('\n', " "));
+    let credentials = provide(&provider).await;
+    credentials.map_err(|error| ProfileCredentialsError {
+        profile: profile.to_owned(),
+        reason: root_cause(&error),
+    })
+}
+
+async fn provide(provider: &impl ProvideCredentials) -> Result<Credentials, CredentialsError> {
+    let provided = tokio::time::timeout(DEADLINE, provider.provide_credentials()).await;
+    provided.unwrap_or_else(|_| Err(CredentialsError::provider_timed_out(DEADLINE)))
+}
+
+/// The SDK wraps the useful message in several layers of generic ones.
+fn root_cause(error: &(dyn Error + 'static)) -> String {
+    let chain = std::iter::successors(Some(error), |error| (*error).source());
+    let cause = chain.last().unwrap_or(error);
+    let message = cause.downcast_ref().and_then(ErrorMetadata::message);
+    message.map_or_else(|| cause.to_string(), str::to_owned)
+}
+
+/// Replaces the providers that `credential_source` can name and that query a metadata service.
+#[derive(Debug)]
+struct NoMetadata;
+
+impl ProvideCredentials for NoMetadata {
+    fn provide_credentials<'a>(&'a self) -> future::ProvideCredentials<'a>
+    where
+        Self: 'a,
+    {
+        let reason = "Squorum's commands do not use instance or container metadata";
+        future::ProvideCredentials::ready(Err(CredentialsError::invalid_configuration(reason)))
+    }
+}

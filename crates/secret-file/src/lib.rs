@@ -1,0 +1,8 @@
+//! Reads and replaces the files that operators provide: keys, certificates, credentials and
+//! configuration.
+
+mod read;
+mod write;
+
+pub use self::read::{decode, read_bytes, read_text};
+pub use self::write::write;

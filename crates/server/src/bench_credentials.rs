@@ -1,0 +1,29 @@
+//! Completes the arguments of `squorum bench` from the user's AWS profile.
+
+use squorum_bench::Arguments;
+use squorum_cli::complain;
+use squorum_cli::credentials::{Signer, ca_bundle, endpoint_address, region};
+
+/// Fills in the CA bundle, region and credentials that no flag or variable provides.
+pub(crate) fn complete(mut arguments: Arguments) -> Arguments {
+    arguments.ca = arguments.ca.or_else(ca_bundle);
+    let default_region = || region().as_str().to_owned();
+    arguments.region.get_or_insert_with(default_region);
+    let has_key = arguments.access_key_id.is_some() || arguments.secret_access_key.is_some();
+    let endpoint = arguments.endpoints.first();
+    let sts = endpoint.and_then(|url| endpoint_address(url.trim()));
+    let Some(sts) = sts.filter(|_| !has_key && !arguments.unsigned) else {
+        return arguments;
+    };
+    match Signer::load(&sts, arguments.ca.as_deref()) {
+        Ok(Some(Signer { credentials, .. })) => {
+            arguments.access_key_id = Some(credentials.access_key_id);
+            arguments.secret_access_key = Some(credentials.secret);
+            arguments.session_token = credentials.token;
+        }
+        Ok(None) => {}
+        // A cluster without authentication accepts any key.
+        Err(error) => complain(format!("squorum: signing with a placeholder key: {error}")),
+    }
+    arguments
+}

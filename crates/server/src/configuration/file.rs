@@ -1,0 +1,23 @@
+//! Reads the TOML file that `--config` names.
+
+use std::path::Path;
+
+use anyhow::Context;
+use serde::de::DeserializeOwned;
+
+pub(super) fn read_file<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
+    let text = squorum_secret_file::read_text(path)
+        .with_context(|| format!("cannot read the configuration {}", path.display()))?;
+    parse(&text).with_context(|| format!("cannot use the configuration {}", path.display()))
+}
+
+fn parse<T: DeserializeOwned>(text: &str) -> anyhow::Result<T> {
+    // Comments may be in a legacy encoding, but a path that was decoded wrongly names another file.
+    for (key, value) in text.parse::<toml::Table>()? {
+        anyhow::ensure!(
+            !value.to_string().contains(char::REPLACEMENT_CHARACTER),
+            "the value of {key} is not valid UTF-8; save the file as UTF-8"
+        );
+    }
+    Ok(toml::from_str(text)?)
+}

@@ -1,0 +1,67 @@
+//! Checks the files and directories that a configuration names, without starting a node.
+
+use std::path::Path;
+
+use anyhow::Context;
+use squorum_cli::complain;
+use squorum_sealing::MasterKeys;
+use squorum_tls::{NodeIdentity, ServedCertificate};
+
+use crate::configuration::Configuration;
+use crate::root_keys::RootKeys;
+
+/// Loads every file as `squorum serve` would, and returns the first error. Creates nothing.
+pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
+    if let Some(files) = &configuration.tls {
+        ServedCertificate::open(files.clone()).context("tls-certificate and tls-key")?;
+    }
+    if let Some(directory) = &configuration.cluster_tls_directory {
+        NodeIdentity::open(directory).context("cluster-tls-directory")?;
+    }
+    if let Some(file) = &configuration.master_key_file {
+        MasterKeys::read(file).context("master-key-file")?;
+    }
+    if let Some(file) = &configuration.root_credentials_file {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        let keys = runtime
+            .enable_all()
+            .build()?
+            .block_on(RootKeys::read(file))?;
+        for section in keys.skipped {
+            let file = file.display();
+            complain(format!(
+                "squorum: warning: section {section:?} of {file} defines no root access key"
+            ));
+        }
+    }
+    if let Some(file) = &configuration.audit_log {
+        check_audit_log(file).context("audit-log")?;
+    }
+    check_creatable_directory(&configuration.data_dir).context("data-dir")
+}
+
+fn check_audit_log(file: &Path) -> anyhow::Result<()> {
+    if file == Path::new("-") {
+        return Ok(());
+    }
+    anyhow::ensure!(!file.is_dir(), "{} is a directory", file.display());
+    let file = std::path::absolute(file)?;
+    let directory = file.parent().unwrap_or(&file);
+    check_creatable_directory(directory)?;
+    // Not an error, because systemd creates the log directory when the service starts.
+    if !directory.exists() {
+        let directory = directory.display();
+        complain(format!(
+            "squorum: warning: audit-log: the directory {directory} does not exist"
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if the path, or its nearest existing ancestor, is not a directory.
+fn check_creatable_directory(path: &Path) -> anyhow::Result<()> {
+    match path.ancestors().find(|ancestor| ancestor.exists()) {
+        Some(file) if !file.is_dir() => anyhow::bail!("{} is not a directory", file.display()),
+        _ => Ok(()),
+    }
+}
