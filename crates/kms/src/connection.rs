@@ -7,12 +7,11 @@ use std::time::Duration;
 
 use aws_config::environment::EnvironmentVariableRegionProvider;
 use aws_config::meta::region::RegionProviderChain;
-use aws_config::profile::ProfileFileRegionProvider;
 use aws_config::retry::RetryConfig;
 use aws_sdk_kms::Client;
 use aws_sdk_kms::config::{Builder, Region};
 use parking_lot::Mutex;
-use squorum_aws_client::{Transport, config_loader};
+use squorum_aws_client::{Profiles, Transport, config_loader};
 use squorum_http::client::Address;
 use tokio::time::Instant;
 
@@ -62,13 +61,23 @@ impl Connection {
     }
 
     async fn build(&self) -> Client {
+        let mut loader = config_loader(self.transport.clone());
+        let mut profile_region = None;
+        match Profiles::load() {
+            Ok(profiles) => {
+                profile_region = profiles.get("region").map(|it| Region::new(it.to_owned()));
+                loader = loader.profile_files(profiles.sdk_files());
+                loader = loader.profile_name(profiles.sdk_name());
+            }
+            // The environment may have credentials. If not, the SDK reports the same files.
+            Err(error) => tracing::debug!(%error, "cannot read the AWS profiles"),
+        }
         // Unlike the default chain, this one never queries instance metadata.
         let region = RegionProviderChain::first_try(self.implied_region.clone())
             .or_else(EnvironmentVariableRegionProvider::new())
-            .or_else(ProfileFileRegionProvider::new())
+            .or_else(profile_region)
             .or_else(DEFAULT_REGION);
-        let shared = config_loader(self.transport.clone()).region(region).load();
-        let config = Builder::from(&shared.await)
+        let config = Builder::from(&loader.region(region).load().await)
             .endpoint_url(&self.endpoint)
             // The SDK rejects these options in combination with an explicit endpoint.
             .use_fips(false)

@@ -19,12 +19,16 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
     };
     let ring = Arc::new(MasterKeyRing::open(path.clone())?);
     let followed = Arc::clone(&ring);
-    changed_files::follow(vec![path.clone()], move || match followed.read_again() {
-        Ok(()) => tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
-        Err(error) => {
-            tracing::error!(%error, "the new file of master keys is bad: those read before stay");
-        }
-    })?;
+    changed_files::follow(
+        vec![path.clone()],
+        move || {
+            let reloaded = followed.read_again();
+            reloaded.inspect(
+                |()| tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
+            )
+        },
+        |error| tracing::error!(%error, "the new file of master keys is bad; using the previous keys and retrying"),
+    )?;
     Ok(Some(ring))
 }
 
