@@ -46,6 +46,10 @@ impl HasIdentities for Instantly {
 const NOTHING: ServiceError = ServiceError::Throttled;
 
 impl Topics for Instantly {
+    fn feature_level(&self) -> u32 {
+        squorum_types::FEATURE_LEVEL
+    }
+
     async fn catch_up(&self) -> Result<(), ServiceError> {
         Err(NOTHING)
     }

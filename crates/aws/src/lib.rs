@@ -36,6 +36,7 @@ mod iam_request;
 mod named_principals;
 mod protocol;
 mod request_figures;
+mod resource_policy;
 mod server;
 mod shape;
 mod sns;

@@ -174,6 +174,10 @@ pub(crate) fn dead_letter_sources(target: &QueueKey, after: Option<&QueueName>) 
     start..end
 }
 
+pub(crate) fn all_dead_letter_sources() -> Range<Vec<u8>> {
+    key(DEAD_LETTER_SOURCES, &[])..key(DEAD_LETTER_SOURCES + 1, &[])
+}
+
 pub(crate) fn identity(identity: &[u8]) -> Vec<u8> {
     key(IDENTITIES, &[identity])
 }

@@ -9,9 +9,10 @@ use bytes::Bytes;
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, View};
 use squorum_types::limits::LIST_QUEUES_MAX;
-use squorum_types::service::{MoveTask, QueueList};
+use squorum_types::service::{MoveTask, QueueInfo, QueueList};
 use squorum_types::{AccountId, Attempt, QueueId, QueueName, QueueTags, Region};
 
+use crate::command::redrive::ALLOW_POLICY_LEVEL;
 use crate::{Cluster, QueueKey, QueueRecord, RequestId, Roster, WorkItem, WorkKind, keys, rows};
 
 /// `None` until the cluster is founded.
@@ -35,6 +36,30 @@ pub fn find_queue<V: View>(
         Some(queue) => live_queue(view, queue),
         None => Ok(None),
     }
+}
+
+/// Returns the queue that receives the dead letters of `source`, if it exists and allows them.
+pub fn dead_letter_queue<V: View>(
+    view: &V,
+    cluster: &Cluster,
+    source: &QueueInfo,
+) -> Result<Option<QueueInfo>, StoreError> {
+    let is_enforced = cluster.feature_level.has(ALLOW_POLICY_LEVEL);
+    let target = redrive_target(view, source)?;
+    Ok(target.filter(|it| !is_enforced || it.attributes.allows_redrive_from(&source.arn())))
+}
+
+/// Returns the queue that the redrive policy of `source` names.
+pub(crate) fn redrive_target<V: View>(
+    view: &V,
+    source: &QueueInfo,
+) -> Result<Option<QueueInfo>, StoreError> {
+    let Some(policy) = &source.attributes.redrive_policy else {
+        return Ok(None);
+    };
+    let arn = &policy.target;
+    let target = find_queue(view, &arn.account, &arn.region, &arn.name)?;
+    Ok(target.map(|record| record.info))
 }
 
 /// The regions in which the account has a queue of this name, the first `count_max` at most.

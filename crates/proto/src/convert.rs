@@ -52,6 +52,7 @@ impl From<MessageEnvelope> for queue::MessageEnvelope {
             sender_id: envelope.sender_id,
             dead_letter_source: envelope.dead_letter_source,
             addressee: None,
+            id_changes: Vec::new(),
         }
     }
 }

@@ -280,13 +280,14 @@ impl Shard {
         wants_bodies: bool,
         operation: impl FnOnce(&mut Partition, &mut Step<'_, T>) -> Result<Outcome, StoreError>,
     ) -> Result<Ran, StoreError> {
-        let (now, has_appointments) = (self.clock(), self.feature_level() >= 2);
+        let (now, feature_level) = (self.clock(), self.feature_level());
         let partition = self.partitions.touch(txn, id, &self.limits)?;
         let mut step = Step {
             txn,
             now,
             wall_ahead_ms: self.row.wall_ahead_ms,
-            has_appointments,
+            has_appointments: feature_level >= 2,
+            feature_level,
             settings: queue.settings(),
             dead_letters: queue.dead_letters(),
             limits: &self.limits,

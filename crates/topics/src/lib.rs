@@ -5,6 +5,7 @@
 //! notification   what a queue's consumers see of a publication
 //! signer         signatures of notifications
 //! filter         which messages a subscription takes
+//! json           the JSON of published messages
 //! records        topics and subscriptions among the records of meta
 //! arn            their names
 //! ```
@@ -13,6 +14,7 @@
 
 mod arn;
 mod filter;
+pub mod json;
 pub mod notification;
 pub mod records;
 mod service;

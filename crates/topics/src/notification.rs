@@ -89,7 +89,7 @@ pub fn document(
     if !notification.attributes.is_empty() {
         let attributes = notification.attributes.iter().map(|attribute| {
             let texts = [&attribute.name, &attribute.data_type, &attribute.value];
-            let [name, data_type, value] = texts.map(|text| Value::from(text.as_str()));
+            let [name, data_type, value] = texts.map(|text| quoted(text));
             format!(r#"    {name} : {{"Type":{data_type},"Value":{value}}}"#)
         });
         let attributes = attributes.collect::<Vec<_>>().join(",\n");
@@ -166,7 +166,7 @@ fn signed_fields(notification: &Notification, id: MessageId) -> Vec<Field> {
         ),
         ("Timestamp", timestamp(notification.published_at_ms)),
     ];
-    fields.retain(|(_, value)| !value.is_empty());
+    fields.retain(|(name, value)| *name != "Subject" || !value.is_empty());
     fields
 }
 
@@ -190,8 +190,18 @@ fn text_to_sign(mut fields: Vec<Field>) -> String {
 }
 
 fn lines(fields: Vec<Field>) -> Vec<String> {
-    let line = |(name, value)| format!("  \"{name}\" : {}", Value::String(value));
+    let line = |(name, value): Field| format!("  \"{name}\" : {}", quoted(&value));
     fields.into_iter().map(line).collect()
+}
+
+/// Formats a JSON string. U+FFFE and U+FFFF are escaped because an SQS message cannot contain them.
+fn quoted(text: &str) -> String {
+    let json = Value::from(text).to_string();
+    if text.is_ascii() {
+        return json;
+    }
+    json.replace('\u{fffe}', "\\ufffe")
+        .replace('\u{ffff}', "\\uffff")
 }
 
 fn object(lines: &[String]) -> String {

@@ -13,6 +13,9 @@ pub trait Topics: Send + Sync + 'static {
     /// Returns when this node knows every change of records and queues that was answered before the call.
     fn catch_up(&self) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
+    /// Returns the feature level of meta, which stores topics and subscriptions.
+    fn feature_level(&self) -> u32;
+
     /// Changes records of topics. It waits for no other node: those catch up before they read.
     fn change_topics(&self, change: Change)
     -> impl Future<Output = Result<(), ChangeError>> + Send;

@@ -79,6 +79,21 @@ impl MessageId {
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         MessageId(bytes)
     }
+
+    /// Returns the id that a moved message gets at this position of a partition.
+    ///
+    /// Positions are never reused, and the time distinguishes clusters. Replicas compute the id
+    /// independently, so this function must never change.
+    pub fn of_moved(partition: PartitionId, seq: u64, arrived_at_ms: u64) -> MessageId {
+        use sha2::{Digest, Sha256};
+        let digest = Sha256::new()
+            .chain_update(partition.queue.0.to_be_bytes())
+            .chain_update(partition.index.to_be_bytes())
+            .chain_update(seq.to_be_bytes())
+            .chain_update(arrived_at_ms.to_be_bytes())
+            .finalize();
+        MessageId::from_random(std::array::from_fn(|at| digest[at]))
+    }
 }
 
 impl fmt::Display for MessageId {

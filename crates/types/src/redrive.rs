@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use crate::{AccountId, QueueName, Region};
+use crate::{AccountId, QueueAttributes, QueueName, Region};
 
 /// A queue's Amazon resource name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,6 +68,14 @@ impl RedriveAllowPolicy {
             RedrivePermission::DenyAll => false,
             RedrivePermission::ByQueue(sources) => sources.contains(source),
         }
+    }
+}
+
+impl QueueAttributes {
+    /// Whether `source` may use this queue as its dead-letter queue.
+    pub fn allows_redrive_from(&self, source: &QueueArn) -> bool {
+        let policy = self.redrive_allow_policy.as_ref();
+        policy.is_none_or(|policy| policy.allows(source))
     }
 }
 

@@ -18,8 +18,8 @@ use crate::audited::Seen;
 use crate::backend::Backend;
 use crate::credential::ANONYMOUS;
 use crate::front_end::caught;
+use crate::protocol::Response;
 use crate::protocol::query::{Parameter, model};
-use crate::protocol::{Response, echo};
 use crate::request_figures::OpenRequest;
 
 /// A change is planned anew for so long, while others change the same topic.
@@ -84,7 +84,7 @@ impl<S: Backend> Call<'_, S> {
         seen: &mut Seen,
     ) -> Result<Response, SnsError> {
         let name = parameters.text("Action").unwrap_or_default();
-        let action = Action::parse(name).ok_or_else(|| SnsError::UnknownAction(echo(name)))?;
+        let action = Action::parse(name).ok_or_else(|| actions::unknown_action(name))?;
         open.asks_for_topic(action);
         seen.action = action.as_str();
         if self

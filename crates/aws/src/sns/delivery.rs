@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use squorum_iam::Authorized;
 use squorum_proto::topic::Notification;
-use squorum_topics::{Filterable, Recipient, SubscriptionId, TopicArn, notification};
+use squorum_topics::{Filterable, Recipient, TopicArn, notification};
 use squorum_types::QueueArn;
 use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
 use thiserror::Error;
@@ -17,7 +17,6 @@ use super::topic::Topic;
 use super::validation::message::Checked;
 use crate::access::AccessError;
 use crate::backend::Backend;
-use crate::sqs::has_only_valid_characters;
 
 /// Why a queue does not get a message. Nothing is tried again, as on AWS.
 #[derive(Clone, Copy, Debug, Error)]
@@ -28,8 +27,6 @@ pub(super) enum Obstacle {
     Forbidden,
     #[error("the key service refuses the queue's key")]
     KeyRefused,
-    #[error("the message is longer than the queue allows")]
-    TooLong,
     #[error("the message has more than 10 attributes, or characters that queues do not take")]
     Content,
 }
@@ -54,24 +51,21 @@ impl<S: Backend> Call<'_, S> {
         fate.counts.published = 1;
         fate.counts.published_bytes = message.size_bytes as u64;
         fate.counts.filtered_out = (audience.subscribers.len() - takers.len()) as u64;
-        let mut document_bytes = None;
         if takers.iter().any(|subscriber| !subscriber.is_raw) {
-            document_bytes = self.complete_document(topic, message).await?;
+            self.complete_document(topic, message).await?;
         } else {
             message.publication.notification.attributes.clear();
         }
         for subscriber in takers {
             let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
-            let bytes = if is_raw {
-                message.raw_bytes
-            } else {
-                document_bytes
-            };
-            let mut queue = self.recipient(&topic.arn, &subscriber.queue, bytes).await?;
+            let is_valid = !is_raw || message.is_valid_raw;
+            let mut queue = self
+                .recipient(&topic.arn, &subscriber.queue, is_valid)
+                .await?;
             fate.counts.delivered += u64::from(queue.is_ok());
             if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
                 queue = self
-                    .recipient(&topic.arn, dead_letters, bytes)
+                    .recipient(&topic.arn, dead_letters, is_valid)
                     .await?
                     .or(queue);
                 fate.counts.dead_letters += u64::from(queue.is_ok());
@@ -91,13 +85,12 @@ impl<S: Backend> Call<'_, S> {
         Ok(fate)
     }
 
-    /// Adds what only the JSON document shows. Answers its size, which is the same for all subscriptions;
-    /// `None` if no queue takes it.
+    /// Adds what only the JSON document shows.
     async fn complete_document(
         &self,
         topic: &Topic,
         message: &mut Checked,
-    ) -> Result<Option<usize>, SnsError> {
+    ) -> Result<(), SnsError> {
         let (id, stored) = (
             message.publication.id,
             &mut message.publication.notification,
@@ -111,17 +104,16 @@ impl<S: Backend> Call<'_, S> {
             });
             stored.signature = Some(signed.await?);
         }
-        let any_seq = u64::from(topic.arn.is_fifo());
-        let document = notification::document(stored, id, any_seq, SubscriptionId::default());
-        Ok(has_only_valid_characters(&document).then_some(document.len()))
+        Ok(())
     }
 
-    /// The queue, if it takes a message of this size from the topic.
+    /// The queue, if it accepts the message from the topic. As on AWS, its `MaximumMessageSize` does not
+    /// apply. `is_valid` says whether an SQS message can hold the content.
     pub(super) async fn recipient(
         &self,
         topic: &TopicArn,
         queue: &QueueArn,
-        bytes: Option<usize>,
+        is_valid: bool,
     ) -> Result<Result<Authorized<Arc<QueueInfo>>, Obstacle>, SnsError> {
         let queue = match self.service.recipient(queue).await {
             Err(ServiceError::QueueDoesNotExist) => return Ok(Err(Obstacle::NoQueue)),
@@ -137,13 +129,7 @@ impl<S: Backend> Call<'_, S> {
             Err(AccessError::Denied(_)) => return Ok(Err(Obstacle::Forbidden)),
             judged => judged?,
         };
-        Ok(match bytes {
-            None => Err(Obstacle::Content),
-            Some(bytes) if bytes > queue.attributes.maximum_message_bytes as usize => {
-                Err(Obstacle::TooLong)
-            }
-            Some(_) => Ok(queue),
-        })
+        Ok(is_valid.then_some(queue).ok_or(Obstacle::Content))
     }
 
     /// Counts a message that was published. The log tells of drops whenever their number has doubled.

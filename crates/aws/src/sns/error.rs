@@ -25,6 +25,8 @@ pub(super) enum SnsError {
     Validation(String),
     #[error("Could not find operation {0} for version 2010-03-31")]
     UnknownAction(String),
+    #[error("Squorum does not support the operation {0}")]
+    UnsupportedAction(&'static str),
     #[error("{0} does not exist")]
     NotFound(&'static str),
     #[error("Resource does not exist")]
@@ -90,7 +92,7 @@ impl SnsError {
             E::InvalidParameter(_) | E::Invalid(_) => (400, "InvalidParameter"),
             E::MessageAttribute(_) => (400, "ParameterValueInvalid"),
             E::Validation(_) => (400, "ValidationError"),
-            E::UnknownAction(_) => (400, "InvalidAction"),
+            E::UnknownAction(_) | E::UnsupportedAction(_) => (400, "InvalidAction"),
             E::EmptyBatch => (400, "EmptyBatchRequest"),
             E::TooManyEntries => (400, "TooManyEntriesInBatchRequest"),
             E::IdsNotDistinct => (400, "BatchEntryIdsNotDistinct"),

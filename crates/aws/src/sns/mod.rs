@@ -74,6 +74,7 @@ impl Action {
                 | A::GetDataProtectionPolicy
                 | A::GetTopicAttributes
                 | A::ListSubscriptionsByTopic
+                | A::ListTagsForResource
                 | A::Publish
                 | A::PutDataProtectionPolicy
                 | A::RemovePermission

@@ -72,7 +72,7 @@ pub(super) fn failure(error: &SnsError, request_id: &str) -> Response {
         text("RequestId", request_id),
     ];
     let namespace = match error {
-        SnsError::UnknownAction(_) => NAMESPACE_OF_UNKNOWN_ACTIONS,
+        SnsError::UnknownAction(_) | SnsError::UnsupportedAction(_) => NAMESPACE_OF_UNKNOWN_ACTIONS,
         _ => NAMESPACE,
     };
     Response::failure(

@@ -230,6 +230,12 @@ impl ApiError {
         ApiError::UnknownAttribute { name: echo(name) }
     }
 
+    pub(crate) fn attempt_not_retryable(attempt_id: &str) -> ApiError {
+        let reason = "The receiveRequestAttemptId is not valid anymore since the receive call is \
+                      not retryable.";
+        ApiError::invalid(attempt_id, "ReceiveRequestAttemptId", reason)
+    }
+
     /// What failed for the message with this receipt handle.
     pub(crate) fn of_message(error: MessageError, handle: &str, visibility_timeout: i64) -> Self {
         match error {
@@ -242,6 +248,7 @@ impl ApiError {
             MessageError::ReceiptHandleOfAnotherQueue => ApiError::ReceiptHandleOfAnotherQueue {
                 handle: echo(handle),
             },
+            MessageError::ReceiptHandleOfDeletedQueue => ApiError::QueueDoesNotExist,
             MessageError::ReceiptHandleExpired => {
                 ApiError::invalid(handle, "ReceiptHandle", "The receipt handle has expired.")
             }
@@ -474,6 +481,7 @@ impl From<ServiceError> for ApiError {
                 ApiError::ParameterRefused("Only active tasks can be cancelled.")
             }
             ServiceError::MoveDoesNotExist => ApiError::TaskDoesNotExist,
+            ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(""),
             ServiceError::OverLimit => ApiError::OverLimit,
             ServiceError::Unsupported { reason } => ApiError::Unsupported { reason },
             ServiceError::Throttled => ApiError::Throttled,

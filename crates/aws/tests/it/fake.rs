@@ -382,6 +382,10 @@ impl HasIdentities for Fake {
 }
 
 impl Topics for Fake {
+    fn feature_level(&self) -> u32 {
+        squorum_types::FEATURE_LEVEL
+    }
+
     async fn catch_up(&self) -> Result<(), ServiceError> {
         self.state().failure.take().map_or(Ok(()), Err)
     }

@@ -29,7 +29,7 @@ async fn a_message_comes_back_as_it_was_sent() {
             "MessageGroupId": "tenant",
             "MessageAttributes": {
                 "z": {"DataType": "Binary.png", "BinaryValue": "AP8="},
-                "größe": {"DataType": "Number.int", "StringValue": "-12.5e3"},
+                "größe": {"DataType": "Number.int", "StringValue": "-12.5"},
             },
             "MessageSystemAttributes": {
                 "AWSTraceHeader": {"DataType": "String", "StringValue": "Root=1-5759e988-bd862e3fe1be46a994272793;Sampled=1"},
@@ -66,7 +66,7 @@ async fn a_message_comes_back_as_it_was_sent() {
         message["MessageAttributes"],
         json!({
             "z": {"DataType": "Binary.png", "BinaryValue": "AP8="},
-            "größe": {"DataType": "Number.int", "StringValue": "-12.5e3"},
+            "größe": {"DataType": "Number.int", "StringValue": "-12.5"},
         })
     );
     assert_eq!(

@@ -23,6 +23,9 @@ impl Who {
             (PolicyKind::Identity, _) => Err(Malformed::PrincipalInIdentityPolicy),
             (_, (Some(json), None)) => Principals::parse(json).map(Who::These),
             (_, (None, Some(json))) => Principals::parse(json).map(Who::AllBut),
+            // AWS accepts this. An Allow then grants nothing. A Deny keeps applying, because ignoring it
+            // would open queues that earlier versions kept closed.
+            (PolicyKind::Resource, (None, None)) => Ok(Who::EverybodyButRoot),
             (_, (None, None)) => Err(Malformed::NoPrincipal),
             (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
         }

@@ -50,7 +50,7 @@ const IDENTITY: &str = r#"
 
 const RESOURCE: &str = r#"
 {"Effect": "allow", "Sid": "a-b", "Resource": null}
-{"Principal": null}                     Missing required field Principal
+{"Principal": null}
 {"Principal": {"AWS": "AIDAANA, AWS"}}  Invalid principal in policy: "AWS":"AIDAANA, AWS"
 {"Principal": {"AWS": "arn:aws:iam::111122223333:user/*"}}   Invalid principal in policy: "AWS":"arn:aws:iam::111122223333:user/*"
 {"Principal": {"AWS": "arn:aws:iam::111122223333:group/a"}}  Invalid principal in policy: "AWS":"arn:aws:iam::111122223333:group/a"

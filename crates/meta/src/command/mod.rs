@@ -13,7 +13,7 @@ mod move_tasks;
 mod permissions;
 mod purge;
 mod raise_feature_level;
-mod redrive;
+pub(crate) mod redrive;
 mod remove_node;
 mod request_id;
 mod set_attributes;

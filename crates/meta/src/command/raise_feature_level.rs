@@ -1,6 +1,7 @@
 use squorum_store::View;
 
 use super::found::put_cluster;
+use super::redrive::{self, ALLOW_POLICY_LEVEL};
 use crate::context::Context;
 use crate::{Cluster, FEATURE_LEVEL, FeatureLevel, MetaError};
 
@@ -23,6 +24,9 @@ pub(super) fn apply<V: View>(
         return Ok(RaiseFeatureLevelOutcome::Unchanged(raised));
     }
     raised.check(FEATURE_LEVEL)?;
+    if raised.has(ALLOW_POLICY_LEVEL) && !cluster.feature_level.has(ALLOW_POLICY_LEVEL) {
+        redrive::apply_all_allow_policies(context, cluster)?;
+    }
     let cluster = Cluster {
         feature_level: raised,
         ..cluster.clone()

@@ -1,11 +1,16 @@
 //! Which queues send their dead letters where.
 
+use std::ops::Range;
+
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::{QueueArn, QueueAttributes, QueueId, RedrivePolicy, RedriveRefusal};
 
 use crate::context::Context;
-use crate::{Cluster, QueueKey, WorkKind, keys, rows};
+use crate::{Cluster, QueueKey, QueueRecord, WorkKind, keys, read, rows};
+
+/// The feature level from which `RedriveAllowPolicy` also applies to existing sources.
+pub(crate) const ALLOW_POLICY_LEVEL: u32 = 5;
 
 /// Why a queue may not have its redrive policy; `None` if it may, or has none.
 pub(super) fn refusal<V: View>(
@@ -34,8 +39,7 @@ pub(super) fn refusal<V: View>(
     if theirs.is_fifo() != attributes.is_fifo() {
         return Ok(Some(RedriveRefusal::OtherKind));
     }
-    let allow = theirs.redrive_allow_policy.as_ref();
-    let allowed = allow.is_none_or(|allow| allow.allows(&QueueArn::from(key)));
+    let allowed = theirs.allows_redrive_from(&QueueArn::from(key));
     Ok((!allowed).then_some(RedriveRefusal::NotAllowed))
 }
 
@@ -68,22 +72,66 @@ pub(super) fn reconfigure_sources<V: View>(
     cluster: &Cluster,
     target: &QueueKey,
 ) -> Result<(), StoreError> {
-    let mut sources = Vec::new();
-    {
-        let range = keys::dead_letter_sources(target, None);
-        let mut cursor = context.txn.scan(&range.start..&range.end)?;
-        while cursor.advance()? {
-            let row = cursor.value_bytes().unwrap_or_default();
-            let row: proto::NameRow = rows::decode(row)?;
-            sources.push(QueueId(row.queue));
-        }
+    for source in sources(context, keys::dead_letter_sources(target, None))? {
+        reconfigure(context, cluster, source);
     }
-    for source in sources {
-        if let Some(mut record) = context.live_queue(source)? {
-            record.info.version += 1;
-            context.put_queue(&record);
-            context.add_work(cluster, &record, WorkKind::Configure, record.info.version);
+    Ok(())
+}
+
+/// Reconfigures the sources whose permission to use `target` differs from what `before` gave them.
+pub(super) fn apply_allow_policy<V: View>(
+    context: &mut Context<'_, V>,
+    cluster: &Cluster,
+    before: &QueueAttributes,
+    target: &QueueRecord,
+) -> Result<(), StoreError> {
+    let after = &target.info.attributes;
+    if !cluster.feature_level.has(ALLOW_POLICY_LEVEL)
+        || before.redrive_allow_policy == after.redrive_allow_policy
+    {
+        return Ok(());
+    }
+    let range = keys::dead_letter_sources(&QueueKey::of(&target.info), None);
+    for source in sources(context, range)? {
+        let arn = source.info.arn();
+        if before.allows_redrive_from(&arn) != after.allows_redrive_from(&arn) {
+            reconfigure(context, cluster, source);
         }
     }
     Ok(())
+}
+
+/// Reconfigures every source that its dead-letter queue denies. Runs once, when the cluster reaches
+/// [`ALLOW_POLICY_LEVEL`].
+pub(super) fn apply_all_allow_policies<V: View>(
+    context: &mut Context<'_, V>,
+    cluster: &Cluster,
+) -> Result<(), StoreError> {
+    for source in sources(context, keys::all_dead_letter_sources())? {
+        let target = read::redrive_target(&context.txn, &source.info)?;
+        if target.is_some_and(|it| !it.attributes.allows_redrive_from(&source.info.arn())) {
+            reconfigure(context, cluster, source);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the live queues in a range of the index of dead-letter sources.
+fn sources<V: View>(
+    context: &Context<'_, V>,
+    range: Range<Vec<u8>>,
+) -> Result<Vec<QueueRecord>, StoreError> {
+    let mut sources = Vec::new();
+    let mut cursor = context.txn.scan(&range.start..&range.end)?;
+    while cursor.advance()? {
+        let row: proto::NameRow = rows::decode(cursor.value_bytes().unwrap_or_default())?;
+        sources.extend(context.live_queue(QueueId(row.queue))?);
+    }
+    Ok(sources)
+}
+
+fn reconfigure<V: View>(context: &mut Context<'_, V>, cluster: &Cluster, mut source: QueueRecord) {
+    source.info.version += 1;
+    context.put_queue(&source);
+    context.add_work(cluster, &source, WorkKind::Configure, source.info.version);
 }

@@ -72,7 +72,7 @@ impl SetAttributes {
                 let conflict = SetAttributesOutcome::Conflict(conflict);
                 return Ok(Outcome::SetAttributes(conflict));
             }
-            let before = record.info.attributes.redrive_policy.clone();
+            let before = record.info.attributes.clone();
             // What was fixed at creation stays, whatever the attributes say now.
             self.changes.apply_to(&mut record.info.attributes);
             let (key, attributes) = (QueueKey::of(&record.info), &record.info.attributes);
@@ -83,8 +83,10 @@ impl SetAttributes {
                 return Ok(Outcome::SetAttributes(refused));
             }
             let after = attributes.redrive_policy.as_ref();
-            redrive::retarget(context, (&key, record.info.id), before.as_ref(), after);
+            let source = (&key, record.info.id);
+            redrive::retarget(context, source, before.redrive_policy.as_ref(), after);
             context.put_changed_attributes(cluster, &mut record, self.request_id);
+            redrive::apply_allow_policy(context, cluster, &before, &record)?;
         }
         Ok(Outcome::SetAttributes(SetAttributesOutcome::Set))
     }

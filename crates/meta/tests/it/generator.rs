@@ -64,9 +64,9 @@ impl Generator {
             0..3 => Command::Tick,
             3..6 => self.found(),
             6..8 => {
-                let level = 1 + self.random.below(4) as u32;
-                // The fourth is not known yet.
-                let minimum = if level < 4 { level } else { 1 };
+                let level = 1 + self.random.below(6) as u32;
+                // The sixth is not known yet.
+                let minimum = if level < 6 { level } else { 1 };
                 Command::RaiseFeatureLevel(FeatureLevel { level, minimum })
             }
             8..11 => Command::ChangeClusterSettings(ClusterSettings {

@@ -305,7 +305,11 @@ impl Model {
                 if cluster.level == before {
                     Seen::NotRaised(before)
                 } else {
-                    Seen::Raised(cluster.level)
+                    let raised = cluster.level;
+                    if raised.has(5) && !before.has(5) {
+                        self.reconfigure_sources(&self.denied_sources());
+                    }
+                    Seen::Raised(raised)
                 }
             }
             Command::ChangeClusterSettings(settings) => {
@@ -427,13 +431,27 @@ impl Model {
             return Seen::RedriveRefused(refusal);
         }
         let seen = self.insert(create);
-        for source in self.dead_letter_sources(&create.key) {
+        self.reconfigure_sources(&self.dead_letter_sources(&create.key));
+        seen
+    }
+
+    fn reconfigure_sources(&mut self, sources: &[QueueId]) {
+        for &source in sources {
             let info = &mut self.queues[source.0 as usize - 1].seen.info;
             info.version += 1;
             let version = info.version;
             self.add_work(source, WorkKind::Configure, version);
         }
-        seen
+    }
+
+    /// Live queues whose dead-letter queue does not allow them.
+    fn denied_sources(&self) -> Vec<QueueId> {
+        let live = self.queues.iter().filter(|it| it.deleted_at.is_none());
+        let denied = live.filter(|queue| {
+            let refusal = self.redrive_refusal(&queue.key, &queue.seen.info.attributes);
+            refusal == Some(RedriveRefusal::NotAllowed)
+        });
+        denied.map(|queue| queue.seen.info.id).collect()
     }
 
     /// Live queues that name this one, in the order of their names.
@@ -543,8 +561,18 @@ impl Model {
         {
             return Seen::RedriveRefused(refusal);
         }
+        let before = queue.seen.info.attributes.clone();
         changes.apply_to(&mut queue.seen.info.attributes);
+        let (key, after) = (queue.key.clone(), queue.seen.info.attributes.clone());
         self.set_by(id, request);
+        if self.cluster.as_ref().is_some_and(|it| it.level.has(5)) {
+            let mut sources = self.dead_letter_sources(&key);
+            sources.retain(|source| {
+                let arn = self.queues[source.0 as usize - 1].seen.info.arn();
+                before.allows_redrive_from(&arn) != after.allows_redrive_from(&arn)
+            });
+            self.reconfigure_sources(&sources);
+        }
         Seen::Set
     }
 

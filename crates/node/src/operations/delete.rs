@@ -8,7 +8,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Delete, DeliveryReference};
 use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
-use squorum_types::{PartitionId, ReceiptHandle};
+use squorum_types::{PartitionId, QueueId, ReceiptHandle};
 
 use super::call::{entry_results, message_error};
 use crate::operations::Gateway;
@@ -74,11 +74,21 @@ impl<S: Store> Gateway<S> {
                         .push((position, delivery));
                     results.push(Ok(()));
                 }
-                Ok(_) => results.push(Err(MessageError::ReceiptHandleOfAnotherQueue)),
+                Ok(handle) => results.push(Err(self.foreign_handle(queue, handle.partition.queue))),
                 Err(_) => results.push(Err(MessageError::ReceiptHandleInvalid)),
             }
         }
         (by_partition, results)
+    }
+
+    /// Returns the error for a receipt handle that `issuer` issued instead of `queue`.
+    fn foreign_handle(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
+        // Ids increase, so a replica that knows `queue` has seen every earlier queue created.
+        if issuer < queue.id && matches!(self.meta.live_queue(issuer), Ok(None)) {
+            MessageError::ReceiptHandleOfDeletedQueue
+        } else {
+            MessageError::ReceiptHandleOfAnotherQueue
+        }
     }
 }
 

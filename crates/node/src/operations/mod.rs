@@ -13,6 +13,7 @@ mod change_visibility;
 mod delete;
 mod gateway;
 mod identities;
+mod labels;
 mod leader_service;
 mod leading;
 mod locate;

@@ -10,6 +10,7 @@ use squorum_meta::command::{
 use squorum_meta::{Command, Outcome, QueueKey, WorkKind, plan};
 use squorum_proto::gateway::Counts;
 use squorum_store::Store;
+use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{
     CreateQueue, ListQueues, Page, QueueCounters, QueueDescription, QueueInfo, QueueList,
     ServiceError,
@@ -24,6 +25,9 @@ use crate::error::internal;
 use crate::operations::Gateway;
 use crate::proposals::HOLD;
 use crate::routing;
+
+/// Maximum number of dead-letter sources that one call configures concurrently.
+const CONCURRENT_SOURCES_MAX: usize = 32;
 
 impl<S: Store> Gateway<S> {
     pub(crate) async fn create_queue(
@@ -133,6 +137,7 @@ impl<S: Store> Gateway<S> {
     ) -> Result<(), ServiceError> {
         let request_id = self.request_id();
         let policy = changes.redrive_policy.clone().flatten();
+        let affects_sources = changes.redrive_allow_policy.is_some();
         let set = SetAttributes {
             queue: queue.id,
             changes,
@@ -142,7 +147,11 @@ impl<S: Store> Gateway<S> {
         let command = Command::SetAttributes(Box::new(set));
         match self.meta.propose_for(caller, &command).await? {
             Outcome::SetAttributes(SetAttributesOutcome::Set) => {
-                self.work.drive(queue.id, WorkKind::Configure).await
+                self.work.drive(queue.id, WorkKind::Configure).await?;
+                if affects_sources {
+                    Box::pin(self.configure_sources(queue)).await?;
+                }
+                Ok(())
             }
             Outcome::SetAttributes(SetAttributesOutcome::Conflict(conflict)) => {
                 Err(ServiceError::AttributesConflict(conflict))
@@ -155,6 +164,25 @@ impl<S: Store> Gateway<S> {
             }
             other => Err(unexpected(&other)),
         }
+    }
+
+    /// Waits until the sources of a dead-letter queue have applied its `RedriveAllowPolicy`. The
+    /// controller configures any sources beyond the first page.
+    async fn configure_sources(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
+        let page = Page {
+            after: None,
+            count_max: LIST_QUEUES_MAX,
+        };
+        let sources = self
+            .meta
+            .list_dead_letter_sources(&QueueKey::of(queue), &page)?;
+        for sources in sources.queues.chunks(CONCURRENT_SOURCES_MAX) {
+            let configured = sources
+                .iter()
+                .map(|source| self.work.drive(source.id, WorkKind::Configure));
+            try_join_all(configured).await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn purge_queue(

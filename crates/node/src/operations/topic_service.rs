@@ -16,6 +16,10 @@ impl<S: Store> Topics for Gateway<S> {
         self.meta.catch_up().await
     }
 
+    fn feature_level(&self) -> u32 {
+        *self.meta.feature_level.borrow()
+    }
+
     async fn change_topics(&self, change: Change) -> Result<(), ChangeError> {
         if *self.meta.feature_level.borrow() < FEATURE_LEVEL {
             return Err(ChangeError::NotYet);

@@ -58,6 +58,7 @@ impl From<OperationError> for ServiceError {
             Refusal::WindowFull | Refusal::OutboxFull => ServiceError::Throttled,
             Refusal::QueueDropped => ServiceError::QueueDoesNotExist,
             Refusal::OverLimit => ServiceError::OverLimit,
+            Refusal::AttemptNotRetryable => ServiceError::AttemptNotRetryable,
             Refusal::Session => unavailable("outcome is unknown"),
             Refusal::Malformed | Refusal::Unspecified => {
                 internal("shard does not understand the operation")

@@ -4,7 +4,7 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::limits::RECEIVE_MESSAGES;
 
 use super::refused;
-use crate::partition::{AttemptHash, Partition};
+use crate::partition::{AttemptHash, Partition, Replay};
 use crate::step::Step;
 
 /// Chooses messages and hands them out.
@@ -19,10 +19,12 @@ pub(super) fn run<T: Txn>(
     step.may_be_expired = !partition.advance(step)?;
     let timeout_ms = receive.visibility_timeout_ms;
     let attempt = receive.attempt_hash.first_chunk::<16>().copied();
-    if let Some(attempt) = attempt.filter(|_| step.settings.fifo)
-        && let Some(attempt) = partition.replay_attempt(step, attempt, timeout_ms)?
-    {
-        return Ok(received(attempt.deliveries, receive));
+    if let Some(attempt) = attempt.filter(|_| step.settings.fifo) {
+        match partition.replay_attempt(step, attempt, timeout_ms)? {
+            Replay::Repeated(deliveries) => return Ok(received(deliveries, receive)),
+            Replay::NotRetryable => return Ok(refused(Refusal::AttemptNotRetryable)),
+            Replay::Nothing => {}
+        }
     }
     let full = partition.row.in_flight >= step.limits.in_flight_max;
     if full && !step.settings.fifo && !receive.replay_only {

@@ -6,17 +6,23 @@
 //! is over: the expiry index does.
 
 use bytes::{Bytes, BytesMut};
-use squorum_proto::queue::{DeliveryRow, Partition as PartitionName, TransferredMessage};
+use squorum_proto::queue::id_change::Kind;
+use squorum_proto::queue::{
+    DeliveryRow, Done, IdChange, Partition as PartitionName, TransferredMessage,
+};
 use squorum_store::{StoreError, Txn, View};
-use squorum_types::Timestamp;
+use squorum_types::{MessageId, Timestamp};
 
 use super::{Partition, State};
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
-/// Field number in `queue.proto`.
+/// Field numbers in `queue.proto`.
 const ENVELOPE_DEAD_LETTER_SOURCE: u32 = 10;
+const ENVELOPE_ID_CHANGES: u32 = 12;
+/// The feature level from which arriving messages get new ids.
+const ID_CHANGES_LEVEL: u32 = 5;
 
 impl Partition {
     /// Stores a message from another queue, and writes its `dead_letter_source` into the envelope.
@@ -30,10 +36,27 @@ impl Partition {
         let source = &message.dead_letter_source;
         let mut envelope = BytesMut::from(&message.envelope[..]);
         prost::encoding::string::encode(ENVELOPE_DEAD_LETTER_SOURCE, source, &mut envelope);
+        if let Some(change) = self.id_change(step, message) {
+            prost::encoding::message::encode(ENVELOPE_ID_CHANGES, &change, &mut envelope);
+        }
         if message.r#move.is_some() {
             return self.begin(step, message, &envelope);
         }
         self.settle_in(step, message, message.source, &envelope)
+    }
+
+    /// As on AWS, a message moved by a task gets a new id, and a FIFO dead letter's id becomes its
+    /// deduplication id.
+    fn id_change<T>(&self, step: &Step<'_, T>, message: &TransferredMessage) -> Option<IdChange> {
+        let kind = if step.feature_level < ID_CHANGES_LEVEL {
+            None
+        } else if message.r#move.is_some() {
+            let id = MessageId::of_moved(self.id, self.row.next_seq, step.now.0);
+            Some(Kind::MessageId(Bytes::copy_from_slice(&id.0)))
+        } else {
+            (step.settings.fifo).then_some(Kind::DeduplicatesById(Done {}))
+        };
+        kind.map(|kind| IdChange { kind: Some(kind) })
     }
 
     /// Takes back a message that had left for a queue that is gone: unchanged, but at the end.

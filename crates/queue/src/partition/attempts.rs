@@ -1,8 +1,8 @@
 //! Receive attempts: a FIFO receive repeated with its attempt id gives the same messages under the
-//! same handles, as long as none of them was changed since.
+//! same handles. It is rejected if one of them was deleted or had its visibility changed since.
 
 use bytes::Bytes;
-use squorum_proto::queue::{AttemptRow, DeliveredMessage};
+use squorum_proto::queue::{AttemptRow, DeliveredMessage, DeliveryRow};
 use squorum_store::{StoreError, Txn};
 use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
@@ -13,6 +13,18 @@ use crate::step::Step;
 
 pub(crate) type AttemptHash = [u8; 16];
 
+/// The feature level from which a modified attempt is rejected. Below it, the receive is a new one.
+const REJECTION_LEVEL: u32 = 5;
+
+/// The result of looking up a receive attempt.
+#[derive(Debug)]
+pub(crate) enum Replay {
+    Repeated(Vec<DeliveredMessage>),
+    /// The attempt is unknown or its visibility timeout has expired, so the receive is a new one.
+    Nothing,
+    NotRetryable,
+}
+
 impl Partition {
     /// The deliveries that the attempt got before, their visibility timeouts restarted.
     pub(crate) fn replay_attempt<T: Txn>(
@@ -20,13 +32,13 @@ impl Partition {
         step: &mut Step<'_, T>,
         hash: AttemptHash,
         visibility_timeout_ms: u64,
-    ) -> Result<Option<AttemptRow>, StoreError> {
+    ) -> Result<Replay, StoreError> {
         let key = self.keys.hashed(Table::Attempt, hash);
         let Some(mut attempt) = rows::get::<AttemptRow, _>(step.txn, &key)? else {
-            return Ok(None);
+            return Ok(Replay::Nothing);
         };
-        if attempt.expires_at_ms <= step.now.0 || visibility_timeout_ms == 0 {
-            return Ok(None);
+        if attempt.expires_at_ms <= step.now.0 {
+            return Ok(Replay::Nothing);
         }
         let mut rows_of_deliveries = Vec::with_capacity(attempt.deliveries.len());
         for delivered in &attempt.deliveries {
@@ -37,8 +49,14 @@ impl Partition {
                 {
                     rows_of_deliveries.push((delivered.seq, row));
                 }
-                _ => return Ok(None),
+                Some(row) if attempt.deadline_ms <= step.now.0 && !is_extended(&row, delivered) => {
+                }
+                _ if step.feature_level >= REJECTION_LEVEL => return Ok(Replay::NotRetryable),
+                _ => {}
             }
+        }
+        if rows_of_deliveries.len() < attempt.deliveries.len() || visibility_timeout_ms == 0 {
+            return Ok(Replay::Nothing);
         }
         attempt.deadline_ms = step.now.plus_ms(visibility_timeout_ms).0;
         for (seq, row) in rows_of_deliveries {
@@ -50,7 +68,7 @@ impl Partition {
         }
         attempt.repeats += 1;
         rows::put(step.txn, key, &attempt);
-        Ok(Some(attempt))
+        Ok(Replay::Repeated(attempt.deliveries))
     }
 
     /// Remembers what an attempt received.
@@ -135,4 +153,9 @@ impl Partition {
         }
         Ok(())
     }
+}
+
+/// Whether a delivery whose original visibility timeout has expired is still in flight.
+fn is_extended(row: &DeliveryRow, delivered: &DeliveredMessage) -> bool {
+    row.delivery_number == delivered.delivery_number && row.deadline_ms > 0
 }

@@ -54,7 +54,7 @@ use crate::step::Step;
 use crate::{Limits, rows};
 
 pub(crate) use appointments::{appointment, appointment_of};
-pub(crate) use attempts::AttemptHash;
+pub(crate) use attempts::{AttemptHash, Replay};
 pub(crate) use dead_letters::is_well_formed;
 pub(crate) use delivery::Candidate;
 pub(crate) use state::State;

@@ -1,5 +1,7 @@
 //! Messages that are lost, invented or doubled.
 
+use std::collections::BTreeMap;
+
 use squorum_types::MessageId;
 
 use super::{Rule, Rules, Violation};
@@ -33,7 +35,11 @@ pub(super) fn check(
     let mut ids = identities(message);
     ids.sort();
     ids.dedup();
-    if ids.len() > 1 {
+    let is_duplicated = match rules.redriven_queue == Some(queue) {
+        true => ids.len() > 1 && has_concurrent_ids(message),
+        false => ids.len() > 1,
+    };
+    if is_duplicated {
         violation(Rule::Duplicated, format!("has the identities {ids:?}"));
     }
     if rules.is_drained
@@ -47,6 +53,27 @@ pub(super) fn check(
         );
     }
     violations
+}
+
+/// Whether two ids of a message were each seen before the other. A move task replaces the id, so that
+/// is only possible if there are two copies. The id returned by the send precedes all others.
+fn has_concurrent_ids(message: &Message<'_>) -> bool {
+    // For each id: when it was first known to exist, and when it was last known to still exist.
+    let mut lifetimes = BTreeMap::new();
+    for sent in &message.sends {
+        if let SendOutcome::Acknowledged { id, .. } = sent.outcome {
+            lifetimes.insert(id, (0, 1));
+        }
+    }
+    for received in &message.receives {
+        let (first_ms, last_ms) = lifetimes.entry(received.id).or_insert((u64::MAX, 0));
+        *first_ms = received.during.ended_ms.min(*first_ms);
+        *last_ms = received.during.began_ms.max(*last_ms);
+    }
+    lifetimes.iter().any(|(id, one)| {
+        let mut others = lifetimes.iter().filter(|(other, _)| *other != id);
+        others.any(|(_, other)| one.0 < other.1 && other.0 < one.1)
+    })
 }
 
 /// Id and sequence number, as each answer had them.

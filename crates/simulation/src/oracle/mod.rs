@@ -16,7 +16,7 @@ mod tests;
 use std::fmt;
 
 pub use self::rule::Rule;
-use crate::history::{Change, ChangeOutcome, History, Message, Received};
+use crate::history::{Change, ChangeOutcome, History, Message, QueueNumber, Received};
 
 /// A broken promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,6 +49,8 @@ pub struct Rules {
     pub visibility_timeout_ms_max: u64,
     /// The queues were drained at the end: what was not deleted by then is lost.
     pub is_drained: bool,
+    /// The queue to which move tasks return dead letters, which then get new ids.
+    pub redriven_queue: Option<QueueNumber>,
 }
 
 /// Every violation in the history, up to a number that anybody would read.

@@ -12,6 +12,7 @@ const RULES: Rules = Rules {
     find_ms: 500,
     visibility_timeout_ms_max: 2_000,
     is_drained: true,
+    redriven_queue: None,
 };
 
 fn during(began_ms: u64) -> During {
@@ -141,6 +142,28 @@ fn sends_of_one_deduplication_id_are_one_message() {
         sequence: Some(9),
     };
     assert_eq!(broken(&history), [Rule::Duplicated]);
+}
+
+#[test]
+fn a_redriven_message_never_returns_to_an_earlier_id() {
+    let violations = |ids: &[u64], redriven_queue| {
+        let receives = ids.iter().zip(1..).map(|(number, call)| Received {
+            id: id(*number),
+            ..received(1, call, call * 3_000, None)
+        });
+        let history = history(vec![sent(1, 0, None)], receives.collect(), Vec::new());
+        let rules = Rules {
+            is_drained: false,
+            redriven_queue,
+            ..RULES
+        };
+        let found = super::judge(&history, &rules).into_iter();
+        found.filter(|it| it.rule == Rule::Duplicated).count()
+    };
+    assert_eq!(violations(&[1, 2, 2, 3], Some(0)), 0);
+    assert_eq!(violations(&[1, 2], None), 1);
+    assert_eq!(violations(&[2, 1], Some(0)), 1);
+    assert_eq!(violations(&[1, 2, 3, 2], Some(0)), 1);
 }
 
 #[test]

@@ -141,7 +141,16 @@ impl Plan {
             find_ms: 1_000,
             visibility_timeout_ms_max: self.visibility_timeout_ms_max(),
             is_drained: false,
+            redriven_queue: self
+                .moved_queue()
+                .and_then(|queue| self.queues[queue].source),
         }
+    }
+
+    /// Returns the dead-letter queue whose messages are moved back to its source.
+    pub(super) fn moved_queue(&self) -> Option<usize> {
+        let mut queues = self.queues.iter();
+        queues.position(|queue| queue.source.is_some() && !queue.attributes.is_fifo())
     }
 }
 

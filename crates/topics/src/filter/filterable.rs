@@ -1,13 +1,16 @@
 use serde_json::{Map, Value};
 use squorum_proto::topic::NotificationAttribute;
 
+use crate::json;
+
 /// What policies see of a message: a JSON object, or nothing that any could take.
 #[derive(Clone, Debug)]
 pub struct Filterable(pub(super) Option<Value>);
 
 impl Filterable {
     pub fn of_body(body: &[u8]) -> Filterable {
-        Filterable(serde_json::from_slice(body).ok().filter(Value::is_object))
+        let value = std::str::from_utf8(body).ok().and_then(json::parse);
+        Filterable(value.filter(Value::is_object))
     }
 
     pub fn of_attributes(attributes: &[NotificationAttribute]) -> Filterable {
@@ -20,7 +23,7 @@ impl Filterable {
 /// `None` for bytes, and for an array that is none.
 fn value_of(attribute: &NotificationAttribute) -> Option<Value> {
     let text = attribute.value.as_str();
-    let json = || serde_json::from_str::<Value>(text).ok();
+    let json = || json::parse(text);
     match attribute.data_type.as_str() {
         "String.Array" => json().filter(Value::is_array),
         kind if kind.starts_with("String") => Some(text.into()),

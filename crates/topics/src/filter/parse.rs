@@ -40,10 +40,14 @@ impl FilterPolicy {
         let alternatives = policy.read_object(&members, "", 1)?;
         let complexities = alternatives.iter().map(|it| it.complexity);
         let matchers = policy.conditions.iter().flat_map(|it| &it.matchers);
-        if complexities.fold(0, usize::saturating_add) > COMPLEXITY_MAX
-            || matchers.map(Matcher::comparisons).sum::<usize>() > COMPARISONS_MAX
-        {
+        if complexities.fold(0, usize::saturating_add) > COMPLEXITY_MAX {
             return invalid("Filter policy is too complex");
+        }
+        if matchers.map(Matcher::comparisons).sum::<usize>() > COMPARISONS_MAX {
+            return invalid(format_args!(
+                "Filter policy is too complex: Squorum does not support more than \
+                 {COMPARISONS_MAX} values"
+            ));
         }
         if policy.conditions.iter().map(wildcard_points).sum::<usize>() > WILDCARD_POINTS_MAX {
             return Err(FilterError::WildcardsInPolicy);

@@ -54,6 +54,9 @@ pub enum ServiceError {
     /// Too many messages in flight; only on a short poll of a standard queue.
     #[error("too many messages in flight")]
     OverLimit,
+    /// A message that this receive attempt returned earlier was deleted or had its visibility changed.
+    #[error("the receive attempt cannot be retried")]
+    AttemptNotRetryable,
     #[error("{reason}")]
     Unsupported { reason: String },
     /// Refused before anything happened; try again later.
@@ -86,6 +89,8 @@ pub enum MessageError {
     ReceiptHandleInvalid,
     #[error("a receipt handle of another queue")]
     ReceiptHandleOfAnotherQueue,
+    #[error("a receipt handle of a deleted queue")]
+    ReceiptHandleOfDeletedQueue,
     /// Delete on a FIFO queue after the visibility timeout.
     #[error("receipt handle has expired")]
     ReceiptHandleExpired,

@@ -1,14 +1,33 @@
 //! SMS and mobile push, which Squorum does not have: it answers as AWS does to an account that uses neither.
 
-use serde_json::Value;
-
 use super::Answer;
 use crate::backend::Backend;
+use crate::protocol::echo;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{list, map, text};
 use crate::sns::{Action, Call};
 
-pub(super) fn answer(call: &Call<'_, impl Backend>, action: Action, request: &Value) -> Answer {
+/// Actions of Amazon SNS that are missing from the generated model.
+const UNSUPPORTED: [&str; 8] = [
+    "CreateSMSSandboxPhoneNumber",
+    "DeleteEndpoint",
+    "DeletePlatformApplication",
+    "DeleteSMSSandboxPhoneNumber",
+    "GetSMSSandboxAccountStatus",
+    "OptInPhoneNumber",
+    "SetSMSAttributes",
+    "VerifySMSSandboxPhoneNumber",
+];
+
+/// Returns the error for an action that Squorum has no handler for.
+pub(in crate::sns) fn unknown_action(name: &str) -> SnsError {
+    match UNSUPPORTED.into_iter().find(|known| *known == name) {
+        Some(name) => SnsError::UnsupportedAction(name),
+        None => SnsError::UnknownAction(echo(name)),
+    }
+}
+
+pub(super) fn answer(call: &Call<'_, impl Backend>, action: Action) -> Answer {
     use Action as A;
     call.authorize_in_account(action)?;
     let member = match action {
@@ -18,10 +37,9 @@ pub(super) fn answer(call: &Call<'_, impl Backend>, action: Action, request: &Va
         A::GetSMSAttributes => map("attributes", [("MonthlySpendLimit", "1")]),
         A::CheckIfPhoneNumberIsOptedOut => text("isOptedOut", false),
         A::CreatePlatformApplication => {
-            let platform = request["Platform"].as_str().unwrap_or_default();
-            return Err(invalid(format_args!(
-                "Platform Reason: {platform} is not supported"
-            )));
+            return Err(invalid(
+                "Platform Reason: Squorum does not support mobile push",
+            ));
         }
         A::GetEndpointAttributes | A::SetEndpointAttributes => {
             return Err(SnsError::NotFound("Endpoint"));

@@ -114,10 +114,7 @@ pub(super) async fn ask(
         .document(signer, version)
     });
     let document = document.await?;
-    let Ok(recipient) = call
-        .recipient(&topic.arn, queue, Some(document.len()))
-        .await?
-    else {
+    let Ok(recipient) = call.recipient(&topic.arn, queue, true).await? else {
         return Ok(());
     };
     let fifo_id = if queue.name.is_fifo() {

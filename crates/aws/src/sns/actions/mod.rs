@@ -18,6 +18,8 @@ use super::xml::Members;
 use super::{Action, Call};
 use crate::backend::Backend;
 
+pub(super) use self::absent::unknown_action;
+
 type Answer = Result<Members, SnsError>;
 
 pub(super) async fn run(call: &Call<'_, impl Backend>, action: Action, request: Value) -> Answer {
@@ -48,7 +50,7 @@ pub(super) async fn run(call: &Call<'_, impl Backend>, action: Action, request: 
         A::ListSubscriptions => lists::subscriptions(call, &parse(request)?),
         A::ListSubscriptionsByTopic => lists::subscriptions_of_topic(call, &parse(request)?),
 
-        _ => absent::answer(call, action, &request),
+        _ => absent::answer(call, action),
     }
 }
 

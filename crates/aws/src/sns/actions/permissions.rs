@@ -29,7 +29,7 @@ pub(super) async fn add(call: &Call<'_, impl Backend>, request: Request) -> Answ
     let roots: Option<Vec<_>> = request.accounts.iter().map(root).collect();
     let roots = roots
         .filter(|roots| !roots.is_empty())
-        .ok_or_else(|| invalid("AWSAccountId"))?;
+        .ok_or_else(|| invalid("A provided account ID is not valid"))?;
     let actions = request.actions.iter().map(|name| format!("SNS:{name}"));
     let statement = json!({
         "Sid": request.label,

@@ -94,6 +94,9 @@ fn target(request: &Request) -> Result<&str, SnsError> {
         &request.target_arn,
         &request.phone_number,
     ) {
+        (_, _, Some(number)) if is_phone_number(number) => {
+            Err(invalid("PhoneNumber Reason: Squorum does not support SMS"))
+        }
         (_, _, Some(number)) => Err(invalid(format_args!(
             "PhoneNumber Reason: {number} is not valid to publish to"
         ))),
@@ -105,6 +108,12 @@ fn target(request: &Request) -> Result<&str, SnsError> {
             "TopicArn or TargetArn Reason: no value for required parameter",
         )),
     }
+}
+
+/// Whether the text has the E.164 format.
+fn is_phone_number(text: &str) -> bool {
+    let digits = text.strip_prefix('+').unwrap_or(text);
+    (2..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 async fn audience(

@@ -17,6 +17,18 @@ use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
 use crate::sns::{Action, Call};
 
+/// The protocols that Amazon SNS offers besides `sqs`.
+const OTHER_PROTOCOLS: [&str; 8] = [
+    "application",
+    "email",
+    "email-json",
+    "firehose",
+    "http",
+    "https",
+    "lambda",
+    "sms",
+];
+
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
@@ -83,6 +95,9 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
         (other, _) if topic.is_fifo() => {
             Err(invalid(format_args!("Invalid protocol type: {other}")))
         }
+        (other, _) if OTHER_PROTOCOLS.contains(&other) => Err(invalid(format_args!(
+            "Squorum does not support the protocol {other}; only sqs is supported"
+        ))),
         (other, _) => Err(invalid(format_args!(
             "Amazon SNS does not support this protocol string: {other}"
         ))),
@@ -121,7 +136,8 @@ fn asked_for(
         principal: call.caller.principal.clone(),
         ..Subscription::default()
     });
-    let asked = subscription_attributes::with(before, &topic.arn, &request.attributes);
+    let level = call.service.feature_level();
+    let asked = subscription_attributes::with(before, &topic.arn, level, &request.attributes);
     match asked.map_err(SnsError::among_attributes)? {
         asked if existing.is_none_or(|existing| *existing == asked) => Ok(asked),
         _ => Err(invalid(

@@ -50,6 +50,7 @@ pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
         ("FilterPolicy", it.filter_policy),
         ("FilterPolicyScope", scope.to_owned()),
         ("RedrivePolicy", it.redrive_policy),
+        ("DeliveryPolicy", it.delivery_policy),
     ];
     Ok(vec![map(
         "Attributes",
@@ -64,7 +65,8 @@ pub(super) async fn set(call: &Call<'_, impl Backend>, request: Request) -> Answ
         let (topic, old) =
             find(call, &request, Action::SetSubscriptionAttributes)?.ok_or(NOT_FOUND)?;
         let attribute = (&request.attribute_name, &request.attribute_value);
-        let new = subscription_attributes::with(old, &topic.arn, [attribute])?;
+        let level = call.service.feature_level();
+        let new = subscription_attributes::with(old, &topic.arn, level, [attribute])?;
         check_filter_count(&new, &records::subscriptions_of(call.service, &topic.arn)?)?;
         Ok((
             records::put_subscription(topic.change(), &topic.arn, &new),

@@ -11,13 +11,13 @@ use super::Answer;
 use super::tags::{self, Tag};
 use crate::access::RequestTags;
 use crate::backend::Backend;
-use crate::named_principals;
 use crate::sns::call::Wish;
 use crate::sns::error::{SnsError, invalid, throttled};
 use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
 use crate::sns::{Action, Call};
+use crate::{named_principals, resource_policy};
 
 /// Subscriptions that one change removes: it names 64 records at most.
 pub(super) const REMOVED_MAX: usize = 30;
@@ -67,11 +67,10 @@ pub(super) async fn create(call: &Call<'_, impl Backend>, mut request: Creation)
         let Some(existing) = existing else {
             return Ok((new.change(), ()));
         };
-        if request
-            .attributes
-            .keys()
-            .any(|name| new.attribute(name) != existing.attribute(name))
-        {
+        let is_same = |name: &String| {
+            topic_attributes::is_same(&arn, name, existing.attribute(name), new.attribute(name))
+        };
+        if !request.attributes.keys().all(is_same) {
             return Err(invalid(
                 "Attributes Reason: Topic already exists with different attributes",
             ));
@@ -159,7 +158,10 @@ pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
         ("TopicArn", topic.arn.to_string()),
         ("Owner", topic.arn.account.to_string()),
         ("DisplayName", topic.attribute("DisplayName").to_owned()),
-        ("Policy", topic.current_policy(call.service)?),
+        (
+            "Policy",
+            resource_policy::normalized(topic.current_policy(call.service)?, &topic.arn.region),
+        ),
         (
             "EffectiveDeliveryPolicy",
             delivery_policy::effective(topic.attribute("DeliveryPolicy")),
@@ -213,6 +215,7 @@ pub(super) fn set_attribute(
     value: &str,
 ) -> Result<(), SnsError> {
     let value = topic_attributes::checked(&topic.arn, name, value)?;
+    topic_attributes::check_transition(name, topic.attribute(name), &value)?;
     let stored = &mut topic.record.value;
     if name == "Policy" && call.requester.is_known_anywhere() {
         stored.principals = named_principals::named_in(call.service, &value)?;

@@ -1,4 +1,5 @@
-//! A topic's delivery policy. It is about pushes over HTTP, so it is checked, kept and shown, no more.
+//! Delivery policies of topics and subscriptions. They only affect HTTP endpoints, so they are validated,
+//! stored and returned, and have no other effect.
 
 use std::fmt::Display;
 
@@ -18,21 +19,69 @@ pub(super) fn checked(text: &str) -> Result<String, SnsError> {
     let mut every_member = defaults();
     every_member["http"]["defaultThrottlePolicy"] = json!({"maxReceivesPerSecond": 1});
     check_members(&policy, &every_member, "")?;
-    if let Some(retries) = policy["http"][RETRIES].as_object() {
-        let required = ["numRetries", "minDelayTarget", "maxDelayTarget"];
-        if let Some(name) = required.iter().find(|name| !retries.contains_key(**name)) {
-            return refused(format_args!("http.{RETRIES}.{name} must be specified"));
-        }
-        if retries["minDelayTarget"].as_i64() > retries["maxDelayTarget"].as_i64() {
-            return refused(format_args!(
-                "http.{RETRIES}.minDelayTarget must not exceed maxDelayTarget"
-            ));
-        }
-    }
+    remove_nulls(&mut policy);
+    check_retries(&policy["http"][RETRIES], &format!("http.{RETRIES}"))?;
     if let Some(Value::Object(http)) = policy.get_mut("http") {
         http.entry(OVERRIDES).or_insert(false.into());
     }
     Ok(policy.to_string())
+}
+
+/// Returns a subscription's policy as AWS stores it: every section and retry field is present, and
+/// those that are not set are null.
+pub(super) fn of_subscription(text: &str) -> Result<String, SnsError> {
+    if matches!(text, "" | "{}") {
+        return Ok(String::new());
+    }
+    let given = super::json("DeliveryPolicy", text)?;
+    let retries = defaults()["http"][RETRIES].take();
+    let every_member = json!({
+        "healthyRetryPolicy": retries,
+        "sicklyRetryPolicy": retries,
+        "throttlePolicy": {"maxReceivesPerSecond": 1},
+        "requestPolicy": {"headerContentType": ""},
+        "guaranteed": false,
+    });
+    check_members(&given, &every_member, "")?;
+    for name in ["healthyRetryPolicy", "sicklyRetryPolicy"] {
+        check_retries(&given[name], name)?;
+    }
+    let mut policy = with_every_member(&given, &every_member);
+    policy["guaranteed"] = (given["guaranteed"] == true).into();
+    Ok(policy.to_string())
+}
+
+fn with_every_member(given: &Value, example: &Value) -> Value {
+    match example {
+        Value::Object(members) if given.is_object() => members
+            .iter()
+            .map(|(name, example)| (name.clone(), with_every_member(&given[name], example)))
+            .collect(),
+        _ => given.clone(),
+    }
+}
+
+fn remove_nulls(value: &mut Value) {
+    if let Value::Object(members) = value {
+        members.retain(|_, member| !member.is_null());
+        members.values_mut().for_each(remove_nulls);
+    }
+}
+
+fn check_retries(retries: &Value, place: &str) -> Result<(), SnsError> {
+    if retries.is_null() {
+        return Ok(());
+    }
+    let required = ["numRetries", "minDelayTarget", "maxDelayTarget"];
+    if let Some(name) = required.iter().find(|name| retries[**name].is_null()) {
+        return refused(format_args!("{place}.{name} must be specified"));
+    }
+    if retries["minDelayTarget"].as_i64() > retries["maxDelayTarget"].as_i64() {
+        return refused(format_args!(
+            "{place}.minDelayTarget must not exceed maxDelayTarget"
+        ));
+    }
+    Ok(())
 }
 
 /// The stored policy with its gaps filled.
@@ -113,6 +162,8 @@ fn check_text(name: &str, text: &str, place: &str) -> Result<(), SnsError> {
     match (name, text.split(';').next().unwrap_or_default()) {
         ("backoffFunction", "linear" | "arithmetic" | "geometric" | "exponential")
         | ("headerContentType", "application/json" | "text/plain") => Ok(()),
+        // A subscription with raw delivery may use other types.
+        ("headerContentType", _) if !place.starts_with("http.") => Ok(()),
         ("backoffFunction", _) => refused(format_args!(
             "Invalid JSON member value [{place}]: the value [{text}] is not a valid backoff function"
         )),

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use squorum_proto::topic::Notification;
-use squorum_topics::Publication;
+use squorum_topics::{Publication, json};
 use squorum_types::{DeduplicationHash, MessageId};
 
 use super::message_attributes::{self, GivenAttribute};
@@ -36,8 +36,8 @@ pub(in crate::sns) struct Checked {
     pub(in crate::sns) publication: Publication,
     /// What the topic's limit applies to.
     pub(in crate::sns) size_bytes: usize,
-    /// What a queue's limit applies to in a raw delivery; `None` if no queue takes that.
-    pub(in crate::sns) raw_bytes: Option<usize>,
+    /// Whether SQS accepts the body and the attributes in a raw delivery.
+    pub(in crate::sns) is_valid_raw: bool,
 }
 
 impl Given {
@@ -61,7 +61,7 @@ impl Given {
         trace_header: &str,
     ) -> Result<Checked, SnsError> {
         let for_queues = self.text_for_queues()?;
-        if for_queues.as_ref().unwrap_or(&self.message).is_empty() {
+        if self.message.is_empty() {
             return Err(invalid("Empty message"));
         }
         let (group_id, deduplication_id) = (self.group_id(topic)?, self.deduplication_id(topic)?);
@@ -73,10 +73,10 @@ impl Given {
         let attributes = message_attributes::check(self.message_attributes)?;
         let size_bytes = self.message.len() + attributes.size_bytes;
         let message = for_queues.unwrap_or(self.message);
-        let fits_queues = attributes.for_queues.is_some() && has_only_valid_characters(&message);
+        let is_valid_raw = attributes.for_queues.is_some() && has_only_valid_characters(&message);
         Ok(Checked {
             size_bytes,
-            raw_bytes: fits_queues.then_some(message.len() + attributes.size_bytes),
+            is_valid_raw,
             publication: Publication {
                 id,
                 notification: Notification {
@@ -101,12 +101,13 @@ impl Given {
         if self.message_structure.as_deref() != Some("json") {
             return Ok(None);
         }
-        let texts: Value = serde_json::from_str(&self.message)
-            .map_err(|_| invalid("Message Structure - JSON message body failed to parse"))?;
-        let default = texts["default"].as_str();
+        let texts = json::parse(&self.message)
+            .ok_or_else(|| invalid("Message Structure - JSON message body failed to parse"))?;
+        let default = texts.get("default").and_then(scalar_text);
         let default = default
             .ok_or_else(|| invalid("Message Structure - No default entry in JSON message body"))?;
-        Ok(Some(texts["sqs"].as_str().unwrap_or(default).to_owned()))
+        let own = texts.get("sqs").filter(|text| !text.is_null());
+        Ok(Some(own.and_then(scalar_text).unwrap_or(default)))
     }
 
     fn group_id(&self, topic: &Topic) -> Result<String, SnsError> {
@@ -138,12 +139,21 @@ impl Given {
     }
 }
 
+/// Returns a string's content, or the JSON text of any other scalar.
+fn scalar_text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Array(_) | Value::Object(_) => None,
+        scalar => Some(scalar.to_string()),
+    }
+}
+
 fn identifier(name: &str, id: &str) -> Result<String, SnsError> {
     match is_identifier(id) {
         true => Ok(id.to_owned()),
         false => Err(invalid(format_args!(
-            "{name} Reason: {name} can only include alphanumeric and punctuation characters. \
-             1 to 128 in length."
+            "The {name} parameter can only include alphanumeric and punctuation characters. \
+             1 to 128 in length"
         ))),
     }
 }

@@ -9,9 +9,13 @@ use serde::Deserialize;
 use squorum_proto::topic::NotificationAttribute;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
 
+use crate::protocol::echo;
 use crate::sns::error::SnsError;
-use crate::sqs::message_attributes::{digest_attributes, digits_of_number, encode};
+use crate::sqs::message_attributes::{Number, NumberError, digest_attributes, encode_normalized};
 use crate::sqs::{Attribute, Value, has_only_valid_characters};
+
+/// SNS accepts numbers below 10^126.
+const NUMBER_MAGNITUDE_MAX: i64 = 125;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -65,7 +69,7 @@ pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attribute
         for_queues: fits_queues.then(|| {
             let digest = digest_attributes(plain.iter().copied());
             digest
-                .map(|digest| encode(&plain, digest))
+                .map(|digest| encode_normalized(&plain, digest))
                 .unwrap_or_default()
         }),
         for_documents,
@@ -126,13 +130,28 @@ fn check_value(name: &str, attribute: &GivenAttribute) -> Result<Option<Vec<u8>>
             "The message attribute '{name}' must contain non-empty message attribute value for \
              message attribute type '{kind}'."
         )),
-        ("Number", text) if digits_of_number(text).is_none() => Err(format!(
-            "Could not cast message attribute '{name}' value to number."
-        )),
+        ("Number", text) => check_number(name, text).map(|()| None),
         ("Binary", text) => STANDARD
             .decode(text)
             .map(Some)
             .map_err(|_| format!("The message attribute '{name}' is not in base64.")),
         _ => Ok(None),
     }
+}
+
+fn check_number(name: &str, text: &str) -> Result<(), String> {
+    let rule = match Number::parse(text, NUMBER_MAGNITUDE_MAX) {
+        Ok(_) => return Ok(()),
+        Err(NumberError::Syntax) => {
+            return Err(format!(
+                "Could not cast message attribute '{name}' value to number."
+            ));
+        }
+        Err(NumberError::Precision) => "must have less than 38 precision digits",
+        Err(NumberError::Range) => "scale must be 10^-128 and 10^126",
+    };
+    let value = echo(text);
+    Err(format!(
+        "Message attribute '{name}' number value [{value}] {rule}."
+    ))
 }

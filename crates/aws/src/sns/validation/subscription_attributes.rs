@@ -4,17 +4,21 @@ use squorum_proto::topic::Subscription;
 use squorum_topics::{FilterPolicy, TopicArn};
 use squorum_types::{QueueArn, QueueName};
 
-use super::{boolean, check_length, json};
+use super::{boolean, check_length, delivery_policy, json};
 use crate::sns::error::{SnsError, invalid};
 
 /// Without blanks. The subscription's record has 256 KiB for this and all else.
 const FILTER_POLICY_BYTES_MAX: usize = 250_000;
 const REDRIVE_POLICY_BYTES_MAX: usize = 2_048;
+const DELIVERY_POLICY_BYTES_MAX: usize = 2_048;
+/// Below this feature level, an older node would erase the policy when it rewrites the record.
+const DELIVERY_POLICY_LEVEL: u32 = 5;
 
 /// The subscription with these attributes set.
 pub(in crate::sns) fn with<'a>(
     mut subscription: Subscription,
     topic: &TopicArn,
+    feature_level: u32,
     attributes: impl IntoIterator<Item = (&'a String, &'a String)>,
 ) -> Result<Subscription, SnsError> {
     for (name, value) in attributes {
@@ -39,12 +43,27 @@ pub(in crate::sns) fn with<'a>(
                 subscription.dead_letter_queue = dead_letter_queue(&subscription, topic, value)?;
                 subscription.redrive_policy.clone_from(value);
             }
-            ("DeliveryPolicy" | "ReplayPolicy" | "SubscriptionRoleArn", "" | "{}") => {}
-            ("ReplayPolicy", _) => return Err(invalid("ReplayPolicy: Squorum keeps no archives")),
-            ("DeliveryPolicy" | "SubscriptionRoleArn", _) => {
-                return Err(invalid(format_args!(
-                    "{name}: the protocol sqs has no use for it"
-                )));
+            ("DeliveryPolicy", _) => {
+                check_length(name, value, DELIVERY_POLICY_BYTES_MAX)?;
+                subscription.delivery_policy = delivery_policy::of_subscription(value)?;
+                if feature_level < DELIVERY_POLICY_LEVEL && !subscription.delivery_policy.is_empty()
+                {
+                    return Err(invalid(
+                        "DeliveryPolicy: Squorum does not support it until `squorum upgrade finish` \
+                         has run",
+                    ));
+                }
+            }
+            ("ReplayPolicy" | "SubscriptionRoleArn", "" | "{}") => {}
+            ("ReplayPolicy", _) => {
+                return Err(invalid(
+                    "ReplayPolicy: Squorum does not support message replay",
+                ));
+            }
+            ("SubscriptionRoleArn", _) => {
+                return Err(invalid(
+                    "SubscriptionRoleArn: Squorum does not support Firehose subscriptions",
+                ));
             }
             _ => return Err(invalid("AttributeName")),
         }
@@ -68,10 +87,13 @@ fn dead_letter_queue(
         return Ok(String::new());
     }
     check_length("RedrivePolicy", policy, REDRIVE_POLICY_BYTES_MAX)?;
-    let target = json("RedrivePolicy", policy)?["deadLetterTargetArn"]
-        .as_str()
-        .and_then(QueueArn::parse);
-    let reason = match target {
+    let policy = json("RedrivePolicy", policy)?;
+    let target = policy["deadLetterTargetArn"].as_str().unwrap_or_default();
+    let parts: Vec<_> = target.splitn(6, ':').collect();
+    let reason = match QueueArn::parse(target) {
+        None if matches!(parts[..], ["arn", _, service, _, _, _] if service != "sqs") => {
+            "deadLetterTargetArn must be a SQS queue"
+        }
         None => "deadLetterTargetArn is an invalid arn",
         Some(it) if it.region != topic.region => {
             "deadLetterTargetArn must be in the same region as the subscription"

@@ -6,10 +6,12 @@ use squorum_topics::TopicArn;
 use squorum_types::limits::MAXIMUM_MESSAGE_BYTES;
 
 use super::{boolean, check_length, delivery_policy, policy};
+use crate::resource_policy;
 use crate::sns::error::{SnsError, invalid};
 
 /// Of every value but the topic's policy.
 const VALUE_BYTES_MAX: usize = 2_048;
+const DISPLAY_NAME_CHARACTERS_MAX: usize = 100;
 const FEEDBACK_PROTOCOLS: [&str; 5] = ["Application", "Firehose", "HTTP", "Lambda", "SQS"];
 
 /// The value as it is stored and shown; empty if the attribute is not set then.
@@ -26,7 +28,7 @@ pub(in crate::sns) fn checked(
     let feedback = FEEDBACK_PROTOCOLS
         .iter()
         .find_map(|protocol| name.strip_prefix(protocol));
-    let is_valid = match (name, feedback) {
+    let (is_valid, reason) = match (name, feedback) {
         ("DeliveryPolicy", _) => return delivery_policy::checked(value),
         ("ContentBasedDeduplication", _) => match boolean(name, value)? {
             is_on if topic.is_fifo() => return Ok(is_on.to_string()),
@@ -38,19 +40,65 @@ pub(in crate::sns) fn checked(
             }
         },
         ("ArchivePolicy", _) if matches!(value, "" | "{}") => return Ok(String::new()),
-        ("ArchivePolicy", _) => return Err(invalid("ArchivePolicy: Squorum keeps no archives")),
-        ("DisplayName" | "KmsMasterKeyId", _) => true,
-        ("FifoThroughputScope", _) => topic.is_fifo() && matches!(value, "Topic" | "MessageGroup"),
-        ("MaximumMessageSize", _) => is_within(MAXIMUM_MESSAGE_BYTES),
-        ("SignatureVersion", _) => matches!(value, "1" | "2"),
-        ("TracingConfig", _) => matches!(value, "PassThrough" | "Active"),
-        (_, Some("SuccessFeedbackRoleArn" | "FailureFeedbackRoleArn")) => true,
-        (_, Some("SuccessFeedbackSampleRate")) => is_within(0..=100),
+        ("ArchivePolicy", _) => {
+            return Err(invalid(
+                "ArchivePolicy: Squorum does not support message archives",
+            ));
+        }
+        ("KmsMasterKeyId", _) | (_, Some("SuccessFeedbackRoleArn" | "FailureFeedbackRoleArn")) => {
+            return Ok(value.to_owned());
+        }
+        ("DisplayName", _) => (
+            value.chars().count() <= DISPLAY_NAME_CHARACTERS_MAX,
+            name.to_owned(),
+        ),
+        ("FifoThroughputScope", _) if !topic.is_fifo() => (false, "AttributeName".to_owned()),
+        ("FifoThroughputScope", _) => (
+            matches!(value, "Topic" | "MessageGroup"),
+            format!("Invalid FifoThroughputScope: {value}"),
+        ),
+        ("MaximumMessageSize", _) => (
+            is_within(MAXIMUM_MESSAGE_BYTES),
+            format!("{name}: {value} is not an integer between 1024 and 1048576 bytes"),
+        ),
+        ("SignatureVersion", _) => (
+            matches!(value, "1" | "2"),
+            format!("{name}: Invalid value '[{value}]'. Must be 1 or 2."),
+        ),
+        ("TracingConfig", _) => (
+            matches!(value, "PassThrough" | "Active"),
+            format!("Invalid tracing config value: {value}"),
+        ),
+        (_, Some("SuccessFeedbackSampleRate")) => (
+            is_within(0..=100),
+            format!("{name}: {value} value provided is not an integer between 0-100"),
+        ),
         _ => return Err(invalid("AttributeName")),
     };
     match is_valid || value.is_empty() {
         true => Ok(value.to_owned()),
-        false => Err(invalid(format_args!("{name}: Invalid value [{value}]"))),
+        false => Err(invalid(reason)),
+    }
+}
+
+/// Rejects a change between two values that are each valid.
+pub(in crate::sns) fn check_transition(name: &str, old: &str, new: &str) -> Result<(), SnsError> {
+    if name == "FifoThroughputScope" && old == "MessageGroup" && new != old {
+        return Err(invalid(
+            "Modifying FifoThroughputScope from MessageGroup to Topic is not supported",
+        ));
+    }
+    Ok(())
+}
+
+/// Whether a repeated CreateTopic requests the stored value. `requested` is a result of [`checked`].
+pub(in crate::sns) fn is_same(topic: &TopicArn, name: &str, stored: &str, requested: &str) -> bool {
+    match name {
+        _ if stored == requested => true,
+        "Policy" => resource_policy::are_equivalent(stored, requested, &topic.region),
+        // Earlier versions stored null members.
+        "DeliveryPolicy" => delivery_policy::checked(stored).is_ok_and(|it| it == requested),
+        _ => false,
     }
 }
 

@@ -1,11 +1,19 @@
+use std::sync::Arc;
+
 use crate::backend::Backend;
+use squorum_iam::Authorized;
+use squorum_types::Caller;
+use squorum_types::service::{CreateQueue, QueueInfo, ServiceError};
 
 use super::required;
 use crate::protocol::Response;
+use crate::resource_policy::are_equivalent;
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CreateQueueRequest, CreateQueueResult};
 use crate::sqs::validation;
+
+const POLICY: &str = "Policy";
 
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
@@ -23,7 +31,39 @@ pub(super) async fn handle<S: Backend>(
     context.check_tag_case(&create.tags, None)?;
     context.note_principals_of_new(&create.name, policy).await?;
     let create = allowed.map(|()| create);
-    let queue = context.service.create_queue(context.caller, create).await?;
+    let created = context.service.create_queue(context.caller, create.clone());
+    let queue = match created.await {
+        Err(ServiceError::QueueNameExists { attribute: POLICY }) => {
+            Box::pin(retry_with_stored_policy(context, create)).await?
+        }
+        created => created?,
+    };
     let queue_url = Some(context.queue_url(&queue).into());
     Ok(Response::json(&CreateQueueResult { queue_url })?)
+}
+
+/// Meta compares policies as text. If the existing queue's policy is equivalent to the requested one,
+/// this repeats the request with the stored text, so that the other attributes are compared too.
+async fn retry_with_stored_policy<S: Backend>(
+    context: &Context<'_, S>,
+    create: Authorized<CreateQueue>,
+) -> Result<Arc<QueueInfo>, ServiceError> {
+    // This is a different command, so it must not count as a repetition of the first.
+    let caller = &Caller {
+        attempt: None,
+        ..context.caller.clone()
+    };
+    let existing = context
+        .service
+        .find_queue(caller, &caller.account, &create.name);
+    let stored = existing.await?.attributes.policy.clone();
+    let policies = stored.as_deref().zip(create.attributes.policy.as_deref());
+    if !policies.is_some_and(|(stored, given)| are_equivalent(stored, given, &caller.region)) {
+        return Err(ServiceError::QueueNameExists { attribute: POLICY });
+    }
+    let create = create.map(|mut create| {
+        create.given.policy = Some(stored);
+        create
+    });
+    context.service.create_queue(caller, create).await
 }

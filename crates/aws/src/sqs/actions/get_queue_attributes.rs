@@ -3,6 +3,7 @@ use squorum_types::service::QueueDescription;
 use squorum_types::{DeduplicationScope, FifoThroughputLimit, QueueAttributes, RedrivePolicy};
 
 use crate::protocol::Response;
+use crate::resource_policy;
 use crate::shape::{List, Text};
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
@@ -77,7 +78,7 @@ fn value_of(name: QueueAttributeName, described: &QueueDescription) -> Option<St
             attributes.receive_message_wait_time_seconds.to_string()
         }
         N::VisibilityTimeout => attributes.visibility_timeout_seconds.to_string(),
-        N::Policy => attributes.policy.clone()?,
+        N::Policy => resource_policy::normalized(attributes.policy.clone()?, &info.region),
         N::KmsMasterKeyId => attributes.kms_master_key_id.clone()?,
         N::KmsDataKeyReusePeriodSeconds => reuse_period(attributes)?,
         N::SqsManagedSseEnabled => attributes.sqs_managed_sse_enabled.to_string(),

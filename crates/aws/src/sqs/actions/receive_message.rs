@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use crate::backend::Backend;
-use squorum_types::service::{QueueInfo, ReceiveRequest, ReceivedMessage};
+use squorum_types::service::{QueueInfo, ReceiveRequest, ReceivedMessage, ServiceError};
 
 use crate::hex::{hex, uuid};
 use tokio::time::Instant;
@@ -45,13 +45,17 @@ pub(super) async fn handle<S: Backend>(
         messages_max,
         visibility_timeout_seconds,
         wait_time_seconds,
-        attempt_id,
+        attempt_id: attempt_id.clone(),
     };
     let asked_at = Instant::now();
     let delivery = context
         .service
         .receive(context.caller, &queue, receive)
-        .await?;
+        .await
+        .map_err(|error| match error {
+            ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(&attempt_id),
+            error => error.into(),
+        })?;
     // From here on every early return drops the delivery, which gives the messages back.
     if !delivery.messages.is_empty() && asked_at.elapsed() >= WAITED {
         context.is_still_allowed(&queue).await?;

@@ -38,7 +38,7 @@ pub(crate) struct Decoded<'a> {
 }
 
 /// `attributes` are checked, sorted by name, and not empty.
-pub(crate) fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
+pub(super) fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
     let fields = |a: &Attribute<'_>| a.name.len() + a.data_type.len() + a.value.bytes().len();
     let length: usize = attributes
         .iter()

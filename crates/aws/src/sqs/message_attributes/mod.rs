@@ -5,16 +5,20 @@ mod codec;
 mod deliver_at;
 mod digest;
 mod filter;
+mod number;
 mod rules;
 
+use bytes::Bytes;
+
+pub(crate) use self::codec::decode;
 pub use self::codec::{CodecError, stored_attributes};
-pub(crate) use self::codec::{decode, encode};
 pub(crate) use self::deliver_at::{DELIVER_AT, deliver_at_of};
 pub(crate) use self::digest::{digest_attributes, digest_body};
 pub(crate) use self::filter::Filter;
+pub(crate) use self::number::{Number, NumberError};
 pub(crate) use self::rules::{
-    MessageAttributeError, bytes_of, check_attributes, check_system_attributes, digits_of_number,
-    kept_trace_header, trace_header_of,
+    MessageAttributeError, bytes_of, check_attributes, check_system_attributes, kept_trace_header,
+    trace_header_of,
 };
 
 /// A checked attribute. `Number` is a text.
@@ -39,4 +43,25 @@ impl<'a> Value<'a> {
             Value::Binary(bytes) => bytes,
         }
     }
+}
+
+/// Encodes validated attributes, sorted by name, for storage. `digest` is their MD5 as sent.
+///
+/// Numbers are stored in plain notation. SDKs verify the digest of a receive against the attributes
+/// that it returns, so the stored digest then differs from the one in the response to the send.
+pub(crate) fn encode_normalized(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
+    if !attributes.iter().any(|it| number::respelled(it).is_some()) {
+        return codec::encode(attributes, digest);
+    }
+    let numbers: Vec<_> = attributes.iter().map(number::respelled).collect();
+    let normalized = attributes
+        .iter()
+        .zip(&numbers)
+        .map(|(sent, number)| Attribute {
+            value: number.as_deref().map_or(sent.value, Value::Text),
+            ..*sent
+        });
+    let normalized: Vec<_> = normalized.collect();
+    let digest = digest_attributes(normalized.iter().copied()).unwrap_or(digest);
+    codec::encode(&normalized, digest)
 }

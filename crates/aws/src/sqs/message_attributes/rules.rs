@@ -3,7 +3,7 @@
 use http::request::Parts;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
 
-use super::{Attribute, Value};
+use super::{Attribute, Number, NumberError, Value};
 use crate::protocol::echo;
 use crate::shape::Map;
 use crate::sqs::generated::{ErrorShape, MessageAttributeValue, MessageSystemAttributeValue};
@@ -11,7 +11,8 @@ use crate::sqs::validation::has_only_valid_characters;
 
 const TRACE_HEADER: &str = "AWSTraceHeader";
 const TRACE_HEADER_BYTES_MAX: usize = 1024;
-const NUMBER_DIGITS_MAX: usize = 38;
+/// SQS documents numbers up to ten to this power.
+const NUMBER_MAGNITUDE_MAX: i64 = 126;
 
 /// Why message attributes were refused, in AWS's words.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -63,6 +64,10 @@ pub(crate) enum MessageAttributeError {
          precision digits."
     )]
     TooPrecise { name: String, value: String },
+    #[error(
+        "Message (user) attribute '{name}' number value [{value}] must be between 10^-128 and 10^126."
+    )]
+    OutOfRange { name: String, value: String },
     #[error(
         "Invalid characters found. Valid unicode characters are #x9 | #xA | #xD | #x20 to #xD7FF | \
          #xE000 to #xFFFD | #x10000 to #x10FFFF"
@@ -208,14 +213,15 @@ fn number_value<'a>(
     use MessageAttributeError as E;
     let number = text_value(name, value, "Number")?;
     let text = value.string_value.as_deref().unwrap_or("");
-    match digits_of_number(text) {
-        None => Err(E::NotANumber(echo(name))),
-        Some(digits) if digits > NUMBER_DIGITS_MAX => Err(E::TooPrecise {
-            name: echo(name),
-            value: echo(text),
-        }),
-        Some(_) => Ok(number),
-    }
+    let Err(error) = Number::parse(text, NUMBER_MAGNITUDE_MAX) else {
+        return Ok(number);
+    };
+    let (name, value) = (echo(name), echo(text));
+    Err(match error {
+        NumberError::Syntax => E::NotANumber(name),
+        NumberError::Precision => E::TooPrecise { name, value },
+        NumberError::Range => E::OutOfRange { name, value },
+    })
 }
 
 fn binary_value<'a>(
@@ -240,23 +246,6 @@ fn empty_value(name: &str, value: &MessageAttributeValue<'_>) -> MessageAttribut
         name: echo(name),
         data_type: echo(value.data_type.as_deref().unwrap_or("")),
     }
-}
-
-/// The digits of a decimal number with sign, point and exponent; `None` if the text is none.
-pub(crate) fn digits_of_number(text: &str) -> Option<usize> {
-    let text = text.strip_prefix(['+', '-']).unwrap_or(text);
-    let (mantissa, exponent) = match text.split_once(['e', 'E']) {
-        Some((mantissa, exponent)) => (mantissa, Some(exponent)),
-        None => (text, None),
-    };
-    let digits = mantissa.bytes().filter(u8::is_ascii_digit).count();
-    let points = mantissa.bytes().filter(|byte| *byte == b'.').count();
-    let exponent_is_valid = exponent.is_none_or(|exponent| {
-        let digits = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
-        (1..=3).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
-    });
-    let is_number = digits > 0 && points <= 1 && digits + points == mantissa.len();
-    (is_number && exponent_is_valid).then_some(digits)
 }
 
 /// Checks system attributes, of which a sender can give one: the trace header.
@@ -303,30 +292,4 @@ pub(crate) fn trace_header_of(head: &Parts) -> Option<&str> {
 fn is_trace_header(text: &str) -> bool {
     let has_root = text.split(';').any(|field| field.starts_with("Root="));
     has_root && text.len() <= TRACE_HEADER_BYTES_MAX && has_only_valid_characters(text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers() {
-        for (number, digits) in [
-            ("0", 1),
-            ("-1.5", 2),
-            ("+2", 1),
-            (".5", 1),
-            ("5.", 1),
-            ("1e10", 1),
-            ("1.2E-100", 2),
-            (&"1".repeat(39), 39),
-        ] {
-            assert_eq!(digits_of_number(number), Some(digits), "{number}");
-        }
-        for text in [
-            "", "-", ".", "1..2", "0x10", "1e", "e5", "NaN", "inf", "1_0", " 1",
-        ] {
-            assert_eq!(digits_of_number(text), None, "{text}");
-        }
-    }
 }

@@ -16,7 +16,7 @@ use crate::sqs::generated::{
 };
 use crate::sqs::message_attributes::{
     Attribute, DELIVER_AT, bytes_of, check_attributes, check_system_attributes, deliver_at_of,
-    digest_attributes, digest_body, encode, kept_trace_header,
+    digest_attributes, digest_body, encode_normalized, kept_trace_header,
 };
 
 const WRONG_QUEUE_TYPE: &str =
@@ -114,7 +114,7 @@ impl OutgoingMessage<'_> {
         let attributes = check_attributes(&self.attributes)?;
         let deliver_at = check_deliver_at(queue, &attributes, delay_seconds)?;
         let attributes_md5 = digest_attributes(attributes.iter().copied());
-        let encoded = attributes_md5.map(|digest| encode(&attributes, digest));
+        let encoded = attributes_md5.map(|digest| encode_normalized(&attributes, digest));
         let system_attribute = check_system_attributes(&self.system_attributes)?;
         let trace_header = match system_attribute {
             Some(attribute) => kept_trace_header(attribute),

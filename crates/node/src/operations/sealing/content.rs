@@ -1,16 +1,16 @@
 use bytes::Bytes;
 use prost::Message;
-use squorum_proto::queue::{self as proto, Addressee, SealedContent};
+use squorum_proto::queue::{self as proto, SealedContent};
 use squorum_queue::StoredMessage;
 use squorum_sealing::AccountKey;
 use squorum_store::Store;
-use squorum_topics::notification;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId};
 use thiserror::Error;
 
 use super::SealingKey;
 use crate::operations::Gateway;
+use crate::operations::labels::Labels;
 
 /// Stands for the digest of a sealed message, which is sealed with its body.
 const NO_DIGEST: [u8; 16] = [0; 16];
@@ -66,30 +66,27 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
         stored: &StoredMessage,
     ) -> Result<MessageEnvelope, OpenError> {
-        let (mut envelope, addressee) = decode(stored)?;
+        let (mut envelope, labels) = decode(stored)?;
         let damaged = OpenError::Damaged(envelope.id);
         if !envelope.key_id.is_empty() {
             let key = self.opening_key(queue, &envelope.key_id).await?;
             envelope = unseal(envelope, &*key.ok_or(damaged.clone())?)?;
         }
-        let Some(addressee) = addressee else {
-            return Ok(envelope);
-        };
-        notification::delivered(envelope, &addressee, queue.attributes.is_fifo()).ok_or(damaged)
+        labels
+            .apply(envelope, queue.attributes.is_fifo())
+            .ok_or(damaged)
     }
 }
 
-fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Option<Addressee>), OpenError> {
+fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), OpenError> {
     let mut envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
-    let addressee = envelope
-        .as_mut()
-        .and_then(|envelope| envelope.addressee.take());
+    let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
     let envelope = envelope.ok_or(OpenError::Unreadable(stored.seq))?;
     // A ciphertext that has lost the name of its key is no body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
         true => Err(OpenError::Damaged(envelope.id)),
-        false => Ok((envelope, addressee)),
+        false => Ok((envelope, labels)),
     }
 }
 

@@ -314,15 +314,14 @@ impl<S: Store> MetaHandle<S> {
 
     /// Tells a shard of a queue's current settings.
     pub(crate) fn configure(&self, queue: &QueueInfo) -> Result<Operation, ServiceError> {
-        let policy = queue.attributes.redrive_policy.as_ref();
-        let target = match policy.map(|policy| QueueKey::from(&policy.target)) {
-            Some(key) => self.find_locally(&key)?,
-            None => None,
-        };
         let cluster = read::cluster(&self.store).map_err(failed_read)?;
         let cluster = cluster.ok_or(unavailable("cluster is not founded"))?;
-        let target = target.as_deref();
-        Ok(routing::configure(queue, target, cluster.shard_count))
+        let target = read::dead_letter_queue(&self.store, &cluster, queue).map_err(failed_read)?;
+        Ok(routing::configure(
+            queue,
+            target.as_ref(),
+            cluster.shard_count,
+        ))
     }
 
     /// Queues whose dead letters go to this one.

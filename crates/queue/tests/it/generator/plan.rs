@@ -140,7 +140,9 @@ impl Generator {
             }
             16 => Operation::OpenSession(proto::OpenSession {}),
             // In the midst of a run, as in a cluster that goes over to a new program.
-            17 => Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel { level: 2 }),
+            17 => Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel {
+                level: if self.random.once_in(2) { 2 } else { 5 },
+            }),
             _ => self.configure(at),
         }
     }

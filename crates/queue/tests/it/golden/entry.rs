@@ -233,6 +233,7 @@ fn envelope() {
         sender_id: "sender".to_owned(),
         dead_letter_source: "source".to_owned(),
         addressee: None,
+        id_changes: Vec::new(),
     };
     check(
         "MessageEnvelope",

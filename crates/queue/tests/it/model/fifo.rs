@@ -7,7 +7,7 @@ use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
 use super::Desk;
 use super::partition::{Attempt, Partition, State};
-use crate::outcome::{received, received_of};
+use crate::outcome::{received, received_of, refused};
 
 impl Partition {
     pub(super) fn receive_fifo(
@@ -16,6 +16,9 @@ impl Partition {
         receive: &proto::Receive,
     ) -> proto::Outcome {
         let clock_ms = desk.clock_ms;
+        if desk.feature_level >= 5 && self.is_modified(clock_ms, receive) {
+            return refused(proto::Refusal::AttemptNotRetryable);
+        }
         if let Some(replayed) = self.replay(clock_ms, receive) {
             return received_of(replayed);
         }
@@ -42,7 +45,7 @@ impl Partition {
         let outcome = received(deliveries.clone(), receive);
         self.attempts
             .retain(|attempt| attempt.hash != receive.attempt_hash);
-        if !receive.attempt_hash.is_empty() && !deliveries.is_empty() {
+        if !receive.attempt_hash.is_empty() && !deliveries.is_empty() && timeout_ms > 0 {
             self.attempts.push(Attempt {
                 hash: receive.attempt_hash.clone(),
                 expires_at_ms: clock_ms + RECEIVE_ATTEMPT_WINDOW_MS,
@@ -99,6 +102,23 @@ impl Partition {
             .flat_map(|(_, _, group_id)| front(group_id))
             .take(messages_max)
             .collect()
+    }
+
+    /// Whether a message of the attempt is gone, or was changed other than by its timeout expiring.
+    fn is_modified(&self, clock_ms: u64, receive: &proto::Receive) -> bool {
+        let mut attempts = self.attempts.iter();
+        let Some(attempt) = attempts.find(|attempt| attempt.hash == receive.attempt_hash) else {
+            return false;
+        };
+        attempt.received.messages.iter().any(|delivered| {
+            self.message(delivered.seq).is_none_or(|message| {
+                let is_current = message.delivery_number == delivered.delivery_number;
+                match message.state {
+                    State::InFlight(until_ms) if is_current => until_ms != attempt.deadline_ms,
+                    _ => clock_ms < attempt.deadline_ms,
+                }
+            })
+        })
     }
 
     /// What the attempt id received before, if all of it is as that receive left it.

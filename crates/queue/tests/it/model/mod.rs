@@ -23,7 +23,7 @@ use squorum_proto::queue::outcome::Kind;
 
 pub(crate) use self::partition::{Partition, State};
 use self::session::Session;
-use self::transfers::{Came, Outbox, envelope_of};
+use self::transfers::{Came, Outbox, envelope_of, id_change_of};
 use crate::outcome::{done, refused, refused_version, results};
 
 /// The furthest that one entry's stamp moves the clock.
@@ -84,6 +84,7 @@ impl Queue {
 struct Desk<'a> {
     clock_ms: u64,
     rules: Rules,
+    feature_level: u32,
     next_number: &'a mut u64,
     key: PartitionKey,
     dead_letters: Option<&'a proto::DeadLetters>,
@@ -93,6 +94,7 @@ struct Desk<'a> {
 #[derive(Debug)]
 pub(crate) struct Model {
     rules: Rules,
+    feature_level: u32,
     clock_ms: Option<u64>,
     next_delivery_number: u64,
     sessions: BTreeMap<u64, Session>,
@@ -109,6 +111,7 @@ impl Model {
     pub(crate) fn new(rules: Rules) -> Model {
         Model {
             rules,
+            feature_level: 1,
             clock_ms: None,
             next_delivery_number: 1,
             sessions: BTreeMap::new(),
@@ -251,7 +254,11 @@ impl Model {
 
     fn run(&mut self, session: u64, number: u64, operation: &Operation) -> proto::Outcome {
         match operation {
-            Operation::OpenSession(_) | Operation::RaiseFeatureLevel(_) => done(),
+            Operation::OpenSession(_) => done(),
+            Operation::RaiseFeatureLevel(raise) => {
+                self.feature_level = self.feature_level.max(raise.level);
+                done()
+            }
             Operation::Tick(tick) => self.tick(tick),
             Operation::Configure(configure) => self.configure(configure),
             Operation::Drop(drop) => self.drop_queue(drop),
@@ -371,7 +378,7 @@ impl Model {
     }
 
     fn receive(&mut self, receive: &proto::Receive) -> proto::Outcome {
-        let (clock_ms, rules) = (self.clock_ms(), self.rules);
+        let (clock_ms, rules, feature_level) = (self.clock_ms(), self.rules, self.feature_level);
         let mut next_number = self.next_delivery_number;
         let outcome = match self.partition(&receive.partition, receive.version) {
             Ok((partition, queue, outbox)) => {
@@ -379,6 +386,7 @@ impl Model {
                 let mut desk = Desk {
                     clock_ms,
                     rules,
+                    feature_level,
                     next_number: &mut next_number,
                     key: key_of(&receive.partition),
                     dead_letters: dead_letters.filter(|_| !queue.dead_letters_gone),
@@ -473,7 +481,12 @@ impl Model {
             if queue.is_live() && queue.settings.fifo != message.group_id.is_empty() {
                 let partition = self.partitions.entry(key).or_default();
                 partition.advance(clock_ms, &queue.settings);
-                partition.arrive(clock_ms, &queue.settings, message, envelope_of(message));
+                let mut envelope = envelope_of(message).to_vec();
+                if self.feature_level >= 5 {
+                    let place = (transfer.target.as_ref().unwrap(), partition.next_seq());
+                    envelope.extend(id_change_of(message, place, clock_ms));
+                }
+                partition.arrive(clock_ms, &queue.settings, message, envelope.into());
             } else {
                 came.gone.push(transfer.number);
             }
@@ -533,6 +546,7 @@ impl Model {
         partition.advance(clock_ms, &queue.settings);
         let dead_letters = queue.settings.dead_letters.as_ref();
         let mut desk = Desk {
+            feature_level: self.feature_level,
             clock_ms,
             rules,
             next_number: &mut 0,

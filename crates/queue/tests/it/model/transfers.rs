@@ -79,3 +79,19 @@ pub(super) fn envelope_of(message: &proto::TransferredMessage) -> Bytes {
     let field = [&[10 << 3 | 2, source.len() as u8], source].concat();
     [&message.envelope[..], &field].concat().into()
 }
+
+/// The field that is appended from feature level 5 on, when a message arrives at this position.
+pub(super) fn id_change_of(
+    message: &proto::TransferredMessage,
+    (partition, seq): (&proto::Partition, u64),
+    clock_ms: u64,
+) -> Vec<u8> {
+    if message.r#move.is_some() {
+        let id = squorum_types::MessageId::of_moved(partition.try_into().unwrap(), seq, clock_ms);
+        [&[12 << 3 | 2, 18, 1 << 3 | 2, 16], &id.0[..]].concat()
+    } else if message.group_id.is_empty() {
+        Vec::new()
+    } else {
+        vec![12 << 3 | 2, 2, 2 << 3 | 2, 0]
+    }
+}

@@ -163,9 +163,11 @@ impl Client {
         };
         let seen = match answer {
             Answer::Answered(Ok(value)) => return (Seen::Done(value), during),
-            Answer::Answered(Err(ServiceError::Unavailable { .. })) | Answer::Broken => {
-                Seen::Unknown
-            }
+            // A rejected retry may still have restarted visibility timeouts in other partitions.
+            Answer::Answered(Err(
+                ServiceError::Unavailable { .. } | ServiceError::AttemptNotRetryable,
+            ))
+            | Answer::Broken => Seen::Unknown,
             Answer::Answered(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
             | Answer::Refused => Seen::Refused,
             Answer::Answered(Err(error)) => {

@@ -2,7 +2,6 @@
 //! another sequence number then.)
 
 use super::{Call, Client, PATIENCE};
-use crate::history::QueueNumber;
 
 const PAUSE_MS_MAX: u64 = 3_000;
 
@@ -16,7 +15,7 @@ impl Mover {
     }
 
     pub(super) async fn run(mut self) {
-        let Some(queue) = self.dead_letters() else {
+        let Some(queue) = self.client.shared.plan.moved_queue() else {
             return;
         };
         while !self.client.is_healed() {
@@ -31,10 +30,5 @@ impl Mover {
                 "moving the messages of queue {queue}: {seen:?}"
             ));
         }
-    }
-
-    fn dead_letters(&self) -> Option<QueueNumber> {
-        let mut queues = self.client.shared.plan.queues.iter();
-        queues.position(|queue| queue.source.is_some() && !queue.attributes.is_fifo())
     }
 }

@@ -1,0 +1,68 @@
+//! The normalized form of queue and topic policies.
+//!
+//! Policies are stored as they were written and normalized when they are returned or compared.
+
+use serde_json::Value;
+use squorum_types::{AccountId, Region};
+
+use crate::credential::root_of;
+use crate::named_principals::one_or_more;
+
+/// Returns a policy as AWS does: `Statement` is a list, and account ids in principals are root ARNs.
+/// The text is unchanged if it already has that form.
+pub(crate) fn normalized(text: String, region: &Region) -> String {
+    let Ok(written) = serde_json::from_str::<Value>(&text) else {
+        return text;
+    };
+    let mut document = written.clone();
+    normalize(&mut document, region);
+    if document == written {
+        text
+    } else {
+        document.to_string()
+    }
+}
+
+/// Whether two policies differ only in notation and statement ids.
+pub(crate) fn are_equivalent(one: &str, other: &str, region: &Region) -> bool {
+    let meaning = |text| {
+        let mut document: Value = serde_json::from_str(text).ok()?;
+        normalize(&mut document, region);
+        for statement in one_or_more(document.get_mut("Statement")) {
+            statement.as_object_mut()?.remove("Sid");
+        }
+        unwrap_single_elements(&mut document);
+        Some(document)
+    };
+    one == other || meaning(one).is_some_and(|one| Some(one) == meaning(other))
+}
+
+fn normalize(document: &mut Value, region: &Region) {
+    if let Some(statement) = document.get_mut("Statement").filter(|it| it.is_object()) {
+        *statement = Value::Array(vec![statement.take()]);
+    }
+    for statement in one_or_more(document.get_mut("Statement")) {
+        for element in ["Principal", "NotPrincipal"] {
+            let principals = statement.get_mut(element);
+            for name in one_or_more(principals.and_then(|it| it.get_mut("AWS"))) {
+                if let Some(account) = name.as_str().and_then(AccountId::parse) {
+                    *name = root_of(&account, region).into();
+                }
+            }
+        }
+    }
+}
+
+/// Replaces every list of one element with that element. The parser limits the depth.
+fn unwrap_single_elements(value: &mut Value) {
+    match value {
+        Value::Array(elements) => {
+            elements.iter_mut().for_each(unwrap_single_elements);
+            if let [only] = &mut elements[..] {
+                *value = only.take();
+            }
+        }
+        Value::Object(members) => members.values_mut().for_each(unwrap_single_elements),
+        _ => {}
+    }
+}

@@ -1,0 +1,41 @@
+//! Fields that shards append to a stored envelope, outside its ciphertext.
+
+use squorum_proto::queue::id_change::Kind;
+use squorum_proto::queue::{self as proto, Addressee, IdChange};
+use squorum_topics::notification;
+use squorum_types::{MessageEnvelope, MessageId};
+
+#[derive(Debug, Default)]
+pub(super) struct Labels {
+    addressee: Option<Addressee>,
+    id_changes: Vec<IdChange>,
+}
+
+impl Labels {
+    pub(super) fn take(envelope: &mut proto::MessageEnvelope) -> Labels {
+        Labels {
+            addressee: envelope.addressee.take(),
+            id_changes: std::mem::take(&mut envelope.id_changes),
+        }
+    }
+
+    /// Turns a decrypted envelope into the message that consumers see. Returns `None` if the stored
+    /// data is corrupt.
+    pub(super) fn apply(
+        self,
+        mut envelope: MessageEnvelope,
+        is_fifo_queue: bool,
+    ) -> Option<MessageEnvelope> {
+        // The signature of a notification covers its original id, so it is rendered first.
+        if let Some(addressee) = &self.addressee {
+            envelope = notification::delivered(envelope, addressee, is_fifo_queue)?;
+        }
+        for change in self.id_changes {
+            match change.kind? {
+                Kind::MessageId(id) => envelope.id = MessageId(id.as_ref().try_into().ok()?),
+                Kind::DeduplicatesById(_) => envelope.deduplication_id = envelope.id.to_string(),
+            }
+        }
+        Some(envelope)
+    }
+}
