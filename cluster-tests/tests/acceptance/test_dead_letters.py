@@ -7,7 +7,7 @@ import time
 import pytest
 
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue, refused, sha256
+from squorum_tests.sqs.queue import Queue, refused
 
 KIND = {"kind": {"DataType": "String", "StringValue": "poison"}}
 
@@ -77,7 +77,7 @@ def test_fifo_goes_to_fifo(fifo):
     moved = until_moved(source, dead)
     assert moved["Body"] == "a"
     assert moved["Attributes"]["MessageGroupId"] == "g"
-    assert moved["Attributes"]["MessageDeduplicationId"] == sha256("a")
+    assert moved["Attributes"]["MessageDeduplicationId"] == moved["MessageId"]
     assert moved["Attributes"]["DeadLetterQueueSourceArn"] == arn(source)
 
 

@@ -339,21 +339,12 @@ def test_receive_attempt_repeats_the_answer(made):
 
 
 @pytest.mark.fact("fifo.receive-attempt")
-@pytest.mark.parametrize("change", ["delete", "return", "extend"])
-def test_receive_attempt_begins_anew_when_a_message_was_changed(made, change):
-    """Then the same id is a new receive, and gives what is free."""
-    made.send("a", group="one")
-    made.send("b", group="two")
-    first = made.receive(ReceiveRequestAttemptId="attempt")
-    assert len(first) == 2
-    if change == "delete":
-        made.delete(first[0])
-    else:
-        made.change(first[0], 0 if change == "return" else 500)
-    again = made.receive(ReceiveRequestAttemptId="attempt")
-    assert [message["Body"] for message in again] == (["a"] if change == "return" else [])
-    handles = [message["ReceiptHandle"] for message in first]
-    assert all(message["ReceiptHandle"] not in handles for message in again)
+def test_receive_attempt_begins_anew_after_the_visibility_timeout(made):
+    made.send("a", group="g")
+    first = made.receive_one(ReceiveRequestAttemptId="attempt", VisibilityTimeout=1)
+    second = made.receive_one(wait=20, VisibilityTimeout=0)
+    again = made.receive_one(ReceiveRequestAttemptId="attempt")
+    assert again["ReceiptHandle"] not in (first["ReceiptHandle"], second["ReceiptHandle"])
 
 
 @pytest.mark.one_protocol

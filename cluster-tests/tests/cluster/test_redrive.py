@@ -88,14 +88,14 @@ class Filled:
         return self.wait_until(lambda task: task["Status"] not in ("RUNNING", "CANCELLING"))
 
     def judge(self, cluster, endpoint: str, task: dict, figures) -> None:
-        """Every message is in one of the two queues, once, with its id, and the task's counts say in
-        which. Both are empty afterwards."""
+        """Every message is in one of the two queues, once, and the task's counts say in which.
+        Only moved messages have new ids. Both queues are empty afterwards."""
         moved = task["ApproximateNumberOfMessagesMoved"]
         arrived_seconds = wait_until_arrived(cluster)
         counters = [queue.counters() for queue in (self.pair.source, self.pair.dead)]
         back, dead = (drain(endpoint, queue) for queue in (self.pair.source, self.pair.dead))
-        found = Counter(message["MessageId"] for message in back + dead)
-        sent = Counter(self.ids.values())
+        found = Counter(tag_of(message) for message in back + dead)
+        sent = Counter(self.ids.keys())
         figures.note(
             moved=moved,
             back=len(back),
@@ -105,7 +105,8 @@ class Filled:
             arrived_seconds=round(arrived_seconds, 1),
         )
         assert found == sent
-        assert all(self.ids[tag_of(message)] == message["MessageId"] for message in back + dead)
+        assert all(self.ids[tag_of(message)] == message["MessageId"] for message in dead)
+        assert len({message["MessageId"] for message in back} - set(self.ids.values())) == len(back)
         assert (len(back), len(dead)) == (moved, MESSAGES - moved)
         assert counters == [(moved, 0, 0), (MESSAGES - moved, 0, 0)]
         # Sent on, they begin anew.

@@ -12,10 +12,10 @@ from squorum_tests.nodes.released import (
 from squorum_tests.nodes.securing import root_keys, run_secure, secure
 from squorum_tests.nodes.stored import bodies, check_messages, check_queues, queue, receive_exactly
 from squorum_tests.nodes.stored_cluster import stored_cluster
-from squorum_tests.sqs import client
+from squorum_tests.sqs import client, redrive
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import code_of
+from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 
 
@@ -114,3 +114,41 @@ def test_secured_cluster_is_intact(stored, release, stage):
     secured.check_session_expiry(stored)
     stored.stop()
     secured.check_no_plaintext(stored)
+
+
+def keep_one_message(source: Queue) -> None:
+    for _ in range(sum(source.counters()) - 1):
+        source.delete(source.receive_one())
+
+
+@each_release_with("secured")
+def test_stored_encrypted_copies_get_new_ids_when_moved(stored):
+    stored.finish_upgrade()
+    sqs = secured.connect(stored, "sqs")
+    for name in ("even", "ledger.fifo"):
+        attributes = {"FifoQueue": "true"} if name.endswith(".fifo") else {}
+        dead = Queue(
+            sqs, sqs.create_queue(QueueName=f"dead-{name}", Attributes=attributes)["QueueUrl"]
+        )
+        keep_one_message(source := queue(sqs, name))
+        redrive.check_new_ids(source, dead)
+
+
+@each_release_with("one")
+def test_level_5_behavior_waits_for_the_upgrade(stored):
+    endpoint = stored.endpoints[-1]
+    source, dead = queue_at(endpoint, "source.fifo"), queue_at(endpoint, "target.fifo")
+    redrive.send_dead_letters(source, dead)
+    dead.set(RedriveAllowPolicy=redrive.DENY_ALL)
+    message_id = source.send(group="g", id="original")["MessageId"]
+    _, buried = redrive.dead_letter(source, dead)
+    assert buried["Attributes"]["MessageDeduplicationId"] == "original"
+    redrive.move_back(dead)
+    returned = source.receive_one(ReceiveRequestAttemptId="a")
+    assert returned["MessageId"] == message_id
+    source.delete(returned)
+    assert source.receive(ReceiveRequestAttemptId="a") == []
+
+    stored.finish_upgrade()
+    source.send("stays", group="g", id="second")
+    assert [source.bodies(VisibilityTimeout=0) for _ in range(3)] == [["stays"]] * 3

@@ -155,7 +155,7 @@ def test_every_fate_is_counted(node, topic, queue):
     dead = queue()
     topic.subscribe(inbox := queue())
     topic.subscribe(queue(), FilterPolicy={"a": [1]})
-    topic.subscribe(queue(MaximumMessageSize=1024), RedrivePolicy={"deadLetterTargetArn": dead.arn})
+    topic.subscribe(f"{dead.arn}-absent", RedrivePolicy={"deadLetterTargetArn": dead.arn})
     topic.subscribe(raw := queue(), **RAW)
     topic.publish(MessageAttributes=typed(**{f"a{n}": n for n in range(11)}))
     assert [len(envelope_in(it)["MessageAttributes"]) for it in (inbox, dead)] == [11, 11]

@@ -169,7 +169,10 @@ def test_policies_that_are_refused(topic):
             "numeric is Ruler reserved fieldName which cannot be used inside $or.",
         ),
         (ALARMS | {"sixth": [1]}, "Filter policy can not have more than 5 keys"),
-        ({"k": [{"anything-but": list(range(1001))}]}, "Filter policy is too complex"),
+        (
+            {"k": [{"anything-but": list(range(1001))}]},
+            "Filter policy is too complex: Squorum does not…",
+        ),
         (of_160, "Filter policy is too complex"),
         ({"a": {"b": {"c": list(range(51))}}}, "Filter policy is too complex"),
         ({"k": ["x" * 262_144]}, "must be at most 262144 bytes long in UTF-8 encoding"),

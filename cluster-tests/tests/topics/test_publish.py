@@ -25,7 +25,7 @@ def test_a_text_for_each_protocol(topic, queue):
     topic.subscribe(inbox := queue(), **RAW)
     topic.subscribe(picky := queue(), FilterPolicyScope="MessageBody", FilterPolicy={"a": [1]})
     for more, body in (
-        ('"sqs":1', "d"),
+        ('"sqs":[1]', "d"),
         ('"http":"h"', "d"),
         (r'"sqs":"x","sqs":"{\"a\":1}"', '{"a":1}'),
     ):
@@ -156,5 +156,5 @@ def test_ids_of_groups_and_for_deduplication(topic, fifo_topic):
     ):
         topic.publish(id="d")
     for group in ("", "a b", "g" * 129):
-        with invalid("MessageGroupId…"):
+        with invalid("The MessageGroupId parameter can only include…"):
             fifo_topic.publish(group=group, id="d")

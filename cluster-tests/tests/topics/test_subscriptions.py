@@ -69,9 +69,11 @@ def test_endpoints_that_are_refused(sns, topic, fifo_topic, queue):
         "SNS topics"
     ):
         topic.subscribe(queue_arn("q.fifo"))
-    for protocol in ("http", "email", "sms", "lambda", "nope"):
-        with invalid(f"Amazon SNS does not support this protocol string: {protocol}"):
+    for protocol in ("http", "email", "sms", "lambda"):
+        with invalid(f"Squorum does not support the protocol {protocol}; only sqs is supported"):
             sns.subscribe(TopicArn=topic.arn, Protocol=protocol, Endpoint="x")
+    with invalid("Amazon SNS does not support this protocol string: nope"):
+        sns.subscribe(TopicArn=topic.arn, Protocol="nope", Endpoint="x")
     with invalid("Invalid protocol type: http"):
         sns.subscribe(TopicArn=fifo_topic.arn, Protocol="http", Endpoint="x")
 
@@ -111,7 +113,11 @@ def test_attributes_that_are_refused(fifo_topic):
             ("RedrivePolicy", {target: arn}, f"RedrivePolicy: {text}")
             for arn, text in redrives.items()
         ),
-        ("ReplayPolicy", {"PointType": "Timestamp"}, "ReplayPolicy: Squorum keeps no archives"),
+        (
+            "ReplayPolicy",
+            {"PointType": "Timestamp"},
+            "ReplayPolicy: Squorum does not support message replay",
+        ),
         ("Nope", "x", "AttributeName"),
     ):
         with invalid(text):

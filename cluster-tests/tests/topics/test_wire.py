@@ -74,12 +74,18 @@ def test_elements_and_their_order(call, topic, fifo_topic):
 
 
 @pytest.mark.sns("1.30 2.13")
-@pytest.mark.parametrize("action", ["Nope", "OptInPhoneNumber"])
-def test_an_unknown_action(call, action):
+@pytest.mark.parametrize(
+    ("action", "message"),
+    [
+        ("Nope", "Could not find operation Nope for version 2010-03-31"),
+        ("OptInPhoneNumber", "Squorum does not support the operation OptInPhoneNumber"),
+    ],
+)
+def test_an_unknown_action(call, action, message):
     answer = call(action)
     assert answer.status == 400
     assert b'xmlns="http://webservices.amazon.com/AWSFault/2005-15-09"' in answer.body
-    assert f"Could not find operation {action} for version 2010-03-31".encode() in answer.body
+    assert message.encode() in answer.body
 
 
 @pytest.mark.sns("2.14-15 3.1")
@@ -105,9 +111,9 @@ def test_sms_and_mobile_push(sns):
         sns.get_platform_application_attributes(PlatformApplicationArn=arn)
     with refused("NotFound", "Endpoint does not exist", 404):
         sns.get_endpoint_attributes(EndpointArn=arn)
-    with invalid("Platform Reason: APNS is not supported"):
+    with invalid("Platform Reason: Squorum does not support mobile push"):
         sns.create_platform_application(Name="a", Platform="APNS", Attributes={"a": "b"})
-    with invalid("PhoneNumber Reason: +15550100 is not valid to publish to"):
+    with invalid("PhoneNumber Reason: Squorum does not support SMS"):
         sns.publish(PhoneNumber="+15550100", Message="m")
     with invalid("TargetArn Reason: No endpoint found for the target arn specified"):
         sns.publish(TargetArn=arn, Message="m")
