@@ -53,7 +53,9 @@ def judge(lines: list[str]) -> None:
     assert ids(failed) <= ids(dead)
     assert max(Counter(line[1] for line in failed).values()) <= MAX_RECEIVE_COUNT
     handled = words(after, "handled")
-    assert ids(dead) <= ids(handled)
+    # The move task gives every message a new id.
+    assert ids(dead).isdisjoint(ids(handled))
+    assert messages_by_job(dead) <= messages_by_job(handled)
     assert jobs(handled) == POISONS
     assert words(after, "failed") == []
 
@@ -64,6 +66,10 @@ def ids(found: list[list[str]]) -> set[str]:
 
 def jobs(found: list[list[str]]) -> set[str]:
     return {job for _, _, job, *_ in found}
+
+
+def messages_by_job(found: list[list[str]]) -> Counter[str]:
+    return Counter(job for _, job in {(message_id, job) for _, message_id, job, *_ in found})
 
 
 def moved_of(dead: Queue) -> int:
