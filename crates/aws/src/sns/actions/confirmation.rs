@@ -15,6 +15,7 @@ use super::{Answer, subscriptions};
 use crate::backend::Backend;
 use crate::hex::hex;
 use crate::sns::call::Wish;
+use crate::sns::delivery::Obstacle;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::text;
@@ -114,11 +115,13 @@ pub(super) async fn ask(
         .document(signer, version)
     });
     let document = document.await?;
-    let Ok(recipient) = call
-        .recipient(&topic.arn, queue, Some(document.len()))
-        .await?
-    else {
-        return Ok(());
+    let recipient = match call.recipient(&topic.arn, queue, true).await? {
+        Ok(recipient) => recipient,
+        Err(Obstacle::KeyRefused(refusal)) => {
+            let queue = queue.name.to_string();
+            return Err(SnsError::KeyRefused { refusal, queue });
+        }
+        Err(_) => return Ok(()),
     };
     let fifo_id = if queue.name.is_fifo() {
         id.to_string()

@@ -1,10 +1,9 @@
 use bytes::Bytes;
 use prost::Message;
-use squorum_proto::queue::{self as proto, Addressee, SealedContent};
+use squorum_proto::queue::{self as proto, SealedContent};
 use squorum_queue::StoredMessage;
 use squorum_sealing::AccountKey;
 use squorum_store::Store;
-use squorum_topics::{SubscriptionId, notification};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId};
 use thiserror::Error;
@@ -15,6 +14,7 @@ use super::data_keys::is_kms_data_key;
 use super::keys::reuse_period;
 use super::service::service_failed;
 use crate::operations::Gateway;
+use crate::operations::labels::Labels;
 
 /// Stands for the digest of a sealed message, which is sealed with its body.
 const NO_DIGEST: [u8; 16] = [0; 16];
@@ -72,7 +72,7 @@ impl<S: Store> Gateway<S> {
         stored: &StoredMessage,
         kms_deadline: Instant,
     ) -> Result<MessageEnvelope, OpenError> {
-        let (mut envelope, addressee) = decode(stored)?;
+        let (mut envelope, labels) = decode(stored)?;
         let damaged = OpenError::Damaged(envelope.id);
         if is_kms_data_key(&envelope.key_id) {
             let (keys, name) = (&self.sealer.data_keys, &envelope.key_id);
@@ -87,19 +87,16 @@ impl<S: Store> Gateway<S> {
             let key = self.opening_key(&envelope.key_id).await?;
             envelope = unseal(envelope, &*key.ok_or(damaged.clone())?)?;
         }
-        let Some(addressee) = addressee else {
-            return Ok(envelope);
-        };
-        notification::delivered(envelope, &addressee, queue.attributes.is_fifo()).ok_or(damaged)
+        labels
+            .apply(envelope, queue.attributes.is_fifo())
+            .ok_or(damaged)
     }
 }
 
 /// Returns the id that consumers see and the message group. Neither is encrypted.
 pub(crate) fn label_of(stored: &StoredMessage) -> Option<(MessageId, String)> {
-    let (envelope, addressee) = decode(stored).ok()?;
-    let subscription = addressee.and_then(|it| it.subscription.as_ref().try_into().ok());
-    let id = subscription.map_or(envelope.id, |it| SubscriptionId(it).copy_of(envelope.id));
-    Some((id, envelope.group_id))
+    let (envelope, labels) = decode(stored).ok()?;
+    Some((labels.message_id(envelope.id)?, envelope.group_id))
 }
 
 /// Returns the name of the KMS data key that an encoded envelope needs, if any.
@@ -108,17 +105,15 @@ pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
     is_kms_data_key(&name).then_some(name)
 }
 
-fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Option<Addressee>), OpenError> {
+fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), OpenError> {
     let mut envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
-    let addressee = envelope
-        .as_mut()
-        .and_then(|envelope| envelope.addressee.take());
+    let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
     let envelope = envelope.ok_or(OpenError::Unreadable(stored.seq))?;
     // A ciphertext that has lost the name of its key is no body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
         true => Err(OpenError::Damaged(envelope.id)),
-        false => Ok((envelope, addressee)),
+        false => Ok((envelope, labels)),
     }
 }
 
