@@ -64,8 +64,10 @@ impl<S: Store> Gateway<S> {
         let Kind::Published(published) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
-        // Programs look into queues at once.
-        let _ = timeout(ARRIVAL_TIMEOUT, home.arrivals.of(&published.transfers)).await;
+        // Programs look into queues at once. A node in standby would never see the copies arrive.
+        if !self.disks.standby.is_on() {
+            let _ = timeout(ARRIVAL_TIMEOUT, home.arrivals.of(&published.transfers)).await;
+        }
         let sent = publish.publications.iter().zip(&published.messages);
         let sent = sent.map(|(publication, sent)| {
             Ok(SentMessage {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use squorum_log::Space;
 use squorum_store::DiskNeeds;
 
-use crate::disk_budget::Budget;
+use crate::disk_budget::{Budget, room_to_leave};
 
 const MIB: u64 = 1 << 20;
 const BALLAST_BYTES_MIN: u64 = 32 * MIB;
@@ -62,9 +62,11 @@ pub(super) fn next_step(disk: &Disk) -> Step {
         .min(space.total_bytes / DISK_SHARE);
     let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
     // Growing must not cause sends to be rejected.
-    match missing_bytes >= file_bytes && budget.room_bytes >= 2 * missing_bytes + wanted_bytes {
-        true => Step::Grow(missing_bytes),
-        false => Step::Keep,
+    let spare_room_bytes =
+        (budget.room_bytes).saturating_sub(2 * room_to_leave(disk.data_bytes, space));
+    match missing_bytes.min(spare_room_bytes) {
+        bytes if bytes >= file_bytes => Step::Grow(bytes),
+        _ => Step::Keep,
     }
 }
 
@@ -94,6 +96,7 @@ mod tests {
     fn the_ballast_grows_only_into_spare_room() {
         assert_eq!(next_step(&disk(200, 0)), Step::Grow(40 * MIB));
         assert_eq!(next_step(&disk(200, 40)), Step::Keep);
+        assert!(matches!(next_step(&disk(130, 0)), Step::Grow(bytes) if bytes < 30 * MIB));
         assert_eq!(next_step(&disk(100, 0)), Step::Keep);
     }
 
