@@ -143,3 +143,36 @@ def test_numbers_are_normalized_and_each_digest_matches_its_own_values(queue):
         assert message["MD5OfMessageAttributes"] == md5_of_numbers(found)
     with refused("InvalidParameterValue", "…between 10^-128 and 10^126…"):
         made.send(MessageAttributes={"a": {"DataType": "Number", "StringValue": "1e127"}})
+
+
+def test_visibility_batch_may_repeat_a_handle(queue):
+    made = queue()
+    made.send()
+    handle = made.receive_one()["ReceiptHandle"]
+    for timeouts in ((60, 0), (0, 60)):
+        entries = [
+            {"Id": str(it), "ReceiptHandle": handle, "VisibilityTimeout": it} for it in timeouts
+        ]
+        result = made.sqs.change_message_visibility_batch(QueueUrl=made.url, Entries=entries)
+        assert {entry["Id"] for entry in result["Successful"]} == {"0", "60"}
+
+
+def test_clearing_the_kms_key_does_not_restore_managed_encryption(queue):
+    made = queue(KmsMasterKeyId="alias/a")
+    made.set(KmsMasterKeyId="")
+    shown = {name: it for name, it in made.attributes("All").items() if name[:3] in ("Kms", "Sqs")}
+    assert shown == {"SqsManagedSseEnabled": "false"}
+
+
+def test_ranges_of_max_results(sqs, queue):
+    prefix = "Value for parameter MaxResults is invalid. Reason: "
+    with refused(
+        "InvalidParameterValue", prefix + "MaxResults must be an integer between 1 and 1000."
+    ):
+        sqs.list_queues(MaxResults=1001)
+    with refused(
+        "InvalidParameterValue", prefix + "You must enter a number that's between 1 and 10."
+    ):
+        sqs.list_message_move_tasks(SourceArn=queue().arn, MaxResults=11)
+    with refused("InvalidParameterValue", "Invalid or expired next token."):
+        sqs.list_queues(MaxResults=5, NextToken="not-a-token")

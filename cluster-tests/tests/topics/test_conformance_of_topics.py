@@ -156,6 +156,7 @@ def test_topic_policy_is_normalized(sns, topic):
         ("SignatureVersion", "3", "SignatureVersion: Invalid value '[3]'. Must be 1 or 2."),
         ("TracingConfig", "Sampled", "Invalid tracing config value: Sampled"),
         ("FifoThroughputScope", "Topic", "AttributeName"),
+        ("SQSSuccessFeedbackRoleArn", "x", "SQSSuccessFeedbackRoleArn: x is not a valid role to…"),
         ("MaximumMessageSize", "1023", "MaximumMessageSize: 1023 is not an integer between…"),
         (
             "SQSSuccessFeedbackSampleRate",
@@ -201,3 +202,58 @@ def test_errors_name_squorum_for_what_only_aws_supports(sns, topic, fifo_topic):
             call()
     with refused("InvalidAction", "Squorum does not support the operation SetSMSAttributes"):
         sns.set_sms_attributes(attributes={"DefaultSMSType": "Promotional"})
+
+
+def test_attribute_names_may_contain_any_letter(topic, queue):
+    topic.subscribe(raw := queue(), FilterPolicy={"café": [1]}, **RAW)
+    topic.subscribe(enveloped := queue())
+    attributes = dict.fromkeys(("café", "cafz", "名"), number("1")["n"])
+    topic.publish(MessageAttributes=attributes)
+    assert envelope_in(enveloped)["MessageAttributes"].keys() == attributes.keys()
+    message, plain = raw.receive_one(), raw.send(MessageAttributes=attributes)
+    assert message["MessageAttributes"] == attributes
+    assert message["MD5OfMessageAttributes"] == plain["MD5OfMessageAttributes"]
+
+
+@pytest.mark.parametrize("subject", ["a\tb", "  padded  "])
+def test_subject_keeps_tabs_and_spaces(topic, queue, subject):
+    topic.subscribe(inbox := queue())
+    topic.publish(Subject=subject)
+    assert envelope_in(inbox)["Subject"] == subject
+
+
+@pytest.mark.parametrize("subject", ["   ", "a\rb", "a\x01b", "a\x7fb"])
+def test_invalid_subjects(topic, subject):
+    with invalid("Subject"):
+        topic.publish(Subject=subject)
+
+
+def test_publish_takes_one_target(topic):
+    with invalid(
+        "TopicArn Reason: Both TopicArn and TargetArn specified. Use only one or the other."
+    ):
+        topic.publish(TargetArn=topic.arn)
+
+
+def test_unknown_attributes_are_named(sns, topic, unique):
+    with invalid("Attributes Reason: Unknown attribute Nope"):
+        topic.subscribe(queue_arn("absent"), Nope="true")
+    with invalid("Attributes Reason: Unknown attribute Nope"):
+        Topic(sns, unique(), Nope="true")
+
+
+def test_reserved_and_long_tag_keys(sns, topic):
+    def tag(key: str) -> None:
+        tags = [{"Key": key, "Value": "v"}, {"Key": "valid", "Value": "v"}]
+        sns.tag_resource(ResourceArn=topic.arn, Tags=tags)
+
+    with invalid("Tags Reason: Caller is an end user and not allowed to mutate system tags"):
+        tag("aws:owner")
+    with refused("ValidationError", "…Member must have length less than or equal to 128"):
+        tag("k" * 129)
+    assert sns.list_tags_for_resource(ResourceArn=topic.arn)["Tags"] == []
+
+
+def test_invalid_confirmation_token(sns, topic):
+    with invalid("Token"):
+        sns.confirm_subscription(TopicArn=topic.arn, Token="a" * 64)

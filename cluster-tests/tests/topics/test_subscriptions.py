@@ -118,12 +118,13 @@ def test_attributes_that_are_refused(fifo_topic):
             {"PointType": "Timestamp"},
             "ReplayPolicy: Squorum does not support message replay",
         ),
-        ("Nope", "x", "AttributeName"),
     ):
         with invalid(text):
             made.set(**{name: value})
         with invalid(f"Attributes Reason: {text}"):
             fifo_topic.subscribe(queue_arn("other.fifo"), **{name: value})
+    with invalid("AttributeName"):
+        made.set(Nope="x")
 
 
 @pytest.mark.sns("1.8 6.11 7.7-8 7.11")

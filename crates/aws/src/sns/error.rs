@@ -18,6 +18,9 @@ pub(super) enum SnsError {
     /// The same code without those words.
     #[error("{0}")]
     Invalid(&'static str),
+    /// Only CreateTopic and Subscribe show the name: see [`SnsError::among_attributes`].
+    #[error("Invalid parameter: AttributeName")]
+    UnknownAttribute(String),
     #[error("{0}")]
     MessageAttribute(String),
     /// The service's model does not allow the request.
@@ -87,6 +90,9 @@ impl SnsError {
             SnsError::InvalidParameter(reason) => {
                 invalid(format_args!("Attributes Reason: {reason}"))
             }
+            SnsError::UnknownAttribute(name) => {
+                invalid(format_args!("Attributes Reason: Unknown attribute {name}"))
+            }
             other => other,
         }
     }
@@ -94,7 +100,9 @@ impl SnsError {
     pub(super) fn fault(&self) -> Fault {
         use SnsError as E;
         let (status, code) = match self {
-            E::InvalidParameter(_) | E::Invalid(_) => (400, "InvalidParameter"),
+            E::InvalidParameter(_) | E::Invalid(_) | E::UnknownAttribute(_) => {
+                (400, "InvalidParameter")
+            }
             E::MessageAttribute(_) => (400, "ParameterValueInvalid"),
             E::Validation(_) => (400, "ValidationError"),
             E::UnknownAction(_) | E::UnsupportedAction(_) => (400, "InvalidAction"),

@@ -103,6 +103,9 @@ fn target(request: &Request) -> Result<&str, SnsError> {
         (_, Some(arn), _) if arn.contains(":endpoint/") => Err(invalid(
             "TargetArn Reason: No endpoint found for the target arn specified",
         )),
+        (Some(_), Some(target), _) if !target.is_empty() => Err(invalid(
+            "TopicArn Reason: Both TopicArn and TargetArn specified. Use only one or the other.",
+        )),
         (Some(arn), _, _) | (_, Some(arn), _) => Ok(arn),
         _ => Err(invalid(
             "TopicArn or TargetArn Reason: no value for required parameter",

@@ -29,6 +29,13 @@ pub(super) struct Tag {
     value: String,
 }
 
+impl Tag {
+    fn is_reserved(&self) -> bool {
+        let prefix = self.key.get(..4);
+        prefix.is_some_and(|prefix| prefix.eq_ignore_ascii_case("aws:"))
+    }
+}
+
 pub(super) async fn tag(call: &Call<'_, impl Backend>, request: Request) -> Answer {
     let pairs = pairs(&request.tags);
     let wish = Wish {
@@ -82,6 +89,11 @@ pub(super) fn add(
 ) -> Result<(), SnsError> {
     if BTreeSet::from_iter(given.iter().map(|tag| &tag.key)).len() < given.len() {
         return Err(invalid("Duplicated keys are not allowed."));
+    }
+    if given.iter().any(Tag::is_reserved) {
+        return Err(invalid(
+            "Tags Reason: Caller is an end user and not allowed to mutate system tags",
+        ));
     }
     let tags = &mut topic.record.value.tags;
     tags.extend(given.iter().map(|tag| (tag.key.clone(), tag.value.clone())));

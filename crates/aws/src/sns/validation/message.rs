@@ -44,8 +44,9 @@ impl Given {
     /// Apart from the rest, because it fails one entry of a batch alone.
     pub(in crate::sns) fn check_subject(&self) -> Result<(), SnsError> {
         let is_valid = |subject: &String| {
-            (1..=SUBJECT_CHARACTERS_MAX).contains(&subject.chars().count())
-                && !subject.contains(char::is_control)
+            subject.chars().count() <= SUBJECT_CHARACTERS_MAX
+                && !subject.trim_ascii().is_empty()
+                && !subject.contains(|it: char| it.is_control() && it != '\t')
         };
         match self.subject.as_ref().is_none_or(is_valid) {
             true => Ok(()),

@@ -77,7 +77,8 @@ pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attribute
 }
 
 fn check_name(name: &str) -> Result<(), String> {
-    let is_allowed = |it: &char| it.is_ascii_alphanumeric() || matches!(it, '-' | '_' | '.');
+    // Like SQS, SNS accepts non-ASCII letters, although its documentation does not say so.
+    let is_allowed = |it: &char| it.is_alphanumeric() || matches!(it, '-' | '_' | '.');
     let lower_case = name.to_ascii_lowercase();
     let reason = if name.is_empty() {
         "The request must contain non-empty message attribute name."

@@ -5,6 +5,7 @@ use squorum_topics::{FilterPolicy, TopicArn};
 use squorum_types::{QueueArn, QueueName};
 
 use super::{boolean, check_length, delivery_policy, json};
+use crate::protocol::echo;
 use crate::sns::error::{SnsError, invalid};
 
 /// Without blanks. The subscription's record has 256 KiB for this and all else.
@@ -65,7 +66,7 @@ pub(in crate::sns) fn with<'a>(
                     "SubscriptionRoleArn: Squorum does not support Firehose subscriptions",
                 ));
             }
-            _ => return Err(invalid("AttributeName")),
+            _ => return Err(SnsError::UnknownAttribute(echo(name))),
         }
     }
     let policy = FilterPolicy::parse(&subscription.filter_policy).map_err(invalid)?;

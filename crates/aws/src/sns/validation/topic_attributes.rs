@@ -6,6 +6,7 @@ use squorum_topics::TopicArn;
 use squorum_types::limits::MAXIMUM_MESSAGE_BYTES;
 
 use super::{boolean, check_length, delivery_policy, policy};
+use crate::protocol::echo;
 use crate::resource_policy;
 use crate::sns::error::{SnsError, invalid};
 
@@ -45,9 +46,11 @@ pub(in crate::sns) fn checked(
                 "ArchivePolicy: Squorum does not support message archives",
             ));
         }
-        ("KmsMasterKeyId", _) | (_, Some("SuccessFeedbackRoleArn" | "FailureFeedbackRoleArn")) => {
-            return Ok(value.to_owned());
-        }
+        ("KmsMasterKeyId", _) => return Ok(value.to_owned()),
+        (_, Some("SuccessFeedbackRoleArn" | "FailureFeedbackRoleArn")) => (
+            value.starts_with("arn:"),
+            format!("{name}: {value} is not a valid role to allow SNS to write to Cloudwatch Logs"),
+        ),
         ("DisplayName", _) => (
             value.chars().count() <= DISPLAY_NAME_CHARACTERS_MAX,
             name.to_owned(),
@@ -73,7 +76,7 @@ pub(in crate::sns) fn checked(
             is_within(0..=100),
             format!("{name}: {value} value provided is not an integer between 0-100"),
         ),
-        _ => return Err(invalid("AttributeName")),
+        _ => return Err(SnsError::UnknownAttribute(echo(name))),
     };
     match is_valid || value.is_empty() {
         true => Ok(value.to_owned()),
