@@ -76,6 +76,10 @@ pub(super) fn assume(
             ..SessionToken::default()
         },
     )?;
+    let packed_size = token.is_limited.then(|| {
+        let size = size_of_policies(&token.policies, &token.managed_policies);
+        (size * 100).div_ceil(POLICIES_MAX)
+    });
     let credentials = session::begin(context, &account, seconds, token)?;
     let (name, session) = (&entity.name, &request.role_session_name);
     Ok(json!({
@@ -84,7 +88,14 @@ pub(super) fn assume(
             "AssumedRoleId": format!("{}:{session}", entity.id),
             "Arn": format!("arn:aws:sts::{account}:assumed-role/{name}/{session}"),
         },
+        "PackedPolicySize": packed_size,
     }))
+}
+
+/// Returns the size that counts towards `POLICIES_MAX`.
+fn size_of_policies(inline: &[String], managed_arns: &[String]) -> usize {
+    let texts = inline.iter().chain(managed_arns);
+    texts.map(|text| documents::size(text)).sum()
 }
 
 impl AssumeRole {
@@ -225,8 +236,7 @@ impl AssumeRole {
                  must have length less than or equal to 10",
             ));
         }
-        let texts = policies.iter().chain(&managed_policies);
-        let size: usize = texts.map(|text| documents::size(text)).sum();
+        let size = size_of_policies(&policies, &managed_policies);
         if size > POLICIES_MAX {
             let percent = size * 100 / POLICIES_MAX;
             return Err(IamError::PackedPolicyTooLarge { percent });
