@@ -1,6 +1,7 @@
 """Disks that take up to half a second for a sync, on one, two or all three nodes: groups keep their
 leaders, and elect new ones when a node dies. The bar is so many syncs."""
 
+import itertools
 import shutil
 import time
 
@@ -31,7 +32,7 @@ pytestmark = [
 @pytest.mark.parametrize("slow_nodes", SLOW_NODES)
 @pytest.mark.parametrize("sync_milliseconds", SYNC_MILLISECONDS)
 def test_death_of_a_leader(cluster, figures, sync_milliseconds, slow_nodes):
-    while not cluster.is_balanced():
+    while not has_preferred_leaders(cluster.nodes[0]):
         time.sleep(POLL_SECONDS)
     # The last one is slow only if all are.
     asked, dying = cluster.nodes[0], 2
@@ -52,6 +53,32 @@ def test_death_of_a_leader(cluster, figures, sync_milliseconds, slow_nodes):
         judge(workloads, acked_min=5, figures=figures)
     syncs = SYNCS_WITHOUT_LEADER_MAX * sync_milliseconds / 1000
     assert outage <= syncs + SECONDS_WITHOUT_LEADER_MAX
+
+
+@pytest.mark.long("needs an idle machine; the consensus crate has a short form")
+@pytest.mark.parametrize("slow_nodes", SLOW_NODES)
+@pytest.mark.parametrize("sync_milliseconds", SYNC_MILLISECONDS)
+def test_sudden_slowness_costs_one_election_per_transfer(cluster, sync_milliseconds, slow_nodes):
+    """A new cluster moves leaderships to their preferred nodes, here while the disks are slow."""
+    asked = cluster.nodes[0]
+    profiles = [Profile("orders", **QUIET), Profile("payments.fifo", **QUIET)]
+    with running(asked.endpoint, profiles, seed()) as workloads:
+        with syncs_take(sync_milliseconds / 1000, cluster.nodes[:slow_nodes]):
+            before = terms_of(asked)
+            deadline = time.monotonic() + 2 * ELECTED_SECONDS_MAX
+            while not has_preferred_leaders(asked):
+                assert time.monotonic() < deadline, asked.status()["groups"]
+                time.sleep(10 * POLL_SECONDS)
+            elections = {name: term - before[name] for name, term in terms_of(asked).items()}
+        judge(workloads, acked_min=5)
+    assert max(elections.values()) <= 1, elections
+
+
+def has_preferred_leaders(node: Node) -> bool:
+    """Whether no more transfers are due: the groups go round the members in the order of their ids."""
+    status = node.status()
+    members = itertools.cycle(member["id"] for member in status["nodes"])
+    return all(group["leader"] == next(members) for group in status["groups"])
 
 
 def terms_of(node: Node) -> dict[str, int]:

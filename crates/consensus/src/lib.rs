@@ -20,6 +20,7 @@
 //! 3. The log is purged only up to what the store has on disk ([`Group::begin_checkpoint`]).
 //! 4. An error says that an entry was not applied only if that is certain: see [`ProposeError`].
 
+mod campaign;
 mod codec;
 mod core_state;
 mod entry_buffer;

@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 use super::appended_bytes::AppendedBytes;
 use super::flush::Flush;
 use super::{EntryLog, Holds, LogReader, SyncProgress};
+use crate::campaign::Campaign;
 use crate::codec::{self, CodecError};
 use crate::options::ApplyOn;
 use crate::raft_types::{self, LogId, RaftEntry, RaftVote, TypeConfig};
@@ -69,6 +70,7 @@ impl LogView {
 /// openraft's log storage over the log that all groups share.
 pub(crate) struct LogStorage {
     reader: LogReader,
+    pub(crate) campaign: Arc<Campaign>,
 }
 
 impl LogStorage {
@@ -77,6 +79,7 @@ impl LogStorage {
         group: GroupId,
         view: Arc<LogView>,
         apply_on: ApplyOn,
+        campaign: Campaign,
     ) -> LogStorage {
         LogStorage {
             reader: LogReader {
@@ -85,6 +88,7 @@ impl LogStorage {
                 view,
                 apply_on,
             },
+            campaign: Arc::new(campaign),
         }
     }
 
@@ -127,6 +131,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     /// Returns after the sync. A vote that adds only that its candidate has won needs no sync: for whom
     /// this node voted in the term is on disk already. So a new leader speaks at once.
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
+        self.campaign.saving_vote(vote);
         if self.reader.view.is_known_but_for_the_win(vote) {
             *self.reader.view.vote.lock() = Some(*vote);
             return Ok(());
@@ -145,6 +150,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
             .unwrap_or(Err(LogError::Closed))
             .map_err(io::Error::other)?;
         *self.reader.view.vote.lock() = Some(*vote);
+        self.campaign.vote_saved();
         Ok(())
     }
 

@@ -5,6 +5,7 @@
 //! a leader whose messages wait to be read. Here only time in which the core could have heard a leader
 //! counts.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
@@ -12,12 +13,14 @@ use openraft::errors::Fatal;
 use openraft::metrics::RaftServerMetrics;
 use openraft::type_config::alias::WatchReceiverOf;
 use openraft::{Config, Instant as _, Raft, ServerState};
+use squorum_types::NodeId;
 use tokio::time::Instant;
 
 use crate::core_state::core_state;
 use crate::raft_types::TypeConfig;
 use crate::runtime::Runtime;
 use crate::state_machine::StateMachine;
+use crate::transport::Ballots;
 
 /// A core that answers later was held up, by its disk or by other work.
 const HELD_UP: Duration = Duration::from_millis(10);
@@ -26,14 +29,20 @@ pub(super) struct ElectionClock {
     raft: Raft<TypeConfig, StateMachine>,
     metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     lease: Duration,
+    ballots: Arc<Ballots>,
 }
 
 impl ElectionClock {
-    pub(super) fn new(raft: &Raft<TypeConfig, StateMachine>, lease: Duration) -> ElectionClock {
+    pub(super) fn new(
+        raft: &Raft<TypeConfig, StateMachine>,
+        lease: Duration,
+        ballots: Arc<Ballots>,
+    ) -> ElectionClock {
         ElectionClock {
             raft: raft.clone(),
             metrics: raft.server_metrics(),
             lease,
+            ballots,
         }
     }
 
@@ -80,9 +89,16 @@ impl ElectionClock {
             return Ok(answered + rest);
         }
         if self.is_voter() {
+            self.begin_pre_vote();
             self.raft.trigger().elect(true).await?;
         }
         Ok(answered + timeout)
+    }
+
+    fn begin_pre_vote(&self) {
+        let metrics = self.metrics.borrow_watched();
+        let voters = metrics.membership_config.voter_ids();
+        self.ballots.begin_pre_vote(voters.map(NodeId));
     }
 
     fn timeout(&self) -> Duration {

@@ -15,6 +15,7 @@ use super::elections::ElectionClock;
 use super::handover::Handover;
 use super::leadership::LeadershipWatch;
 use super::{Group, Inner};
+use crate::campaign::Campaign;
 use crate::entry_log::{EntryLog, LogStorage, LogView, from_log};
 use crate::error::{FatalHook, StartError};
 use crate::options::{ApplyOn, GroupOptions};
@@ -61,7 +62,7 @@ impl<O: Send + 'static> Group<O> {
         let view = Arc::clone(&parts.machine.log);
         let snapshots = Arc::clone(&parts.machine.store);
         let may_owe_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
-        let ballots = Ballots::new(node);
+        let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
         let promises = Arc::<Promises>::default();
         let network = Network {
             transport: Arc::clone(&transport),
@@ -83,7 +84,8 @@ impl<O: Send + 'static> Group<O> {
         // openraft does not remember.
         let owed = if may_owe_lease { lease } else { Duration::ZERO };
         let votes_from = Instant::now() + owed;
-        let elections = tokio::spawn(ElectionClock::new(&raft, lease).run(votes_from));
+        let clock = ElectionClock::new(&raft, lease, Arc::clone(&ballots));
+        let elections = tokio::spawn(clock.run(votes_from));
         let running = RunningGroup {
             id: group,
             raft: raft.clone(),
@@ -186,7 +188,8 @@ impl Parts {
             flushed: Arc::new(Mutex::new(None)),
             current: Arc::new(Mutex::new(current)),
         };
-        let storage = LogStorage::new(log, group, view, options.apply_on);
+        let campaign = Campaign::new(options.node);
+        let storage = LogStorage::new(log, group, view, options.apply_on, campaign);
         Ok(Parts {
             storage,
             machine,

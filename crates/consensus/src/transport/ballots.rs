@@ -8,6 +8,7 @@
 //! 2. A voter that is about to vote for one candidate promises its vote to no other.
 //! 3. Of two candidates that ask each other at the same time one gives way. Else both would stand,
 //!    vote for themselves, and have lost the time of their syncs.
+//! 4. A candidate whose [`Campaign`] is in progress vetoes the pre-votes of other members.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +17,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex;
 use squorum_types::NodeId;
 
+use super::vetoes::Vetoes;
+use crate::campaign::Campaign;
+
 #[derive(Debug)]
 pub(crate) struct Ballots {
     node: NodeId,
@@ -23,6 +27,8 @@ pub(crate) struct Ballots {
     asked: Mutex<BTreeMap<(Question, NodeId), usize>>,
     /// Votes that this node is about to give.
     giving: AtomicUsize,
+    pub(super) campaign: Arc<Campaign>,
+    pub(super) vetoes: Vetoes,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,11 +48,13 @@ pub(super) struct Asked {
 pub(super) struct Giving<'a>(&'a Ballots);
 
 impl Ballots {
-    pub(crate) fn new(node: NodeId) -> Arc<Ballots> {
+    pub(crate) fn new(node: NodeId, campaign: Arc<Campaign>) -> Arc<Ballots> {
         Arc::new(Ballots {
             node,
             asked: Mutex::default(),
             giving: AtomicUsize::new(0),
+            campaign,
+            vetoes: Vetoes::default(),
         })
     }
 
@@ -61,6 +69,23 @@ impl Ballots {
 
     pub(super) fn is_asked(&self, question: Question, peer: NodeId) -> bool {
         self.asked.lock().contains_key(&(question, peer))
+    }
+
+    /// Begins a pre-vote round among `voters`. It waits for all peers except the last leader, which is
+    /// presumed lost.
+    pub(crate) fn begin_pre_vote(&self, voters: impl Iterator<Item = NodeId>) {
+        let last_leader = self.campaign.last_leader();
+        let awaited = voters.filter(|voter| *voter != self.node && Some(*voter) != last_leader);
+        self.vetoes.begin_round(awaited.collect());
+    }
+
+    /// The peers that have not yet responded to this node's vote requests.
+    pub(super) fn pending_voters(&self) -> Vec<NodeId> {
+        let asked = self.asked.lock();
+        let votes = asked
+            .keys()
+            .filter(|(question, _)| *question == Question::Vote);
+        votes.map(|(_, peer)| *peer).collect()
     }
 
     pub(super) fn give(&self) -> Giving<'_> {
@@ -97,9 +122,13 @@ impl Drop for Giving<'_> {
 mod tests {
     use super::*;
 
+    fn ballots_of(node: u64) -> Arc<Ballots> {
+        Ballots::new(NodeId(node), Arc::new(Campaign::new(NodeId(node))))
+    }
+
     #[test]
     fn a_peer_owes_until_all_that_it_was_asked_is_answered() {
-        let ballots = Ballots::new(NodeId(5));
+        let ballots = ballots_of(5);
         let (first, second) = (
             ballots.ask(Question::Vote, NodeId(1)),
             ballots.ask(Question::Vote, NodeId(1)),
@@ -113,7 +142,7 @@ mod tests {
 
     #[test]
     fn one_of_two_gives_way() {
-        let (low, high) = (Ballots::new(NodeId(1)), Ballots::new(NodeId(2)));
+        let (low, high) = (ballots_of(1), ballots_of(2));
         let _asked = (
             low.ask(Question::PreVote, NodeId(2)),
             high.ask(Question::PreVote, NodeId(1)),
@@ -124,7 +153,7 @@ mod tests {
 
     #[test]
     fn who_votes_promises_nothing() {
-        let ballots = Ballots::new(NodeId(1));
+        let ballots = ballots_of(1);
         let giving = ballots.give();
         assert!(!ballots.may_promise(NodeId(2)));
         drop(giving);

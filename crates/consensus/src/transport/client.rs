@@ -17,7 +17,7 @@ use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, call};
 use squorum_proto::raft::raft_client::RaftClient;
 use squorum_types::{GroupId, NodeId};
 use tokio::time::Instant;
-use tonic::{Response, Status};
+use tonic::{Code, Response, Status};
 
 use super::ballots::{Ballots, Question};
 use super::snapshot_pace::Turn;
@@ -93,6 +93,8 @@ fn malformed(status: &Status) -> RPCError<TypeConfig> {
 const VOTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Until a peer says whether it would vote, which needs no disk.
 const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(150);
+/// The status with which a candidate vetoes a pre-vote. Older versions treat it as a missing response.
+pub(super) const VETO: Code = Code::Aborted;
 
 impl Network {
     fn client(&self, target: u64, for_heartbeats: bool) -> PeerClient {
@@ -210,8 +212,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let _asked = self.ballots.ask(Question::Vote, self.node);
         let request = messages::vote_request(self.group, &request);
         let rpc = |mut client: RaftClient<_>| async move { client.vote(request).await };
-        let response = self.ask(VOTE_TIMEOUT, rpc).await?;
-        messages::to_vote_response(response).map_err(|status| malformed(&status))
+        let response = self.ask(VOTE_TIMEOUT, rpc).await.and_then(|response| {
+            messages::to_vote_response(response).map_err(|status| malformed(&status))
+        });
+        let granted = response.as_ref().is_ok_and(|vote| vote.vote_granted);
+        self.ballots.campaign.responded(self.node, granted);
+        response
     }
 
     async fn pre_vote(
@@ -219,14 +225,28 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        if self.ballots.is_asked(Question::Vote, self.node) {
-            return Err(NetworkError::from_string("the peer still has to vote").into());
+        let pre_vote = self.ballots.vetoes.request(self.node);
+        let (campaign, pending) = (&self.ballots.campaign, self.ballots.pending_voters());
+        if pending.contains(&self.node) || campaign.is_undecided(&pending) {
+            return Err(NetworkError::from_string("the last election is not decided yet").into());
         }
         let _asked = self.ballots.ask(Question::PreVote, self.node);
+        let deadline = Instant::now() + PRE_VOTE_TIMEOUT;
         let request = messages::vote_request(self.group, &request);
-        let rpc = |mut client: RaftClient<_>| async move { client.pre_vote(request).await };
+        let note_veto = |status: &Status| {
+            if status.code() == VETO {
+                pre_vote.record_veto();
+            }
+        };
+        let rpc = |mut client: RaftClient<_>| async move {
+            client.pre_vote(request).await.inspect_err(note_veto)
+        };
         let response = self.ask(PRE_VOTE_TIMEOUT, rpc).await?;
-        messages::to_vote_response(response).map_err(|status| malformed(&status))
+        let response = messages::to_vote_response(response).map_err(|status| malformed(&status))?;
+        if response.vote_granted && pre_vote.is_vetoed(deadline).await {
+            return Err(NetworkError::from_string("another election is in progress").into());
+        }
+        Ok(response)
     }
 
     async fn full_snapshot(

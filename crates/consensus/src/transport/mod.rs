@@ -40,6 +40,7 @@ mod service;
 mod snapshot;
 mod snapshot_figures;
 mod snapshot_pace;
+mod vetoes;
 
 use std::fmt;
 use std::sync::Arc;

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::stream::{BoxStream, FuturesUnordered, StreamExt};
+use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{
     AppendEntriesRequest, StreamAppendResult, TransferLeaderError, TransferLeaderRequest,
+    VoteRequest,
 };
 use squorum_proto::raft as wire;
 use squorum_proto::raft::raft_server::Raft;
@@ -14,6 +16,7 @@ use squorum_types::NodeId;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::client::VETO;
 use super::registry::{Registry, RunningGroup};
 use super::{inbound_append, inbound_snapshot, messages};
 use crate::core_state::core_state;
@@ -107,6 +110,8 @@ async fn take_over(
     request: TransferLeaderRequest<TypeConfig>,
 ) -> Result<(), Status> {
     let until = Instant::now() + TAKE_OVER_TIMEOUT;
+    let successor = NodeId(*request.to_node_id());
+    let _take_over = group.ballots.campaign.transfer_to(successor);
     // Every round waits for the log.
     loop {
         let taken = group.raft.handle_transfer_leader(request.clone()).await;
@@ -116,6 +121,15 @@ async fn take_over(
             Err(error) => return Err(Status::aborted(error.to_string())),
         }
     }
+}
+
+/// Whether the sender of a pre-vote must wait for this node's campaign. A sender with a longer log need
+/// not: this node may be waiting for entries that never arrive.
+fn vetoes(group: &RunningGroup, request: &VoteRequest<TypeConfig>) -> bool {
+    let (ballots, rival) = (&group.ballots, NodeId(request.vote.leader_id.voted_for));
+    let own_index = group.raft.metrics().borrow_watched().last_log_index;
+    request.last_log_id.map(|id| id.index()) <= own_index
+        && ballots.campaign.vetoes(rival, &ballots.pending_voters())
 }
 
 pub(super) fn stopped(error: impl fmt::Display) -> Status {
@@ -176,6 +190,9 @@ impl Raft for RaftService {
         let request = request.into_inner();
         let group = self.voter(&request)?;
         let request = messages::to_vote_request(&request)?;
+        if vetoes(&group, &request) {
+            return Err(Status::new(VETO, "this node is being elected"));
+        }
         if !group
             .ballots
             .may_promise(NodeId(request.vote.leader_id.voted_for))

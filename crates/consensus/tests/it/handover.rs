@@ -1,6 +1,6 @@
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use squorum_consensus::{ProposeError, TransferError};
+use squorum_consensus::{ProposeError, Timings, TransferError};
 use squorum_types::NodeId;
 
 use crate::cluster::{Cluster, IDS, LeaseWatch, PATIENT_LEASE, patient};
@@ -35,6 +35,35 @@ async fn the_leadership_goes_where_it_is_sent() {
     for member in cluster.members.values() {
         assert_kept(&member.node, &acknowledged);
     }
+    cluster.shutdown().await;
+}
+
+/// The successor syncs its vote for longer than the third member waits for a leader.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_transfer_to_a_slow_disk_takes_one_election() {
+    let cluster = Cluster::with(|options| {
+        options.timings = Timings {
+            heartbeat_interval_ms: 100,
+            election_timeout_min_ms: 400,
+            election_timeout_max_ms: 500,
+        };
+    })
+    .await;
+    cluster.propose(&entry(1), None).await;
+    cluster.converge().await;
+    let old = cluster.leader().await;
+    let term = cluster.group(old).leadership().term;
+    let to = IDS.into_iter().find(|id| *id != old).unwrap();
+    // A vote takes two syncs.
+    cluster.log(to).slow_down(Duration::from_millis(750));
+    let transferred = cluster.group(old).transfer_leadership(NodeId(to)).await;
+    assert!(
+        matches!(transferred, Ok(()) | Err(TransferError::TimedOut)),
+        "{transferred:?}"
+    );
+    cluster.propose(&entry(2), Some(old)).await;
+    assert_eq!(cluster.leader().await, to);
+    assert_eq!(cluster.group(to).leadership().term, term + 1);
     cluster.shutdown().await;
 }
 

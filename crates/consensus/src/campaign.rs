@@ -1,0 +1,225 @@
+//! This node's attempt to become the leader of one group.
+//!
+//! On a slow disk, an election takes longer than the election timeout: the successor of a leadership
+//! transfer syncs its log, the candidate syncs its vote, and the voters sync theirs. A member that
+//! started its own election meanwhile would depose the winner. The candidate therefore vetoes the
+//! pre-votes of other members while its campaign makes progress.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_types::NodeId;
+use tokio::time::Instant;
+
+use crate::raft_types::RaftVote;
+
+/// The longest time for which one phase delays other elections. A disk that takes longer is stalled.
+const PHASE_MAX: Duration = Duration::from_millis(2_500);
+/// Covers the moments between two phases, and the time until the winner's first message arrives.
+const GRACE: Duration = Duration::from_millis(100);
+
+#[derive(Debug)]
+pub(crate) struct Campaign {
+    node: NodeId,
+    state: Mutex<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    phase: Phase,
+    phase_began: Instant,
+    /// When the phase began or a voter last responded.
+    progressed: Instant,
+    /// Peers that did not grant their vote in this campaign.
+    declined: BTreeSet<NodeId>,
+    last_leader: Option<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    Idle,
+    /// The leader chose this node as its successor, which first syncs the leader's entries.
+    TakingOver,
+    SyncingVote,
+    CollectingVotes,
+    /// This node has won, or is about to leave `TakingOver`.
+    Settling,
+}
+
+/// Ends the take-over phase when dropped.
+pub(crate) struct TakeOver<'a>(&'a Campaign);
+
+impl Campaign {
+    pub(crate) fn new(node: NodeId) -> Campaign {
+        let now = Instant::now();
+        let state = Mutex::new(State {
+            phase: Phase::Idle,
+            phase_began: now,
+            progressed: now,
+            declined: BTreeSet::new(),
+            last_leader: None,
+        });
+        Campaign { node, state }
+    }
+
+    /// Records a leadership transfer. Returns `None` if another node is the successor, or if this node
+    /// is a candidate already.
+    pub(crate) fn transfer_to(&self, successor: NodeId) -> Option<TakeOver<'_>> {
+        let mut state = self.state.lock();
+        (successor == self.node && state.phase != Phase::SyncingVote).then(|| {
+            state.enter(Phase::TakingOver);
+            TakeOver(self)
+        })
+    }
+
+    /// Must be called before each vote is written to the log.
+    pub(crate) fn saving_vote(&self, vote: &RaftVote) {
+        let candidate = NodeId(vote.leader_id.voted_for);
+        let mut state = self.state.lock();
+        if vote.committed {
+            state.last_leader = Some(candidate);
+        }
+        state.declined.clear();
+        state.enter(match (candidate == self.node, vote.committed) {
+            (true, false) => Phase::SyncingVote,
+            (true, true) => Phase::Settling,
+            (false, _) => Phase::Idle,
+        });
+    }
+
+    pub(crate) fn vote_saved(&self) {
+        let mut state = self.state.lock();
+        if state.phase == Phase::SyncingVote {
+            state.enter(Phase::CollectingVotes);
+        }
+    }
+
+    /// Records the end of a vote request.
+    pub(crate) fn responded(&self, voter: NodeId, granted: bool) {
+        let mut state = self.state.lock();
+        if state.phase == Phase::CollectingVotes {
+            state.progressed = Instant::now();
+            if !granted {
+                state.declined.insert(voter);
+            }
+        }
+    }
+
+    /// The leader whose absence causes the next election. No election waits for it.
+    pub(crate) fn last_leader(&self) -> Option<NodeId> {
+        self.state.lock().last_leader
+    }
+
+    /// Whether `rival` must postpone its election. `pending` are the peers whose votes are outstanding.
+    ///
+    /// A peer that declined to vote is not held back, so a split vote is resolved without delay.
+    pub(crate) fn vetoes(&self, rival: NodeId, pending: &[NodeId]) -> bool {
+        let state = self.state.lock();
+        let is_recent = state.progressed.elapsed() < GRACE;
+        let is_active = match state.phase {
+            Phase::Idle => false,
+            Phase::TakingOver | Phase::SyncingVote => true,
+            Phase::CollectingVotes => {
+                !state.declined.contains(&rival) && (is_recent || !pending.is_empty())
+            }
+            Phase::Settling => is_recent,
+        };
+        is_active && state.phase_began.elapsed() < PHASE_MAX
+    }
+
+    /// Whether this node can still win, and therefore must not start another election itself.
+    pub(crate) fn is_undecided(&self, pending: &[NodeId]) -> bool {
+        let state = self.state.lock();
+        let is_active = match state.phase {
+            Phase::Idle | Phase::Settling => false,
+            Phase::TakingOver | Phase::SyncingVote => true,
+            Phase::CollectingVotes => pending.iter().any(|peer| Some(*peer) != state.last_leader),
+        };
+        is_active && state.phase_began.elapsed() < PHASE_MAX
+    }
+}
+
+impl State {
+    fn enter(&mut self, phase: Phase) {
+        self.phase = phase;
+        self.phase_began = Instant::now();
+        self.progressed = self.phase_began;
+    }
+}
+
+impl Drop for TakeOver<'_> {
+    fn drop(&mut self) {
+        let mut state = self.0.state.lock();
+        if state.phase == Phase::TakingOver {
+            state.enter(Phase::Settling);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    const OWN: NodeId = NodeId(1);
+    const RIVAL: NodeId = NodeId(2);
+    const LEADER: NodeId = NodeId(3);
+
+    fn collecting_votes() -> Campaign {
+        let campaign = Campaign::new(OWN);
+        campaign.saving_vote(&RaftVote::new_committed(4, LEADER.0));
+        campaign.saving_vote(&RaftVote::new(5, OWN.0));
+        campaign.vote_saved();
+        campaign
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn every_phase_vetoes_rivals_until_the_winner_is_known() {
+        let campaign = Campaign::new(OWN);
+        let sync = Duration::from_secs(2);
+        assert!(campaign.transfer_to(RIVAL).is_none() && !campaign.vetoes(RIVAL, &[]));
+        let take_over = campaign.transfer_to(OWN);
+        advance(sync).await;
+        assert!(campaign.vetoes(RIVAL, &[]));
+        drop(take_over);
+        assert!(campaign.vetoes(RIVAL, &[]));
+        campaign.saving_vote(&RaftVote::new(5, OWN.0));
+        advance(sync).await;
+        assert!(campaign.vetoes(RIVAL, &[]));
+        campaign.vote_saved();
+        advance(sync).await;
+        assert!(campaign.vetoes(RIVAL, &[LEADER]));
+        campaign.saving_vote(&RaftVote::new_committed(5, OWN.0));
+        assert!(campaign.vetoes(RIVAL, &[]));
+        advance(GRACE).await;
+        assert!(!campaign.vetoes(RIVAL, &[LEADER]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_stalled_disk_does_not_block_other_candidates() {
+        let campaign = Campaign::new(OWN);
+        campaign.saving_vote(&RaftVote::new(5, OWN.0));
+        advance(PHASE_MAX).await;
+        assert!(!campaign.vetoes(RIVAL, &[]) && !campaign.is_undecided(&[]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_split_vote_does_not_wait_for_the_lost_leader() {
+        let campaign = collecting_votes();
+        assert!(campaign.is_undecided(&[RIVAL, LEADER]));
+        campaign.responded(RIVAL, false);
+        assert!(!campaign.vetoes(RIVAL, &[LEADER]) && !campaign.is_undecided(&[LEADER]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_lost_campaign_vetoes_nothing() {
+        let campaign = collecting_votes();
+        advance(GRACE).await;
+        assert!(!campaign.vetoes(RIVAL, &[]));
+        let campaign = collecting_votes();
+        campaign.saving_vote(&RaftVote::new(6, LEADER.0));
+        assert!(!campaign.vetoes(RIVAL, &[LEADER]));
+    }
+}
