@@ -17,7 +17,7 @@ Maintainer: The Squorum project <squorum@localhost>
 Section: net
 Priority: optional
 Installed-Size: {kibibytes}
-Depends: libc6 (>= 2.35), libgcc-s1, libstdc++6 (>= 12), passwd
+Depends: ca-certificates, init-system-helpers, libc6 (>= 2.35), libgcc-s1, libstdc++6 (>= 12), passwd
 Description: {summary}
  Three nodes of it are one queue service that every SQS client already knows.
  Messages that were acknowledged are synced on two of three disks.

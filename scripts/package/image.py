@@ -1,9 +1,10 @@
-"""The image for `docker load`: the binary with the shared libraries that it needs, and nothing else. No
-shell, no package manager, nothing pulled, and no engine to build it."""
+"""The image for `docker load`: the binary, its shared libraries and the public CA certificates. It has
+no shell and no package manager, and building it needs neither a base image nor an engine."""
 
 import hashlib
 import io
 import json
+import ssl
 import sys
 import tarfile
 from datetime import UTC, datetime
@@ -14,6 +15,8 @@ from release import LICENSE, Release
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 USER = 10001
 DATA = "var/lib/squorum"
+CA_BUNDLE = "etc/ssl/certs/ca-certificates.crt"
+PUBLIC_CAS = Path("/usr/share/ca-certificates/mozilla")
 FILES = {
     "etc/passwd": f"squorum:x:{USER}:{USER}:Squorum:/{DATA}:/nonexistent\n",
     "etc/group": f"squorum:x:{USER}:\n",
@@ -72,11 +75,26 @@ def packed(release: Release) -> bytes:
             add(layer, str(path).lstrip("/"), library.read_bytes(), 0o755)
         for name, text in FILES.items():
             add(layer, name, text.encode())
+        add(layer, CA_BUNDLE, ca_certificates())
         data = tarfile.TarInfo(DATA)
         data.type, data.mode = tarfile.DIRTYPE, 0o755
         data.uid = data.gid = USER
         layer.addfile(data)
     return file.getvalue()
+
+
+def ca_certificates() -> bytes:
+    """Mozilla's root certificates, by which a node verifies a KMS.
+
+    The build machine's own bundle is only a fallback, because it may include private CAs.
+    """
+    files = sorted(PUBLIC_CAS.glob("*.crt"))
+    if not files and (bundle := ssl.get_default_verify_paths().cafile):
+        print(f"{PUBLIC_CAS} is missing; the image gets the CAs of {bundle}", file=sys.stderr)
+        files = [Path(bundle)]
+    if not files:
+        raise SystemExit("the image needs CA certificates: install the ca-certificates package")
+    return b"".join(file.read_bytes().rstrip() + b"\n" for file in files)
 
 
 def libraries(release: Release) -> dict[Path, Path]:

@@ -19,6 +19,7 @@ USER = "10001"
 OF_THE_ENGINE = re.compile(r"\.dockerenv|dev/.*|etc/(hosts|hostname|resolv\.conf|mtab)")
 OF_THE_IMAGE = re.compile(
     r"usr/local/bin/squorum|etc/(passwd|group|nsswitch\.conf)|(usr/)?lib(64)?/[^ ]*\.so\.[0-9.]+"
+    r"|etc/ssl/certs/ca-certificates\.crt"
 )
 LISTENING, ESTABLISHED = "0A", "01"
 RESTART_DEADLINE_SECONDS = 60.0

@@ -3,16 +3,20 @@
 import contextlib
 import os
 import re
+import shlex
 import signal
 import socket
+import ssl
 import subprocess
 import sys
+import tarfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from squorum_tests.machines.overlay import ServiceEvents, install_in_overlay, why_no_overlay
 from squorum_tests.nodes.node import Node, binary, free_port, without_settings
 from squorum_tests.repository import ROOT
 from squorum_tests.size import LONG
@@ -144,6 +148,69 @@ def test_unit_starts_with_a_socket_that_is_told(tmp_path):
             assert node.wait(READY_SECONDS_MAX) == 0
 
 
+def test_reload_needs_no_program_but_the_shell():
+    (reload,) = re.findall(r"^ExecReload=(.*)$", UNIT.read_text(), re.MULTILINE)
+    command = shlex.split(reload.replace("$$", "$"))
+    assert command[0] == "/bin/sh"
+    with subprocess.Popen(["sleep", "60"]) as service:
+        run(command, env={"MAINPID": str(service.pid), "PATH": "/nonexistent"})
+        assert service.wait(READY_SECONDS_MAX) == -signal.SIGHUP
+
+
+@pytest.mark.skipif(why_no_overlay() is not None, reason=str(why_no_overlay()))
+@pytest.mark.parametrize("setting", ["data-dir", "audit-log"])
+def test_a_path_outside_the_sandbox_is_explained(tmp_path, setting):
+    """ProtectSystem=strict mounts it read-only."""
+    protected = tmp_path / "protected"
+    protected.mkdir()
+    paths = {"data-dir": tmp_path / "data", setting: protected / "squorum"}
+    script = 'mount --bind -o ro "$0" "$0" && exec "$@"'
+    command = ["unshare", "--mount", "sh", "-c", script, protected]
+    command += [binary("squorum", "SQUORUM_BINARY"), "serve"]
+    command += [f"--{name}={path}" for name, path in paths.items()]
+    command += [f"--{name}=127.0.0.1:{free_port()}" for name in ("listen", "admin-listen")]
+    environment = {**without_settings(os.environ), "NOTIFY_SOCKET": str(tmp_path / "notify")}
+    ended = subprocess.run(command, capture_output=True, text=True, env=environment, timeout=60)
+    assert ended.returncode == 1
+    assert f"{setting} {protected}/squorum is not writable" in ended.stderr
+    assert f"ReadWritePaths={protected}" in ended.stderr
+
+
+@pytest.mark.skipif(why_no_overlay() is not None, reason=str(why_no_overlay()))
+def test_the_service_through_installation_removal_and_upgrade(packages, tmp_path):
+    (package,) = packages.glob("*.deb")
+    install, remove = "dpkg --install /package.deb", "dpkg --remove squorum"
+    forget = "rm /var/lib/systemd/deb-systemd-helper-enabled/squorum.service.dsh-also"
+    steps = [
+        # A node that started now would become a cluster of its own.
+        (install, ServiceEvents("enabled", [])),
+        (f"{remove}; {install}", ServiceEvents("enabled", ["stop"])),
+        # systemd creates the directory at the first start.
+        (
+            f"mkdir /var/lib/squorum; {remove}; {install}",
+            ServiceEvents("enabled", ["stop", "start"]),
+        ),
+        (f"systemctl disable squorum; {install}", ServiceEvents("disabled", ["try-restart"])),
+        (f"{remove}; {install}", ServiceEvents("disabled", ["stop"])),
+        # Version 0.2.0 kept no record of the service, and disabled it on removal.
+        (f"{remove}; {forget}; {install}", ServiceEvents("enabled", ["stop", "start"])),
+    ]
+    seen = install_in_overlay(package, [command for command, _ in steps], tmp_path)
+    assert seen == [expected for _, expected in steps]
+
+
+def test_packages_provide_ca_certificates(packages):
+    (package,) = packages.glob("*.deb")
+    assert "ca-certificates" in run(["dpkg-deb", "--field", package, "Depends"])
+    (image,) = packages.glob("*-image-*.tar")
+    with tarfile.open(image) as archive:
+        (name,) = [name for name in archive.getnames() if name.endswith("layer.tar")]
+        with tarfile.open(fileobj=archive.extractfile(name)) as layer:
+            bundle = layer.extractfile("etc/ssl/certs/ca-certificates.crt").read().decode()
+    authorities = ssl.create_default_context(cadata=bundle).get_ca_certs()
+    assert "Amazon Root CA 1" in str([authority["subject"] for authority in authorities])
+
+
 def test_unit_is_well_formed(tmp_path):
     """But for the program, which is not installed here."""
     unit = tmp_path / "squorum.service"
@@ -156,7 +223,7 @@ def test_unit_is_well_formed(tmp_path):
 @contextlib.contextmanager
 def bare_system(directory: Path) -> Iterator[tuple[str, ...]]:
     """A new Debian and the command that enters it."""
-    run(["debootstrap", "--variant=minbase", "bookworm", directory], env=os.environ)
+    run(["debootstrap", "--variant=minbase", "--include=ca-certificates", "bookworm", directory])
     run(["mount", "-t", "proc", "proc", directory / "proc"])
     try:
         yield ("chroot", str(directory))
