@@ -60,8 +60,15 @@ const LIMITS: Limits = Limits {
 pub struct AdminPort(Server);
 
 impl AdminPort {
-    pub async fn bind(ingress: Ingress) -> Result<AdminPort, BindError> {
-        Server::bind(ingress, LIMITS).await.map(AdminPort)
+    /// Maximum number of connections, unless the open-file limit requires a lower one.
+    pub const CONNECTIONS_MAX: usize = LIMITS.connections_max;
+
+    pub async fn bind(ingress: Ingress, connections_max: usize) -> Result<AdminPort, BindError> {
+        let limits = Limits {
+            connections_max,
+            ..LIMITS
+        };
+        Server::bind(ingress, limits).await.map(AdminPort)
     }
 
     pub fn local_address(&self) -> SocketAddr {

@@ -78,6 +78,7 @@ impl<S: Store> AdminState<S> {
                 .map(|running| running.gate.audit().lost_lines()),
             requests: running.as_ref().map(|running| Requests {
                 connections: running.server.connection_count(),
+                connections_max: running.server.connections_max(),
                 actions: running.server.requests(),
                 topics: running.server.topics(),
             }),

@@ -73,6 +73,11 @@ impl ServerHandle {
         self.http.connection_count()
     }
 
+    /// Maximum number of open connections.
+    pub fn connections_max(&self) -> usize {
+        self.http.connections_max()
+    }
+
     /// What clients have asked for so far, by action.
     pub fn requests(&self) -> Vec<ActionCounts> {
         self.requests.read()

@@ -45,4 +45,4 @@ pub use self::origin::Origin;
 pub use self::request_body::{RequestBody, RequestBodyError};
 pub use self::response_body::{NoRoom, ResponseBody};
 pub use self::server::{Server, ServerHandle};
-pub use self::sockets::BindError;
+pub use self::sockets::{BindError, listen};

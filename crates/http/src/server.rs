@@ -41,6 +41,11 @@ impl ServerHandle {
         &self.local_addresses
     }
 
+    /// Maximum number of open connections.
+    pub fn connections_max(&self) -> usize {
+        self.connections_max
+    }
+
     /// Open connections, including the one that the server waits for.
     pub fn connection_count(&self) -> usize {
         self.connections_max
@@ -53,7 +58,7 @@ impl Server {
     /// [`run`](Self::run). The limits are those of all listeners together.
     pub async fn bind(ingress: impl Into<Ingress>, limits: Limits) -> Result<Server, BindError> {
         let ingress = ingress.into();
-        let sockets = Sockets::bind(&ingress.listeners).await?;
+        let sockets = Sockets::bind(&ingress.listeners)?;
         let permits = |count: usize| Arc::new(Semaphore::new(count.min(Semaphore::MAX_PERMITS)));
         Ok(Server {
             local_addresses: sockets.addresses().collect(),

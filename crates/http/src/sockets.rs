@@ -5,12 +5,25 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use squorum_types::accept::is_of_one_connection;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::ingress::Listener;
 
 /// How long to wait when the process has no file descriptors left.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
+/// Maximum number of connections that wait to be accepted. Linux lowers it to `net.core.somaxconn`.
+const BACKLOG: u32 = 65_535;
+
+/// Listens on `address` with a backlog that absorbs the reconnecting clients of a failed node.
+pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => TcpSocket::new_v6()?,
+    };
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
+}
 
 /// Why a server could not get its ports.
 #[derive(Debug, thiserror::Error)]
@@ -38,7 +51,7 @@ pub(crate) struct Arrival {
 
 impl Sockets {
     /// Takes the ports, at least one. Connections queue up in the kernel until they are [accepted](Self::accept).
-    pub(crate) async fn bind(listeners: &[Listener]) -> Result<Sockets, BindError> {
+    pub(crate) fn bind(listeners: &[Listener]) -> Result<Sockets, BindError> {
         if listeners.is_empty() {
             return Err(BindError::Nowhere);
         }
@@ -46,7 +59,7 @@ impl Sockets {
         for listener in listeners {
             let address = listener.address;
             let failed = |source| BindError::Address { address, source };
-            let socket = TcpListener::bind(address).await.map_err(failed)?;
+            let socket = listen(address).map_err(failed)?;
             // With the port that it got.
             let address = socket.local_addr().map_err(failed)?;
             let listener = Listener {
@@ -104,7 +117,7 @@ mod tests {
     #[tokio::test]
     async fn listeners_take_turns() {
         let listener = || SocketAddr::from(([127, 0, 0, 1], 0)).into();
-        let mut sockets = Sockets::bind(&[listener(), listener()]).await.unwrap();
+        let mut sockets = Sockets::bind(&[listener(), listener()]).unwrap();
         let addresses: Vec<_> = sockets.addresses().collect();
         let mut clients = Vec::new();
         for index in [1, 0, 0, 0] {

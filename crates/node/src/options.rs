@@ -26,6 +26,8 @@ pub struct NodeOptions {
     pub seeds: Vec<String>,
     /// Where the other nodes reach this one: `host:port`.
     pub advertise: String,
+    /// Maximum number of connections from other nodes.
+    pub peer_connections_max: usize,
     /// The member that this node was before it lost what it had promised to keep: its place is
     /// asked for.
     pub replaces: Option<NodeId>,
@@ -99,6 +101,7 @@ impl NodeOptions {
             scratch,
             seeds: Vec::new(),
             advertise: String::new(),
+            peer_connections_max: squorum_peer::CONNECTIONS_MAX,
             replaces: None,
             start: None,
             shard_count: 8,

@@ -27,8 +27,8 @@ use crate::plain_stream::PlainStream;
 /// TLS begins with a record of this type, which begins no connection of HTTP/2.
 const HANDSHAKE: u8 = 22;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Handshakes of others that are under way, at most.
-const HANDSHAKES_MAX: usize = 256;
+/// Default maximum number of concurrent handshakes of incoming connections.
+pub const HANDSHAKES_MAX: usize = 256;
 /// Verified is what a certificate says of its node, not the host that was dialled.
 const ANY_HOST: &str = "node.squorum";
 
@@ -163,10 +163,12 @@ impl Dialer for Encryption {
     }
 }
 
-/// The connections that a listener accepts, after their handshakes.
+/// The connections that a listener accepts, after their handshakes, of which at most `handshakes_max`
+/// run at a time.
 pub fn accept_encrypted(
     listener: TcpListener,
     encryption: Encryption,
+    handshakes_max: usize,
 ) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     let accepted = stream::unfold(listener, async |listener| {
         let accepted = listener.accept().await;
@@ -180,7 +182,7 @@ pub fn accept_encrypted(
         }
     });
     opened
-        .buffer_unordered(HANDSHAKES_MAX)
+        .buffer_unordered(handshakes_max)
         .filter_map(async |opened| match opened {
             Ok((Ok(stream), _)) => Some(Ok(stream)),
             Ok((Err(error), address)) => {

@@ -43,13 +43,13 @@ mod start;
 pub use self::call::{CallError, call};
 pub use self::connection::Connection;
 pub use self::dialer::{BoxedIo, Dialer, Io, TcpDialer};
-pub use self::encryption::{Encryption, accept_encrypted};
+pub use self::encryption::{Encryption, HANDSHAKES_MAX, accept_encrypted};
 pub use self::error::{ConnectError, PeerError};
 pub use self::greeting::{Greeting, PROTOCOL_VERSION, caller};
 pub use self::link::PAUSE_MAX;
 pub use self::peers::{Lane, Peers};
 pub use self::server::{accept, serve};
-pub use self::services::Services;
+pub use self::services::{CONNECTIONS_MAX, Services};
 pub use self::start::Start;
 
 /// Largest message between nodes, in bytes. Clients and servers have to be told

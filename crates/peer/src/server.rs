@@ -4,10 +4,11 @@ use std::future::Future;
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures::future::{BoxFuture, Either, select};
+use futures::future::{BoxFuture, Either};
 use futures::stream::{self, Stream};
 use futures::{FutureExt, TryFutureExt};
 use http::{Request, Response};
@@ -33,7 +34,9 @@ use crate::link::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES}
 use crate::peers::{Identity, Peers};
 use crate::services::Services;
 
-const CONNECTIONS_MAX: usize = 1024;
+/// A peer connects only when it has a request. A connection without one is closed after this time, so
+/// that idle strangers cannot occupy the port.
+const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Most calls of one connection that are under way.
 const STREAMS_MAX: u32 = 1024;
@@ -55,10 +58,12 @@ pub async fn serve(
     services: Services,
     shutdown: impl Future<Output = ()> + Send,
 ) {
+    let connections_max = services.connections_max();
     let service = Greeted {
         identity: Arc::clone(peers.identity()),
         routes: services.clone().routes(),
         services,
+        is_used: Arc::default(),
     };
     let (ending, ended) = watch::channel(false);
     let mut connections = JoinSet::new();
@@ -68,7 +73,7 @@ pub async fn serve(
             biased;
             () = &mut shutdown => break,
             Some(_) = connections.join_next() => {}
-            io = incoming.next(), if connections.len() < CONNECTIONS_MAX => match io {
+            io = incoming.next(), if connections.len() < connections_max => match io {
                 Some(Ok(io)) => {
                     let connection =
                         serve_connection(io, service.clone(), ended.clone(), peers.runtime().clone());
@@ -105,10 +110,12 @@ pub fn accept(listener: TcpListener) -> impl Stream<Item = io::Result<BoxedIo>> 
 
 async fn serve_connection(
     io: BoxedIo,
-    service: Greeted,
+    mut service: Greeted,
     mut ended: watch::Receiver<bool>,
     runtime: Handle,
 ) {
+    let is_used = Arc::new(AtomicBool::new(false));
+    service.is_used = Arc::clone(&is_used);
     let connection = Builder::new(HandleExecutor(runtime))
         .timer(TokioTimer::new())
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
@@ -119,15 +126,23 @@ async fn serve_connection(
         .keep_alive_timeout(PING_TIMEOUT)
         .serve_connection(TokioIo::new(io), TowerToHyperService::new(service));
     let mut connection = pin!(connection);
-    let ending = pin!(async {
+    let ending = async {
         let _ = ended.wait_for(|ended| *ended).await;
-    });
-    let result = match select(connection.as_mut(), ending).await {
-        Either::Left((result, _)) => result,
-        Either::Right(_) => {
+    };
+    let unused = async {
+        tokio::time::sleep(FIRST_REQUEST_TIMEOUT).await;
+        if is_used.load(Ordering::Relaxed) {
+            std::future::pending::<()>().await;
+        }
+    };
+    let result = tokio::select! {
+        biased;
+        result = connection.as_mut() => result,
+        () = ending => {
             connection.as_mut().graceful_shutdown();
             connection.await
         }
+        () = unused => return,
     };
     if let Err(error) = result {
         tracing::debug!(%error, "a connection of a peer ended");
@@ -154,6 +169,8 @@ struct Greeted {
     identity: Arc<Identity>,
     services: Services,
     routes: Routes,
+    /// Set by the first request of the connection.
+    is_used: Arc<AtomicBool>,
 }
 
 impl Greeted {
@@ -186,6 +203,7 @@ impl Service<Request<Incoming>> for Greeted {
     }
 
     fn call(&mut self, mut request: Request<Incoming>) -> Self::Future {
+        self.is_used.store(true, Ordering::Relaxed);
         let answer = match self.check(&request) {
             Ok(greeting) => {
                 request.extensions_mut().insert(greeting);

@@ -8,17 +8,32 @@ use tonic::server::NamedService;
 use tonic::service::Routes;
 use tower::Service;
 
+/// Default maximum number of connections from peers.
+pub const CONNECTIONS_MAX: usize = 1024;
+
 /// What a node serves to its peers, and to whom.
 #[derive(Clone, Default)]
 pub struct Services {
     routes: Routes,
     for_anyone: Arc<Vec<&'static str>>,
     for_any_start: Arc<Vec<&'static str>>,
+    connections_max: Option<usize>,
 }
 
 impl Services {
     pub fn new() -> Services {
         Services::default()
+    }
+
+    /// Limits the number of open connections. Further ones wait in the listen backlog.
+    #[must_use]
+    pub fn with_connections_max(mut self, count: usize) -> Services {
+        self.connections_max = Some(count);
+        self
+    }
+
+    pub(crate) fn connections_max(&self) -> usize {
+        self.connections_max.unwrap_or(CONNECTIONS_MAX)
     }
 
     /// Adds a service that only members of the same cluster may call, and only those that know

@@ -8,7 +8,6 @@ use futures::stream::{self, BoxStream, StreamExt};
 use squorum_peer::{BoxedIo, Dialer, Encryption, TcpDialer, accept, accept_encrypted};
 use squorum_store::Store;
 use squorum_tls::NodeIdentity;
-use tokio::net::TcpListener;
 
 use crate::changed_files;
 use crate::configuration::Configuration;
@@ -50,7 +49,7 @@ impl Links {
     }
 
     /// Connections of other nodes; none come to a node without seeds.
-    pub(crate) async fn incoming(
+    pub(crate) fn incoming(
         &self,
         configuration: &Configuration,
     ) -> anyhow::Result<BoxStream<'static, io::Result<BoxedIo>>> {
@@ -58,11 +57,14 @@ impl Links {
             return Ok(stream::pending().boxed());
         }
         let address = configuration.cluster_listen;
-        let listener = TcpListener::bind(address).await;
+        let listener = squorum_http::listen(address);
         let listener =
             listener.with_context(|| format!("--cluster-listen: cannot listen on {address}"))?;
+        let handshakes_max = configuration.open_files.peer_handshakes;
         Ok(match &self.encryption {
-            Some(encryption) => accept_encrypted(listener, encryption.clone()).boxed(),
+            Some(encryption) => {
+                accept_encrypted(listener, encryption.clone(), handshakes_max).boxed()
+            }
             None => accept(listener).boxed(),
         })
     }

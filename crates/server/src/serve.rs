@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
-use squorum_aws::{Gate, LIMITS, Server};
+use squorum_aws::{Gate, Server};
 use squorum_log::Log;
 use squorum_node::{CheckpointOptions, FileSystemDisk, Node, NodeOptions, NodeParts};
 use squorum_types::{Entropy, NodeId};
@@ -25,9 +25,10 @@ use crate::entropy::SystemEntropy;
 use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::greeting::Greeting;
 use crate::links::Links;
+use crate::open_files::OpenFiles;
 use crate::opening::StateStore;
 use crate::root_keys::{read_founding_keys, warn_if_ignored};
-use crate::{audit, master_keys, opening, output, tls};
+use crate::{audit, master_keys, opening, output, sandbox, tls};
 
 /// How long to wait for tasks that still run at the end: they are dropped, not finished.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,7 +39,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// `unknown_variables`: environment variables that begin as Squorum's do, but that it does not know.
 pub(crate) fn run(
-    configuration: Configuration,
+    mut configuration: Configuration,
     unknown_variables: &[String],
 ) -> anyhow::Result<()> {
     output::start().context("cannot start to write to standard error")?;
@@ -50,6 +51,8 @@ pub(crate) fn run(
             "variables that Squorum does not know; `squorum serve --help` has those it does"
         );
     }
+    sandbox::check_writable(&configuration)?;
+    configuration.open_files = OpenFiles::claim(&configuration)?;
     let raft = runtime("raft")?;
     let http = runtime(REQUEST_THREADS)?;
     let result = http.block_on(serve(&configuration, &raft));
@@ -84,7 +87,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     // Health is served first: a start that takes long is live, and not ready.
     let certificate = tls::open(configuration)?;
     let ingress = |ingress| tls::served(ingress, configuration, certificate.as_ref());
-    let admin = AdminPort::bind(ingress(configuration.admin_listen.into())?).await;
+    let admin = ingress(configuration.admin_listen.into())?;
+    let admin = AdminPort::bind(admin, configuration.open_files.admin_connections).await;
     let admin = admin.context("--admin-listen")?;
     let admin_address = admin.local_address();
     let (ended, end) = watch::channel(false);
@@ -124,7 +128,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     }
     owner.set(directory.new_owner_token(&*entropy)?);
     let (ingress, served) = (ingress(configuration.ingress.clone())?, Arc::clone(&gate));
-    let server = Server::bind(ingress, LIMITS, public_url, gateway, served, entropy).await;
+    let limits = configuration.open_files.client_limits();
+    let server = Server::bind(ingress, limits, public_url, gateway, served, entropy).await;
     let server = server.context("--listen")?;
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
@@ -175,7 +180,7 @@ async fn start(
         tokio::spawn(damage.clone().run());
     }
     let damage_met = damage.clone();
-    let incoming = links.incoming(&configuration).await?;
+    let incoming = links.incoming(&configuration)?;
     let defaults = NodeOptions::new(opened.node, opened.scratch);
     let checkpoint = CheckpointOptions {
         log_bytes: configuration.checkpoint_bytes,
@@ -193,6 +198,7 @@ async fn start(
         name: configuration.name,
         seeds: configuration.seeds,
         advertise: configuration.advertise,
+        peer_connections_max: configuration.open_files.peer_connections,
         replaces: opened.replaces,
         start: opened.start,
         shard_count: configuration.shards,

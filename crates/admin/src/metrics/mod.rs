@@ -52,6 +52,7 @@ pub struct Figures {
 #[derive(Clone, Debug)]
 pub struct Requests {
     pub connections: usize,
+    pub connections_max: usize,
     pub actions: Vec<ActionCounts>,
     pub topics: TopicCounters,
 }

@@ -16,6 +16,11 @@ pub struct ProcessFigures {
     threads: u64,
     /// `None` if the directory cannot be read.
     open_files: Option<u64>,
+    open_files_max: Option<u64>,
+    /// Seconds from the boot of the machine to the start of the process.
+    started_after_boot: f64,
+    /// Seconds since 1970; `None` if `/proc/stat` cannot be read.
+    boot_time: Option<u64>,
 }
 
 impl ProcessFigures {
@@ -28,6 +33,8 @@ impl ProcessFigures {
         Some(ProcessFigures {
             // The directory itself is open while it is counted.
             open_files: open_files.map(|files| files.count().saturating_sub(1) as u64),
+            open_files_max: number_after("Max open files", "/proc/self/limits"),
+            boot_time: number_after("btime", "/proc/stat"),
             ..figures
         })
     }
@@ -38,6 +45,7 @@ impl ProcessFigures {
         let mut fields = fields.split(' ').skip(11);
         let mut ticks = || fields.next()?.parse::<u64>().ok();
         let cpu_ticks = ticks()? + ticks()?;
+        let start_ticks = fields.nth(6)?.parse::<u64>().ok()?;
         let value = |name: &str| -> Option<u64> {
             let mut lines = status.lines();
             let line = lines.find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
@@ -49,8 +57,18 @@ impl ProcessFigures {
             virtual_bytes: value("VmSize")? * 1024,
             threads: value("Threads")?,
             open_files: None,
+            open_files_max: None,
+            started_after_boot: start_ticks as f64 / TICKS_PER_SECOND,
+            boot_time: None,
         })
     }
+}
+
+/// The first number in the line of `file` that begins with `label`.
+fn number_after(label: &str, file: &str) -> Option<u64> {
+    let text = std::fs::read_to_string(file).ok()?;
+    let line = text.lines().find_map(|line| line.strip_prefix(label))?;
+    line.split_whitespace().next()?.parse().ok()
 }
 
 pub(super) fn write(sheet: &mut Sheet<'_>, process: &ProcessFigures) -> fmt::Result {
@@ -74,6 +92,16 @@ pub(super) fn write(sheet: &mut Sheet<'_>, process: &ProcessFigures) -> fmt::Res
         "Threads of this process",
         process.threads,
     )?;
+    if let Some(boot_time) = process.boot_time {
+        sheet.gauge(
+            "process_start_time_seconds",
+            "Start time of this process, in seconds since 1970",
+            boot_time as f64 + process.started_after_boot,
+        )?;
+    }
+    if let Some(limit) = process.open_files_max {
+        sheet.gauge("process_max_fds", "Limit of open files and sockets", limit)?;
+    }
     match process.open_files {
         Some(open_files) => sheet.gauge("process_open_fds", "Open files and sockets", open_files),
         None => Ok(()),
@@ -95,6 +123,9 @@ mod tests {
             virtual_bytes: 8192,
             threads: 9,
             open_files: None,
+            open_files_max: None,
+            started_after_boot: 10.0,
+            boot_time: None,
         };
         assert_eq!(ProcessFigures::parse(stat, status), Some(expected));
         assert_eq!(ProcessFigures::parse("", status), None);
@@ -106,5 +137,6 @@ mod tests {
         let figures = ProcessFigures::read().unwrap();
         assert!(figures.resident_bytes > 0 && figures.threads > 0);
         assert!(figures.open_files.unwrap() >= 3);
+        assert!(figures.open_files_max > figures.open_files && figures.boot_time.is_some());
     }
 }

@@ -11,6 +11,11 @@ pub(super) fn write(sheet: &mut Sheet<'_>, requests: &Requests) -> fmt::Result {
         "Open connections of clients",
         requests.connections as u64,
     )?;
+    sheet.gauge(
+        "squorum_connections_max",
+        "Maximum number of client connections; further ones wait in the listen backlog",
+        requests.connections_max as u64,
+    )?;
     let answers = requests.actions.iter().flat_map(|counts| {
         counts.responses.iter().map(|(class, count)| {
             let labels = [("action", counts.action), ("answer", class.as_str())];

@@ -101,6 +101,7 @@ fn requests() -> Requests {
     }];
     Requests {
         connections: 6,
+        connections_max: 10_000,
         actions,
         topics: Default::default(),
     }

@@ -65,6 +65,7 @@ impl<S: Store> Starting<S> {
             }),
         };
         let services = Services::new()
+            .with_connections_max(options.peer_connections_max)
             .for_anyone(introducer.service())
             .for_members(transport.service())
             .for_any_start(Gossip::service(

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use futures::StreamExt;
-use squorum_peer::{Dialer, Encryption, TcpDialer, accept, accept_encrypted};
+use squorum_peer::{Dialer, Encryption, HANDSHAKES_MAX, TcpDialer, accept, accept_encrypted};
 use squorum_tls::{Authority, NodeIdentity};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -23,7 +23,7 @@ async fn serve(encryption: Option<Encryption>) -> SocketAddr {
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
         let mut incoming = match encryption {
-            Some(encryption) => accept_encrypted(listener, encryption).boxed(),
+            Some(encryption) => accept_encrypted(listener, encryption, HANDSHAKES_MAX).boxed(),
             None => accept(listener).boxed(),
         };
         while let Some(accepted) = incoming.next().await {
@@ -92,7 +92,7 @@ async fn an_open_plain_connection_ends_when_tls_is_required() {
     let node = encryption(directory.path(), "node1");
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let mut incoming = accept_encrypted(listener, node.clone()).boxed();
+    let mut incoming = accept_encrypted(listener, node.clone(), HANDSHAKES_MAX).boxed();
     let mut stranger = TcpDialer.dial(&address).await.unwrap();
     stranger.write_all(b"PRI").await.unwrap();
     let mut accepted = incoming.next().await.unwrap().unwrap();

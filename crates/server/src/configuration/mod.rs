@@ -24,6 +24,7 @@ pub(crate) use self::arguments::ServeArguments;
 use self::check::host_name;
 use self::memory::recent_writes_mib;
 pub(crate) use self::origin::{Setting, settings};
+use crate::open_files::OpenFiles;
 
 /// All settings, with defaults in place.
 #[derive(Clone, Debug)]
@@ -56,6 +57,8 @@ pub(crate) struct Configuration {
     pub(crate) snapshot_bytes_per_second: u64,
     pub(crate) immediate_recreate_and_purge: bool,
     pub(crate) accept_loss: bool,
+    /// Derived from the open-file limit when the node starts.
+    pub(crate) open_files: OpenFiles,
 }
 
 impl Configuration {
@@ -131,6 +134,7 @@ impl ServeArguments {
             snapshot_bytes_per_second: bytes(given.snapshot_mib_per_second, 16),
             immediate_recreate_and_purge: given.immediate_recreate_and_purge,
             accept_loss: given.accept_loss,
+            open_files: OpenFiles::default(),
         })
     }
 }

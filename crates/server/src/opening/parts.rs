@@ -89,6 +89,7 @@ fn log_and_store(
     let options = squorum_store_rocksdb::Options {
         memtable_bytes: RecentWrites::within(configuration.memtable_bytes).memtable_bytes,
         block_cache_bytes: configuration.block_cache_bytes,
+        open_files_max: configuration.open_files.tables,
         ..squorum_store_rocksdb::Options::default()
     };
     let store = RocksStore::open(&directory.state(), &options);

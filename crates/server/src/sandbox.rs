@@ -1,0 +1,41 @@
+//! Explains paths that the sandbox of the systemd unit makes inaccessible.
+
+use std::path::Path;
+
+use rustix::fs::{Access, access};
+use rustix::io::Errno;
+
+use crate::configuration::Configuration;
+
+/// Fails with instructions if the node runs as a systemd service and cannot write to its data directory
+/// or its audit log.
+pub(crate) fn check_writable(configuration: &Configuration) -> anyhow::Result<()> {
+    if std::env::var_os("NOTIFY_SOCKET").is_none() {
+        return Ok(());
+    }
+    let data_dir = &configuration.data_dir;
+    check("data-dir", data_dir, data_dir)?;
+    let audit_log = configuration.audit_log.as_deref();
+    match audit_log.filter(|file| file.as_os_str() != "-") {
+        Some(file) => check("audit-log", file, file.parent().unwrap_or(file)),
+        None => Ok(()),
+    }
+}
+
+/// `directory` is the one to open up if `path` is not writable.
+fn check(setting: &str, path: &Path, directory: &Path) -> anyhow::Result<()> {
+    // The node creates a missing path, so the nearest existing ancestor decides.
+    let mut results = path.ancestors().map(|path| access(path, Access::WRITE_OK));
+    let nearest = results.find(|result| *result != Err(Errno::NOENT));
+    let Some(Err(error @ (Errno::ROFS | Errno::ACCESS))) = nearest else {
+        return Ok(());
+    };
+    anyhow::bail!(
+        "{setting} {path} is not writable: {error}. The packaged systemd unit can write only to \
+         /var/lib/squorum and /var/log/squorum. Create {directory} for the service's user, run \
+         `systemctl edit squorum`, and add `ReadWritePaths={directory}` under [Service]. A path below \
+         /home also needs `ProtectHome=read-only`",
+        path = path.display(),
+        directory = directory.display(),
+    )
+}
