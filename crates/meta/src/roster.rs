@@ -30,6 +30,8 @@ pub struct Member {
     pub state: MemberState,
     /// The member that leaves as this one becomes active.
     pub replaces: Option<NodeId>,
+    /// The name that the member last reported. Empty if unknown, and below feature level 5.
+    pub name: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +64,7 @@ impl Member {
             address,
             state: MemberState::Active,
             replaces: None,
+            name: String::new(),
         }
     }
 }
@@ -122,6 +125,7 @@ impl From<&Member> for proto::Member {
             address: member.address.clone(),
             state: proto::MemberState::from(member.state).into(),
             replaces: member.replaces.map(|node| node.0),
+            name: member.name.clone(),
         }
     }
 }
@@ -135,6 +139,7 @@ impl TryFrom<&proto::Member> for Member {
             address: member.address.clone(),
             state: decode_state(member.state)?,
             replaces: member.replaces.map(NodeId),
+            name: member.name.clone(),
         })
     }
 }

@@ -135,6 +135,7 @@ impl AdmitNode {
             address: self.address,
             state: MemberState::Admitted,
             replaces,
+            name: String::new(),
         });
         Ok(())
     }

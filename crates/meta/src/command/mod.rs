@@ -10,6 +10,7 @@ mod create_queue;
 mod delete_queue;
 mod found;
 mod move_tasks;
+mod name_members;
 mod permissions;
 mod purge;
 mod raise_feature_level;
@@ -30,6 +31,7 @@ pub use create_queue::{CreateQueue, CreateQueueOutcome};
 pub use delete_queue::{DeleteQueue, DeleteQueueOutcome};
 pub use found::{Found, FoundOutcome};
 pub use move_tasks::{CancelMove, CancelMoveOutcome, ReportMove, StartMove, StartMoveOutcome};
+pub use name_members::NameMembers;
 pub use permissions::{AddPermission, PermissionOutcome, RemovePermission};
 pub use purge::{Purge, PurgeOutcome};
 pub use raise_feature_level::RaiseFeatureLevelOutcome;
@@ -70,6 +72,7 @@ pub enum Command {
     /// Has a member leave.
     RemoveNode(NodeId),
     AdvanceMember(AdvanceMember),
+    NameMembers(NameMembers),
     AddPermission(Box<AddPermission>),
     RemovePermission(Box<RemovePermission>),
     TagQueue(Box<TagQueue>),
@@ -101,6 +104,7 @@ impl From<&Command> for proto::Command {
             Command::AdmitNode(admit) => Operation::AdmitNode(admit.into()),
             Command::RemoveNode(node) => Operation::RemoveNode(proto::RemoveNode { node: node.0 }),
             Command::AdvanceMember(advance) => Operation::AdvanceMember(advance.into()),
+            Command::NameMembers(names) => Operation::NameMembers(names.into()),
             Command::AddPermission(add) => Operation::AddPermission(add.as_ref().into()),
             Command::RemovePermission(remove) => {
                 Operation::RemovePermission(remove.as_ref().into())
@@ -175,6 +179,7 @@ impl Command {
             Operation::AdvanceMember(advance) => {
                 AdvanceMember::decode(advance).map(Command::AdvanceMember)
             }
+            Operation::NameMembers(names) => NameMembers::decode(names).map(Command::NameMembers),
             Operation::AddPermission(add) => {
                 AddPermission::decode(add).map(|add| Command::AddPermission(Box::new(add)))
             }
@@ -220,6 +225,10 @@ pub(crate) fn run<V: View>(
         Command::RemoveNode(node) => Outcome::RemoveNode(remove_node::apply(context, node)?),
         Command::AdvanceMember(advance) => {
             advance.apply(context)?;
+            Outcome::Done
+        }
+        Command::NameMembers(names) => {
+            names.apply(context, cluster)?;
             Outcome::Done
         }
         Command::AddPermission(add) => Outcome::Permission(add.apply(context, cluster)?),

@@ -7,6 +7,7 @@ mod campaign;
 mod directed;
 mod generator;
 mod golden;
+mod member_names;
 mod members;
 mod model;
 mod permissions_and_tags;

@@ -146,6 +146,7 @@ impl ModelMembers {
                 address: known.address.clone(),
                 state: known.state?,
                 replaces: known.replaces,
+                name: String::new(),
             })
         });
         let mut members: Vec<_> = members.collect();

@@ -329,6 +329,7 @@ impl Model {
             Command::AdmitNode(admit) => self.members.admit(admit),
             Command::RemoveNode(node) => self.members.remove(*node),
             Command::AdvanceMember(advance) => self.members.advance(advance.node, advance.from),
+            Command::NameMembers(_) => unreachable!("not generated; see `member_names`"),
             Command::AddPermission(add) => self.add_permission(add),
             Command::RemovePermission(remove) => self.remove_permission(remove),
             Command::TagQueue(tag) => self.change_tags(tag.queue, |tags| {

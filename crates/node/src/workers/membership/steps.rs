@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use squorum_cluster::{Applicant, NodeReport};
-use squorum_meta::command::AdmitNode;
+use squorum_meta::command::{AdmitNode, NameMembers};
 use squorum_meta::{Command, MemberState, Roster, plan};
 use squorum_store::Store;
 use squorum_types::{GroupId, GroupMembership, NodeId};
@@ -17,7 +17,8 @@ impl<S: Store> Membership<S> {
             return;
         }
         let roster = self.roster.get();
-        let Some(command) = self.next_step(&roster).or_else(|| self.return_of(&roster)) else {
+        let command = self.next_step(&roster).or_else(|| self.return_of(&roster));
+        let Some(command) = command.or_else(|| self.new_names(&roster)) else {
             return;
         };
         if let Err(error) = self.meta.propose(&command).await {
@@ -71,6 +72,18 @@ impl<S: Store> Membership<S> {
             })
         };
         waiting.iter().find_map(returned)
+    }
+
+    /// Stores the names that members report, as soon as the feature level allows it.
+    fn new_names(&self, roster: &Roster) -> Option<Command> {
+        if *self.meta.feature_level.borrow() < NameMembers::FEATURE_LEVEL {
+            return None;
+        }
+        let reported = |node| match node == self.view.node() {
+            true => Some(self.reporter.name.clone()),
+            false => Some(self.view.report(node)?.name.clone()),
+        };
+        NameMembers::for_changes(roster, reported).map(Command::NameMembers)
     }
 
     /// Where a member said that it is.

@@ -1,0 +1,83 @@
+use std::collections::BTreeMap;
+
+use squorum_proto::{MalformedError, meta as proto};
+use squorum_store::{StoreError, View};
+use squorum_types::NodeId;
+
+use crate::context::Context;
+use crate::{Cluster, Roster};
+
+const NAME_BYTES_MAX: usize = 63;
+
+/// Stores the names of members, so that a member can be addressed by name while it is down.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NameMembers {
+    pub names: BTreeMap<NodeId, String>,
+}
+
+impl From<&NameMembers> for proto::NameMembers {
+    fn from(command: &NameMembers) -> Self {
+        let names = command.names.iter().map(|(node, name)| proto::MemberName {
+            node: node.0,
+            name: name.clone(),
+        });
+        proto::NameMembers {
+            names: names.collect(),
+        }
+    }
+}
+
+impl NameMembers {
+    /// The feature level that introduces this command.
+    pub const FEATURE_LEVEL: u32 = 5;
+
+    /// The command that brings `roster` up to date with the names that members report, if it is not.
+    pub fn for_changes(
+        roster: &Roster,
+        reported: impl Fn(NodeId) -> Option<String>,
+    ) -> Option<NameMembers> {
+        let changed = roster.members.iter().filter_map(|member| {
+            let name = reported(member.node)?;
+            (is_storable(&name) && name != member.name).then_some((member.node, name))
+        });
+        let names: BTreeMap<_, _> = changed.collect();
+        (!names.is_empty()).then_some(NameMembers { names })
+    }
+
+    pub(super) fn decode(command: &proto::NameMembers) -> Result<NameMembers, MalformedError> {
+        let names = command.names.iter();
+        if !names.clone().all(|member| is_storable(&member.name)) {
+            return Err(MalformedError("member's name"));
+        }
+        let names = names.map(|member| (NodeId(member.node), member.name.clone()));
+        Ok(NameMembers {
+            names: names.collect(),
+        })
+    }
+
+    /// Ignores nodes that are not members.
+    pub(super) fn apply<V: View>(
+        self,
+        context: &mut Context<'_, V>,
+        cluster: &Cluster,
+    ) -> Result<(), StoreError> {
+        if !cluster.feature_level.has(Self::FEATURE_LEVEL) {
+            return Ok(());
+        }
+        let mut roster = context.roster()?;
+        let before = roster.clone();
+        for (node, name) in self.names {
+            if let Some(member) = roster.member_mut(node) {
+                member.name = name;
+            }
+        }
+        if roster != before {
+            context.put_roster(roster);
+        }
+        Ok(())
+    }
+}
+
+fn is_storable(name: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&name.len())
+}
