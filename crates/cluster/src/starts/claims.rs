@@ -30,8 +30,12 @@ pub struct Refused {
 #[derive(Debug)]
 struct Claim {
     address: String,
+    /// The claimant's boot counter.
+    count: u64,
     since: Instant,
     heard_at: Instant,
+    /// When a later start of the member was first seen.
+    superseded_at: Option<Instant>,
     /// Absent until somebody has looked.
     verdict: Option<Result<(), Refusal>>,
 }
@@ -56,8 +60,10 @@ impl Claims {
         }
         let claim = claims.entry(key).or_insert_with(|| Claim {
             address: String::new(),
+            count: told.start.count,
             since: now,
             heard_at: now,
+            superseded_at: None,
             verdict: None,
         });
         claim.address = address;
@@ -103,10 +109,16 @@ impl Claims {
 
     /// The member has answered at `address`, by this start, what it was asked at `asked_at`. Who claimed to
     /// be it before that is a copy: two processes never run on one data directory.
+    ///
+    /// A claimant with a lower boot counter may be the member's previous process. It is a copy only if it
+    /// calls again after its successor has responded.
     pub fn runs(&self, node: NodeId, start: Start, address: &str, asked_at: Instant) {
         let mut claims = self.claims.lock();
         for ((of, number), claim) in claims.iter_mut() {
             if *of == node && *number != start.number && claim.since < asked_at {
+                if claim.count < start.count && !claim.outlives_successor() {
+                    continue;
+                }
                 let address = address.to_owned();
                 claim.decide(node, Err(Refusal::Runs { address }));
             }
@@ -152,6 +164,16 @@ impl From<proto::RefusedNode> for Refused {
 }
 
 impl Claim {
+    /// Records that a later start of the member is running. Returns whether the claimant has called since
+    /// that was first seen.
+    fn outlives_successor(&mut self) -> bool {
+        if self.superseded_at.is_none() {
+            // It must be verified again if it is still alive.
+            self.verdict.take_if(|verdict| verdict.is_ok());
+        }
+        self.heard_at > *self.superseded_at.get_or_insert_with(Instant::now)
+    }
+
     /// Whoever was there beside the member stays a copy, whatever else is found out of it.
     fn decide(&mut self, node: NodeId, verdict: Result<(), Refusal>) {
         if matches!(self.verdict, Some(Err(Refusal::Runs { .. }))) {
@@ -165,5 +187,36 @@ impl Claim {
             _ => {}
         }
         self.verdict = Some(verdict);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_previous_process_is_a_copy_only_if_it_is_still_running() {
+        let (claims, node) = (Claims::default(), NodeId(3));
+        let start = |count| Start {
+            count,
+            number: count,
+        };
+        let previous = Told {
+            start: start(5),
+            takes_part: true,
+        };
+        let successor_responds = async || {
+            tokio::time::advance(Duration::from_millis(200)).await;
+            claims.runs(node, start(6), "node3:9326", Instant::now());
+        };
+        claims.hear(node, previous, "node3:9326".to_owned());
+        claims.decide(node, previous.start, &Ok(()));
+        successor_responds().await;
+        successor_responds().await;
+        assert_eq!(claims.refused(), []);
+        let reception = claims.hear(node, previous, "copy:9326".to_owned());
+        assert_eq!(reception, Reception::Undecided);
+        successor_responds().await;
+        assert_eq!(claims.refused()[0].address, "copy:9326");
     }
 }
