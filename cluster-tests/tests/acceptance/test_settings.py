@@ -47,11 +47,13 @@ def test_seeds_that_come_too_late_are_a_finding(make_node):
     assert node.status()["verdict"] == "well"
     node.stop()
     own = f"127.0.0.1:{on_loopback().port}"
-    node.arguments = ("--cluster-listen", own, "--seeds", f"{own},10.0.0.2:9326")
+    other = f"127.0.0.1:{on_loopback().port}"
+    node.arguments = ("--cluster-listen", own, "--seeds", f"{own},{other}")
     node.start()
+    assert node.status()["verdict"] == "degraded"
     found = {finding["what"]: finding for finding in node.status()["findings"]}
     finding = found["this node is the only one of its cluster, although it has seeds"]
-    assert "10.0.0.2:9326" in finding["next_step"]
+    assert other in finding["next_step"]
 
 
 def test_where_each_setting_comes_from(tmp_path):

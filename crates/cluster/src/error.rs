@@ -13,9 +13,9 @@ pub enum FoundingError {
     #[error(
         "seed {address} knows this node ({node}) as a member of cluster {cluster}, but its data \
          directory holds nothing of it: what this member promised to keep is lost, and to serve \
-         under its old identity could lose acknowledged messages; empty the data directory, start \
-         it again and run `squorum node replace {node}` at another member (they serve without it \
-         meanwhile)"
+         under its old identity could lose acknowledged messages; restore the data directory, or, \
+         if the other members have a majority without this node, empty the data directory, start it \
+         again and run `squorum node replace {node}` at another member"
     )]
     MemoryLost {
         address: String,
@@ -37,8 +37,9 @@ pub enum FoundingError {
     #[error(
         "this node is a member of cluster {cluster}, but its log does not know {group}: the log is \
          lost or is not this node's, and to vote without it could lose acknowledged messages; \
-         restore the whole data directory, or empty it, start this node again and run `squorum node \
-         replace` with its id at another member (they serve without it meanwhile)"
+         restore the whole data directory, or, if the other members have a majority without this \
+         node, empty it, start this node again and run `squorum node replace` with its id at another \
+         member"
     )]
     LogLost { cluster: ClusterId, group: GroupId },
 

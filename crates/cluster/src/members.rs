@@ -2,9 +2,10 @@
 
 use squorum_types::NodeId;
 
+use crate::status::is_stable;
 use crate::{
     Applicant, ClusterRecord, ClusterStatus, ClusterView, FeatureLevels, Introducer,
-    ObservedMember, Reporter, RosterWatch, Starts, StatusInput, cluster_status,
+    ObservedMember, Reporter, RosterWatch, SeedWatch, Starts, StatusInput, cluster_status,
 };
 
 /// Cheap to clone, but for the addresses.
@@ -12,7 +13,7 @@ use crate::{
 pub struct Members {
     pub record: ClusterRecord,
     pub roster: RosterWatch,
-    pub other_seeds: Vec<String>,
+    pub seeds: SeedWatch,
     pub introducer: Introducer,
     pub starts: Starts,
     pub peers: squorum_peer::Peers,
@@ -42,18 +43,27 @@ impl Members {
 
     /// How the cluster is, as this node sees it.
     pub fn status(&self, feature_levels: FeatureLevels) -> ClusterStatus {
+        self.evaluate(feature_levels, cluster_status)
+    }
+
+    /// Whether the cluster is healthy, apart from warnings about its size and seeds.
+    pub fn is_stable(&self, feature_levels: FeatureLevels) -> bool {
+        self.evaluate(feature_levels, is_stable)
+    }
+
+    fn evaluate<T>(&self, feature_levels: FeatureLevels, function: fn(&StatusInput<'_>) -> T) -> T {
         let roster = self.roster.get();
         let nodes = roster.members.iter().map(|member| member.node);
         let others = nodes.filter_map(|node| Some((node, self.peers.address(node)?)));
         // The record has the address of the first start.
         let own = self.reporter.address.clone();
         let addresses = others.chain(own.map(|address| (self.own(), address)));
-        cluster_status(&StatusInput {
+        function(&StatusInput {
             record: &self.record,
             roster: &roster,
             waiting: &self.waiting(),
             this_node: self.own(),
-            other_seeds: &self.other_seeds,
+            other_seeds: &self.seeds.seeds(),
             members: &self.observed(),
             addresses: &addresses.collect(),
             feature_levels,

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::stream::BoxStream;
-use squorum_cluster::{ClusterStatus, Disk, Members};
+use squorum_cluster::{ClusterStatus, Disk, Members, Verdict};
 use squorum_consensus::{Group, RaftTransport};
 use squorum_identities::AccessState;
 use squorum_log::Log;
@@ -94,6 +94,9 @@ impl<S: Store> Node<S> {
         if own.is_some_and(|member| member.state == MemberState::Leaving) {
             return Health::not_ready("the node is leaving the cluster".to_owned());
         }
+        if let Some(conflict) = members.seeds.conflict() {
+            return Health::not_ready(conflict);
+        }
         if members.view.is_cut_off() {
             let refusal = members.starts.receptions.refusal();
             let reason = refusal
@@ -115,7 +118,10 @@ impl<S: Store> Node<S> {
         let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
         let levels = feature_levels(known, &gateway.meta, &gateway.shards);
         let mut status = self.inner.members.status(levels);
-        if let Ok(access) = gateway.access_now() {
+        // The commands that this finding recommends need a majority.
+        if let Ok(access) = gateway.access_now()
+            && status.verdict != Verdict::NoQuorum
+        {
             let finding = access_finding(access.state, &self.open_sides());
             finding.into_iter().for_each(|finding| status.add(finding));
         }

@@ -18,6 +18,9 @@ pub enum NodeChange {
 pub struct NodeChanged {
     /// The node that comes or goes.
     pub node: String,
+    /// Set if the remaining members tolerate no failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 /// 16 hexadecimal digits, as everything prints it.

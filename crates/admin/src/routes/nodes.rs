@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_node::{AdministrationError, MembershipStatus, Node, NodeStatus};
+use squorum_node::{AdministrationError, MembershipStatus, Node, NodeStatus, Verdict};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
@@ -13,6 +13,9 @@ use super::response::{json, refusal};
 use crate::api::{NodeChange, NodeChanged, node_id};
 use crate::state::AdminState;
 
+const NO_MAJORITY: &str = "this node reaches no majority of the cluster, which a membership change needs: \
+                           bring back the unreachable members with their data directories";
+
 pub(crate) async fn change<S: Store>(
     State(state): State<AdminState<S>>,
     JsonBody(change): JsonBody<NodeChange>,
@@ -20,10 +23,19 @@ pub(crate) async fn change<S: Store>(
     let Some(running) = state.running() else {
         return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
-    match make(&running.node, &change).await {
-        Ok(node) => json(&NodeChanged {
-            node: node.to_string(),
-        }),
+    let result = make(&running.node, &change).await;
+    let status = running.node.status();
+    match result {
+        Ok(node) => {
+            let node = node.to_string();
+            let leaves = matches!(change, NodeChange::Drain { .. } | NodeChange::Remove { .. });
+            let warning = redundancy_warning(&status.nodes, &node).filter(|_| leaves);
+            json(&NodeChanged { node, warning })
+        }
+        // The errors recommend other changes, which cannot be made either.
+        Err(Refusal::Refused(_)) if status.verdict == Verdict::NoQuorum => {
+            refusal(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
+        }
         Err(Refusal::Malformed(reason)) => refusal(StatusCode::BAD_REQUEST, &reason),
         Err(Refusal::Refused(error)) => {
             let status = match &error {
@@ -36,6 +48,24 @@ pub(crate) async fn change<S: Store>(
             refusal(status, &error.to_string())
         }
     }
+}
+
+/// A warning if the members that remain after `leaving` has left tolerate no failure.
+fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
+    let remaining = members.iter().filter(|member| {
+        let takes_a_place = member.replaces.as_ref().is_some_and(|id| id != leaving);
+        member.id != leaving && member.membership != MembershipStatus::Leaving && !takes_a_place
+    });
+    let warning = match remaining.count() {
+        1 => {
+            "one member remains, which tolerates no failure and holds the only copy of the messages"
+        }
+        2 => {
+            "two members remain, which tolerate no failure: the cluster stops when either one does"
+        }
+        _ => return None,
+    };
+    Some(format!("{warning}; add members with `squorum node add`"))
 }
 
 enum Refusal {
@@ -111,6 +141,15 @@ mod tests {
             disk_total_bytes: None,
             clock_offset_ms: None,
         }
+    }
+
+    #[test]
+    fn fewer_than_three_remaining_members_are_a_warning() {
+        let members = [1, 2, 3, 4].map(|id| named(id, "node"));
+        let warning = |count: usize| redundancy_warning(&members[..count], &members[0].id);
+        assert_eq!(warning(4), None);
+        assert!(warning(3).unwrap().starts_with("two members remain"));
+        assert!(warning(2).unwrap().starts_with("one member remains"));
     }
 
     #[test]

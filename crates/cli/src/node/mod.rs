@@ -95,6 +95,9 @@ fn change(arguments: &NodeArguments) -> Result<(), AskError> {
     }
     let changed: NodeChanged = serde_json::from_slice(&answer.body)
         .map_err(|error| AskError::Unusable(error.to_string()))?;
+    if let Some(warning) = &changed.warning {
+        complain(format!("warning: {warning}"));
+    }
     let goal = match arguments.change {
         Change::Add { .. } | Change::Replace { .. } => Goal::Active,
         Change::Drain { .. } | Change::Remove { .. } => Goal::Gone,

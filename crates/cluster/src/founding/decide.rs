@@ -25,6 +25,7 @@ use squorum_types::NodeId;
 use super::disagreement::disagreement;
 use super::introduction::Introduction;
 use crate::error::FoundingError;
+use crate::view::majority;
 use crate::{ClusterRecord, Stage};
 
 /// What was heard from an address.
@@ -165,7 +166,7 @@ fn join(own: &Introduction, answers: &[SeedReply]) -> Result<Option<Decision>, F
     let records: Vec<_> = records.collect();
     let founded = records.iter().filter(|(_, _, r)| r.stage >= Stage::Founded);
     if let Some((address, _, record)) = founded.max_by_key(|(_, _, r)| r.roster_version) {
-        return join_founded(own, address, record).map(Some);
+        return join_founded(own, address, record, answers).map(Some);
     }
     let mut waits = None;
     for (address, other, record) in records {
@@ -206,6 +207,7 @@ fn join_founded(
     own: &Introduction,
     address: &str,
     record: &ClusterRecord,
+    answers: &[SeedReply],
 ) -> Result<Decision, FoundingError> {
     let (node, cluster) = (own.node, record.cluster_id);
     match record.member(node) {
@@ -217,8 +219,8 @@ fn join_founded(
                 addresses: addresses.into_iter().collect(),
                 reason: format!(
                     "this node, {node}, is no member of cluster {cluster}, which seed {address} \
-                     belongs to; at a member, `squorum node replace OLD-ID` takes it in for one that \
-                     is lost, `squorum node add {node}` beside the others"
+                     belongs to; {}",
+                    joining_advice(node, record, answers)
                 ),
             })
         }
@@ -231,6 +233,39 @@ fn join_founded(
             node,
         }),
     }
+}
+
+/// What the operator of the empty node `node` can do about the cluster of `record`.
+fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -> String {
+    let other_cluster = heard(answers).find_map(|(address, seed)| {
+        let other = seed.record.as_ref()?.cluster_id;
+        (other != record.cluster_id).then_some((address, other))
+    });
+    if let Some((address, other)) = other_cluster {
+        return format!(
+            "seed {address} belongs to another cluster, {other}: run `squorum status` there"
+        );
+    }
+    // A member whose address is not a seed was not asked, and may be running.
+    let is_missing = |member: &&Member| {
+        answers
+            .iter()
+            .any(|answer| answer.address == member.address)
+            && !heard(answers).any(|(_, seed)| seed.node == member.node)
+    };
+    let members = record.members.iter();
+    let voters = members.filter(|member| member.state == MemberState::Active);
+    let (all, missing) = (voters.clone().count(), voters.filter(is_missing).count());
+    if all - missing < majority(all) {
+        return format!(
+            "{missing} of its {all} members do not respond, and no node can join without a majority: \
+             start them with their data directories"
+        );
+    }
+    format!(
+        "at a member, `squorum node replace OLD-ID` takes it in for one that is lost, \
+         `squorum node add {node}` beside the others"
+    )
 }
 
 /// Nobody whom this node hears has a record.

@@ -117,8 +117,8 @@ fn refusal((member, (_, reception)): (&NodeId, &(Option<Start>, Reception))) -> 
         return None;
     };
     Some(format!(
-        "node {member} refuses this node: {reason}; end it, or empty its data directory to have it join as a \
-         new node"
+        "node {member} refuses this node: {reason}; stop this node, keep its data directory, and run \
+         `squorum status` on node {member} for the next step"
     ))
 }
 

@@ -5,12 +5,13 @@ use squorum_meta::{MemberState, Roster};
 use squorum_types::{GroupId, NodeId};
 
 use super::findings::findings;
+use super::topology;
 use super::{
     ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeState, NodeStatus,
     ReplicaStatus, Severity, Verdict, WaitingNode,
 };
 use crate::view::majority;
-use crate::{Applicant, ClusterRecord, GroupReport, ObservedMember};
+use crate::{Applicant, ClusterRecord, GroupReport, ObservedMember, Seed};
 
 /// What a status is made of.
 #[derive(Debug)]
@@ -20,7 +21,7 @@ pub struct StatusInput<'a> {
     pub waiting: &'a [Applicant],
     pub this_node: NodeId,
     /// This node's seeds, without its own address.
-    pub other_seeds: &'a [String],
+    pub other_seeds: &'a [Seed],
     /// All members in the order of their ids.
     pub members: &'a [ObservedMember],
     /// Where members are reached now.
@@ -41,6 +42,19 @@ pub(super) struct GroupSituation<'a> {
 }
 
 pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
+    let mut status = operational_status(input);
+    for finding in topology::findings(input) {
+        status.add(finding);
+    }
+    status
+}
+
+/// Whether the cluster is healthy, apart from warnings about its size and seeds, which can be permanent.
+pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
+    operational_status(input).verdict == Verdict::Well
+}
+
+fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
     let groups = input.record.groups();
     let groups: Vec<_> = groups.map(|group| observed_group(input, group)).collect();
     let findings = findings(input, &groups);
@@ -70,6 +84,12 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
 
 pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
     alive_count(input) >= majority(counting(input).count())
+}
+
+/// Whether a majority remains if `member` is lost, so that the member can be replaced.
+pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
+    let others = counting(input).filter(|other| other.is_alive && other.node != member);
+    others.count() >= majority(counting(input).count())
 }
 
 /// Members that count for a majority.
@@ -139,9 +159,7 @@ fn node_status(
     let own_offset = (member.node == input.this_node).then_some(0);
     NodeStatus {
         id: member.node.to_string(),
-        name: report
-            .map(|report| report.name.clone())
-            .filter(|name| !name.is_empty()),
+        name: name(input, member),
         address: address(input, member.node),
         state: if member.is_alive {
             NodeState::Alive
@@ -157,6 +175,14 @@ fn node_status(
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
     }
+}
+
+/// The name that the member reports, or else the stored one.
+fn name(input: &StatusInput<'_>, member: &ObservedMember) -> Option<String> {
+    let reported = member.report.as_ref().map(|report| &report.name);
+    let stored = input.roster.member(member.node).map(|stored| &stored.name);
+    let mut names = reported.into_iter().chain(stored);
+    names.find(|name| !name.is_empty()).cloned()
 }
 
 fn membership(roster: &Roster, node: NodeId) -> MembershipStatus {

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use squorum_meta::{Member, MemberState};
 
-use super::build::{GroupSituation, StatusInput, address, alive_count, counting, has_majority};
+use super::build::{
+    GroupSituation, StatusInput, address, alive_count, counting, has_majority, has_majority_without,
+};
 use super::upgrade::upgrade;
 use super::{Finding, Severity};
 use crate::view::majority;
@@ -16,7 +18,7 @@ const LAG_ENTRIES_MAX: u64 = 5_000;
 const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
 const GIB: u64 = 1 << 30;
 
-/// The worst first.
+/// The worst first. Without a majority, no finding recommends a membership change or discarding data.
 pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Vec<Finding> {
     let members = input.members.iter();
     let mut findings: Vec<_> = members
@@ -24,16 +26,19 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -
         .filter(|member| !member.is_alive)
         .map(|member| unreachable(input, member))
         .collect();
-    findings.extend(alone(input));
     findings.extend(cut_off(input));
     findings.extend(leaderless(input, groups));
     findings.extend(groups.iter().flat_map(lagging));
     findings.extend(groups.iter().filter_map(differing));
     findings.extend(wrong_clocks(input));
-    findings.extend(members.clone().filter_map(unwritten_state));
-    findings.extend(members.filter_map(full_disk));
+    findings.extend(
+        members
+            .clone()
+            .filter_map(|member| unwritten_state(input, member)),
+    );
+    findings.extend(members.filter_map(|member| full_disk(input, member)));
     findings.extend(several_versions(input));
-    findings.extend(upgrade(input));
+    findings.extend(upgrade(input).filter(|_| has_majority(input)));
     findings.extend(comings_and_goings(input, groups));
     findings.extend(
         input
@@ -67,30 +72,20 @@ fn unreachable(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
         },
         what: format!("node {} at {address} is unreachable", member.node),
         why: format!("{silence}; {consequence}"),
-        next_step: format!(
-            "start the node, or repair the network between {address} and this node; it catches up \
-             by itself; if its disk is lost, start it with an empty data directory and run \
-             `squorum node replace {}`",
-            member.node
-        ),
+        next_step: if has_majority(input) {
+            format!(
+                "start the node, or repair the network between {address} and this node; it catches up \
+                 by itself; if its disk is lost, start it with an empty data directory and run \
+                 `squorum node replace {}`",
+                member.node
+            )
+        } else {
+            format!(
+                "start the node with its data directory, on any machine, or repair the network between \
+                 {address} and this node; keep the data directories of all nodes"
+            )
+        },
     }
-}
-
-/// Whoever configures seeds wants several nodes. Most likely the first start had none. No more than a
-/// note: such a node serves, and the first release calls it well.
-fn alone(input: &StatusInput<'_>) -> Option<Finding> {
-    let is_alone = input.members.len() == 1 && !input.other_seeds.is_empty();
-    is_alone.then(|| Finding {
-        severity: Severity::Info,
-        what: "this node is the only one of its cluster, although it has seeds".to_owned(),
-        why: "only a node with an empty data directory looks for them".to_owned(),
-        next_step: format!(
-            "to join the cluster of {}, stop this node and start it with an empty data directory, then \
-             run `squorum node add` there; to have more members here, start them with this node as a \
-             seed and run `squorum node add` here",
-            input.other_seeds.join(", ")
-        ),
-    })
 }
 
 fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
@@ -151,6 +146,11 @@ fn waiting(input: &StatusInput<'_>, candidate: &Applicant) -> Finding {
         .or_else(|| members.find(|member| !member.is_alive));
     let level = input.feature_levels.meta;
     let next_step = match lost.map(|lost| lost.node) {
+        _ if !has_majority(input) => {
+            "bring back the unreachable members with their data directories \
+                                      first: a new node cannot restore the majority"
+                .to_owned()
+        }
         _ if candidate.feature_level < level => format!(
             "start it with the version of the others: the cluster needs feature level {level}, it \
              has {}",
@@ -181,18 +181,28 @@ fn refused_nodes(input: &StatusInput<'_>) -> impl Iterator<Item = Finding> {
     let refused: BTreeMap<_, _> = refused
         .map(|refused| ((refused.node, &refused.address), refused))
         .collect();
-    refused.into_values().map(refused_node)
+    let has_majority = has_majority(input);
+    refused
+        .into_values()
+        .map(move |refused| refused_node(refused, has_majority))
 }
 
-fn refused_node(refused: &Refused) -> Finding {
+fn refused_node(refused: &Refused, has_majority: bool) -> Finding {
     let (node, address) = (refused.node, &refused.address);
     Finding {
         severity: Severity::Info,
         what: format!("the node at {address} says that it is node {node} and is refused"),
         why: refused.reason.clone(),
-        next_step: format!(
-            "end the node at {address}; with an empty data directory it can join as a new one"
-        ),
+        next_step: if has_majority {
+            format!(
+                "end the node at {address}; with an empty data directory it can join as a new one"
+            )
+        } else {
+            format!(
+                "stop the node at {address} and keep its data directory; start node {node} with its \
+                 most recent data"
+            )
+        },
     }
 }
 
@@ -312,22 +322,28 @@ fn wrong_clock(member: &ObservedMember, off_ms: i64) -> Finding {
 }
 
 /// The node goes on until something is written to its state, which ends it.
-fn unwritten_state(member: &ObservedMember) -> Option<Finding> {
+fn unwritten_state(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
     let report = member.report.as_ref().filter(|_| member.is_alive)?;
     let failure = report.state_failure.as_ref()?;
     Some(Finding {
         severity: Severity::Warning,
         what: format!("node {} cannot write its state to its disk", member.node),
         why: failure.clone(),
-        next_step: format!(
-            "repair the disk and restart the node; if what it has stored is lost, start it with an \
-             empty data directory and run `squorum node replace {}`",
-            member.node
-        ),
+        next_step: if has_majority_without(input, member.node) {
+            format!(
+                "repair the disk and restart the node; if what it has stored is lost, start it with an \
+                 empty data directory and run `squorum node replace {}`",
+                member.node
+            )
+        } else {
+            "repair the disk and restart the node; keep its data directory, because the cluster has no \
+             majority without it"
+                .to_owned()
+        },
     })
 }
 
-fn full_disk(member: &ObservedMember) -> Option<Finding> {
+fn full_disk(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
     let disk = member.report.as_ref()?.disk?;
     let severity = fullness(disk).filter(|_| member.is_alive)?;
     Some(Finding {
@@ -338,7 +354,10 @@ fn full_disk(member: &ObservedMember) -> Option<Finding> {
             disk.free_bytes >> 20,
             disk.total_bytes >> 20
         ),
-        next_step: "free space, enlarge the disk, or receive and delete messages".to_owned(),
+        next_step: match has_majority(input) {
+            true => "free space, enlarge the disk, or receive and delete messages".to_owned(),
+            false => "free space outside the data directory, or enlarge the disk".to_owned(),
+        },
     })
 }
 

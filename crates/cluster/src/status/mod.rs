@@ -6,10 +6,12 @@ mod build;
 mod findings;
 #[cfg(test)]
 mod tests;
+mod topology;
 mod upgrade;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
 pub use self::upgrade::FeatureLevels;
 

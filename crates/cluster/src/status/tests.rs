@@ -12,7 +12,8 @@ use crate::report::NodeReport;
 use crate::testing::roster_of;
 use crate::view::ClockOffset;
 use crate::{
-    Applicant, ClusterRecord, DigestAt, DiskSpace, GroupReport, ObservedMember, Refused, Stage,
+    Applicant, ClusterRecord, DigestAt, DiskSpace, GroupReport, ObservedMember, Refused, Seed,
+    SeedState, Stage,
 };
 
 const GIB: u64 = 1 << 30;
@@ -23,7 +24,7 @@ struct Scene {
     roster: Roster,
     waiting: Vec<Applicant>,
     members: Vec<ObservedMember>,
-    other_seeds: Vec<String>,
+    other_seeds: Vec<Seed>,
     meta_level: u32,
 }
 
@@ -55,7 +56,12 @@ impl Scene {
             roster,
             waiting: Vec::new(),
             members: members.to_vec(),
-            other_seeds: ["b:1", "c:1"].map(str::to_owned).into(),
+            other_seeds: ["b:1", "c:1"]
+                .map(|address| Seed {
+                    address: address.to_owned(),
+                    state: SeedState::Unknown,
+                })
+                .into(),
             meta_level: 2,
         }
     }
@@ -76,7 +82,11 @@ impl Scene {
     }
 
     fn status(&self) -> ClusterStatus {
-        cluster_status(&StatusInput {
+        self.evaluate(cluster_status)
+    }
+
+    fn evaluate<T>(&self, function: fn(&StatusInput<'_>) -> T) -> T {
+        function(&StatusInput {
             record: &self.record,
             roster: &self.roster,
             waiting: &self.waiting,
@@ -491,15 +501,75 @@ fn a_node_that_is_alone_although_it_has_seeds() {
             group.leader = Some(NodeId(1));
         }
     });
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(Verdict::Degraded);
     assert!(
         finding.what.contains("the only one of its cluster"),
         "{finding:?}"
     );
+    assert!(finding.next_step.contains("b:1, c:1"), "{finding:?}");
+    scene.other_seeds[1].state = SeedState::OtherCluster(ClusterId([2; 16]));
+    let finding = scene.finding(Verdict::Degraded);
+    assert_eq!(finding.severity, Severity::Critical);
     assert!(
-        finding.next_step.contains("the cluster of b:1, c:1"),
+        finding.why.starts_with("c:1 is in cluster 0202"),
         "{finding:?}"
     );
-    scene.other_seeds.clear();
+    scene.other_seeds.truncate(1);
+    scene.other_seeds[0].state = SeedState::ThisNode;
     assert_eq!(scene.status().verdict, Verdict::Well);
+}
+
+#[test]
+fn two_members_are_a_warning_that_does_not_delay_an_upgrade() {
+    let mut scene = Scene::new();
+    scene.roster.members.pop();
+    scene.members.pop();
+    let finding = scene.finding(Verdict::Degraded);
+    assert_eq!(
+        finding.what,
+        "a cluster of two members tolerates no failure"
+    );
+    assert!(scene.evaluate(is_stable));
+}
+
+#[test]
+fn without_a_majority_no_advice_needs_one_or_discards_data() {
+    let mut scene = Scene::new();
+    scene.meta_level = 1;
+    scene.waiting = vec![Applicant {
+        node: NodeId(9),
+        address: "node2:9326".to_owned(),
+        replaces: None,
+        feature_level: 2,
+    }];
+    scene.change(1, |report| {
+        report.state_failure = Some("it is broken".to_owned());
+        report.disk = Some(DiskSpace {
+            free_bytes: 0,
+            total_bytes: GIB,
+        });
+        report.refused = vec![Refused {
+            node: NodeId(3),
+            address: "copy:9326".to_owned(),
+            reason: "it is a copy".to_owned(),
+        }];
+    });
+    scene.silence(2);
+    scene.silence(3);
+    let findings = scene.status().findings;
+    assert_eq!(findings.len(), 8, "{findings:?}");
+    for Finding { next_step, .. } in findings {
+        for advice in ["squorum node", "squorum upgrade", "empty", "delete"] {
+            assert!(!next_step.contains(advice), "{next_step}");
+        }
+    }
+}
+
+#[test]
+fn a_member_that_was_never_heard_has_its_stored_name() {
+    let mut scene = Scene::new();
+    scene.silence(3);
+    scene.member(3).report = None;
+    scene.roster.members[2].name = "node3".to_owned();
+    assert_eq!(scene.status().nodes[2].name.as_deref(), Some("node3"));
 }

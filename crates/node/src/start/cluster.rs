@@ -1,8 +1,9 @@
 use std::sync::Arc;
 
+use futures::future::join;
 use squorum_cluster::{
     ClusterRecord, ClusterView, Founding, Gossip, MembersClock, NotesKeeper, RosterKeeper,
-    RosterSender,
+    RosterSender, SeedWatch,
 };
 use squorum_store::Store;
 use tokio::sync::watch;
@@ -16,6 +17,7 @@ pub(super) struct Joined {
     pub(super) view: ClusterView,
     pub(super) clocks: MembersClock,
     pub(super) roster: RosterSender,
+    pub(super) seeds: SeedWatch,
 }
 
 impl<S: Store> Starting<S> {
@@ -62,12 +64,21 @@ impl<S: Store> Starting<S> {
         };
         self.tasks.spawn(notes.run(self.shutdown.clone()));
         let others = record.nodes().filter(|node| *node != view.node());
-        self.starts.settle(&others.collect(), &progress).await;
+        let seeds = self.seeds.without(&self.options.advertise);
+        let seeds = SeedWatch::new(self.peers.clone(), record.cluster_id, roster.watch(), seeds);
+        // The first poll precedes readiness, so that a node in the wrong cluster is never ready.
+        join(
+            self.starts.settle(&others.collect(), &progress),
+            seeds.poll(),
+        )
+        .await;
+        self.tasks.spawn(seeds.clone().run(self.shutdown.clone()));
         Ok(Joined {
             record,
             view,
             clocks,
             roster,
+            seeds,
         })
     }
 }

@@ -140,7 +140,7 @@ impl<S: Store> Starting<S> {
     ) -> Node<S> {
         let options = self.options;
         let members = Members {
-            other_seeds: self.seeds.without(&options.advertise),
+            seeds: joined.seeds,
             record: joined.record,
             roster: joined.roster.watch(),
             introducer: self.introducer,

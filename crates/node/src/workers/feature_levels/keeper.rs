@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use squorum_cluster::{Members, ObservedMember, Verdict, all_have_stored, stopped, straggler};
+use squorum_cluster::{Members, ObservedMember, all_have_stored, stopped, straggler};
 use squorum_consensus::ApplyOn;
 use squorum_meta::{Command, FeatureLevel};
 use squorum_store::Store;
@@ -77,7 +77,7 @@ impl<S: Store> LevelKeeper<S> {
     async fn raise_meta(&self, members: &[ObservedMember], calm_since: &mut Option<Instant>) {
         let is_well = || {
             let levels = feature_levels(self.known, &self.meta, &self.shards);
-            self.members.status(levels).verdict == Verdict::Well
+            self.members.is_stable(levels)
         };
         if straggler(members, self.known).is_some() || !is_well() {
             *calm_since = None;

@@ -1,0 +1,160 @@
+//! Detects seeds that belong to another cluster.
+//!
+//! Only a node with an empty data directory joins the cluster of its seeds. A node that was first started
+//! without seeds remains a cluster of its own, although clients expect all seeds to serve the same queues.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use parking_lot::Mutex;
+use squorum_meta::ClusterId;
+use squorum_peer::Peers;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use crate::founding::introduction_of;
+use crate::{Introduction, RosterWatch, Stage, stopped};
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// How long a seed that stops responding is still assumed to be in the other cluster.
+const FOREIGN_MEMORY: Duration = Duration::from_secs(30);
+
+/// What is behind the address of a seed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SeedState {
+    /// This node, under another name than it advertises.
+    ThisNode,
+    /// Another node of this cluster.
+    Member,
+    OtherCluster(ClusterId),
+    /// It does not respond, or is in no cluster yet.
+    Unknown,
+}
+
+/// A seed other than this node's advertised address.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Seed {
+    pub address: String,
+    pub state: SeedState,
+}
+
+/// Polls the seeds that are not addresses of members. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct SeedWatch {
+    peers: Peers,
+    cluster: ClusterId,
+    roster: RosterWatch,
+    /// The last response of each seed and its time.
+    responses: Arc<Mutex<BTreeMap<String, (SeedState, Instant)>>>,
+    addresses: Arc<[String]>,
+}
+
+impl SeedWatch {
+    pub fn new(
+        peers: Peers,
+        cluster: ClusterId,
+        roster: RosterWatch,
+        other_seeds: Vec<String>,
+    ) -> SeedWatch {
+        SeedWatch {
+            peers,
+            cluster,
+            roster,
+            responses: Arc::default(),
+            addresses: other_seeds.into(),
+        }
+    }
+
+    /// Polls until `shutdown`.
+    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        while !self.addresses.is_empty() {
+            let round = async {
+                sleep(INTERVAL).await;
+                self.poll().await;
+            };
+            tokio::select! {
+                biased;
+                () = stopped(&mut shutdown) => return,
+                () = round => {}
+            }
+        }
+    }
+
+    /// Asks each seed once which cluster it is in.
+    pub async fn poll(&self) {
+        let seeds = self.addresses.iter();
+        let seeds = seeds.filter(|address| !self.is_member(address));
+        join_all(seeds.map(|address| self.ask(address))).await;
+    }
+
+    pub fn seeds(&self) -> Vec<Seed> {
+        let seed = |address: &String| Seed {
+            address: address.clone(),
+            state: self.state(address),
+        };
+        self.addresses.iter().map(seed).collect()
+    }
+
+    /// Why the node must not be reported as ready: a seed is in another cluster, and none is in this one.
+    /// One outdated entry among valid seeds does not take a working cluster out of service.
+    pub fn conflict(&self) -> Option<String> {
+        let seeds = self.seeds();
+        if seeds.iter().any(|seed| seed.state == SeedState::Member) {
+            return None;
+        }
+        seeds.iter().find_map(|Seed { address, state }| match state {
+            SeedState::OtherCluster(other) => Some(format!(
+                "seed {address} belongs to another cluster, {other}; `squorum status` shows what to do"
+            )),
+            _ => None,
+        })
+    }
+
+    fn state(&self, address: &str) -> SeedState {
+        if self.is_member(address) {
+            return SeedState::Member;
+        }
+        match self.responses.lock().get(address) {
+            Some((SeedState::OtherCluster(_), at)) if at.elapsed() > FOREIGN_MEMORY => {
+                SeedState::Unknown
+            }
+            Some((state, _)) => *state,
+            None => SeedState::Unknown,
+        }
+    }
+
+    fn is_member(&self, address: &str) -> bool {
+        let roster = self.roster.get();
+        let mut members = roster.members.iter();
+        members.any(|member| self.peers.address(member.node).as_deref() == Some(address))
+    }
+
+    async fn ask(&self, address: &str) {
+        let Ok(introduction) = introduction_of(&self.peers, address).await else {
+            return;
+        };
+        let state = self.classify(&introduction);
+        let response = (state, Instant::now());
+        let former = self.responses.lock().insert(address.to_owned(), response);
+        if let SeedState::OtherCluster(other) = state
+            && former.is_none_or(|(former, _)| former != state)
+        {
+            let own = self.cluster;
+            tracing::warn!(seed = address, %other, %own, "a seed belongs to another cluster");
+        }
+    }
+
+    fn classify(&self, seed: &Introduction) -> SeedState {
+        let record = seed.record.as_ref();
+        match record.filter(|record| record.stage >= Stage::Founded) {
+            None => SeedState::Unknown,
+            Some(record) if record.cluster_id != self.cluster => {
+                SeedState::OtherCluster(record.cluster_id)
+            }
+            Some(_) if seed.node == self.peers.node() => SeedState::ThisNode,
+            Some(_) => SeedState::Member,
+        }
+    }
+}
