@@ -1,16 +1,26 @@
 """The rules and the dashboard of examples/monitoring, against what a node really tells."""
 
+import contextlib
 import json
 import os
 import re
 import shutil
 import subprocess
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
+from squorum_tests.nodes.cluster import peers_on_loopback
+from squorum_tests.nodes.node import binary, free_port
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT as ROOT_KEY
+from squorum_tests.sqs.queue import Queue
 
 EXAMPLE = ROOT / "examples/monitoring"
 INSTALLED = Path.home() / ".cache/squorum/promtool"
@@ -18,14 +28,20 @@ QUEUES = 200
 SCRAPE_SECONDS = 15
 MINUTES = 10
 SERIES = re.compile(r"^(?P<series>(?P<name>\w+)(\{.*\})?) (?P<value>[-+0-9.e]+)$")
-METRIC = re.compile(r"\bsquorum_\w+")
+METRIC = re.compile(r"\b(?:squorum|process)_\w+")
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def installed(program: str) -> str:
+    directory = Path(os.environ.get("SQUORUM_PROMTOOL_DIR", INSTALLED))
+    found = shutil.which(program, path=f"{directory}:{os.environ['PATH']}")
+    assert found, f"{program} is missing: scripts/install-promtool"
+    return found
 
 
 @pytest.fixture
 def promtool():
-    directory = Path(os.environ.get("SQUORUM_PROMTOOL_DIR", INSTALLED))
-    found = shutil.which("promtool", path=f"{directory}:{os.environ['PATH']}")
-    assert found, "promtool is missing: scripts/install-promtool"
+    found = installed("promtool")
 
     def run(*arguments: str) -> None:
         ran = subprocess.run([found, *arguments], capture_output=True, text=True, timeout=60)
@@ -97,7 +113,99 @@ def test_an_alert_names_the_one_queue_in_trouble(own_node, promtool, tmp_path):
     promtool("test", "rules", str(tests))
 
 
-def test_the_example_is_well_formed_and_names_metrics_that_exist(own_node, promtool):
+def test_every_alert_has_a_passing_unit_test(promtool):
+    promtool("test", "rules", str(EXAMPLE / "alerts_test.yml"))
+    alerts = re.findall(r"alert: (\w+)", (EXAMPLE / "alerts.yml").read_text())
+    tested = re.findall(r'alertname="(\w+)"', (EXAMPLE / "alerts_test.yml").read_text())
+    assert set(alerts) == set(tested)
+
+
+def certify(node, directory: Path, days: int) -> None:
+    """Gives the node a certificate for clients."""
+    certificate, key = directory / "node.pem", directory / "node-key.pem"
+    command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=node"]
+    command += ["-days", str(days), "-out", certificate, "-keyout", key]
+    subprocess.run(command, check=True, capture_output=True)
+    node.environment |= {"SQUORUM_TLS_CERTIFICATE": str(certificate), "SQUORUM_TLS_KEY": str(key)}
+
+
+@contextlib.contextmanager
+def prometheus(nodes, directory: Path) -> Iterator[Callable[[str], list[dict]]]:
+    """Runs Prometheus with the shipped rules. Yields a function from a query to its label sets."""
+    job = {
+        "job_name": "squorum",
+        "basic_auth": {"username": ROOT_KEY.id, "password": ROOT_KEY.secret},
+        "static_configs": [{"targets": [f"{n.place.host}:{n.admin_port}" for n in nodes]}],
+    }
+    settings = {
+        "global": {"scrape_interval": "2s", "evaluation_interval": "2s"},
+        "scrape_configs": [job],
+        "rule_files": [str(EXAMPLE / "alerts.yml")],
+    }
+    (directory / "prometheus.yml").write_text(json.dumps(settings))
+    address = f"127.0.0.1:{free_port()}"
+
+    def query(expression: str) -> list[dict]:
+        url = f"http://{address}/api/v1/query?{urllib.parse.urlencode({'query': expression})}"
+        try:
+            with DIRECT.open(url, timeout=30) as response:
+                return [series["metric"] for series in json.load(response)["data"]["result"]]
+        except urllib.error.URLError:
+            return []
+
+    command = [installed("prometheus"), f"--web.listen-address={address}"]
+    command += ["--config.file=prometheus.yml", "--storage.tsdb.path=series"]
+    with subprocess.Popen(command, cwd=directory, stderr=subprocess.DEVNULL) as server:
+        try:
+            yield query
+        finally:
+            server.kill()
+
+
+@pytest.mark.long("waits for alerts that fire after a minute")
+@pytest.mark.timeout(600)
+def test_alerts_fire_in_a_real_prometheus(make_cluster, tmp_path):
+    cluster = make_cluster()
+    for node in cluster.nodes:
+        node.found_closed()
+    certify(cluster.nodes[0], tmp_path, days=2)
+    cluster.start()
+    sqs = client.of_service("sqs", cluster.endpoints[1], ROOT_KEY, attempts=5)
+    with prometheus(cluster.nodes, tmp_path) as query:
+
+        def wait_until_firing(alert: str, count: int = 1) -> None:
+            deadline = time.monotonic() + 180
+            while len(query(f'ALERTS{{alertname="{alert}", alertstate="firing"}}')) != count:
+                assert time.monotonic() < deadline, query("ALERTS")
+                time.sleep(1)
+
+        wait_until_firing("SquorumCertificateExpires")
+        dead = Queue(sqs, sqs.create_queue(QueueName="dead")["QueueUrl"])
+        policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
+        for number in range(6):
+            created = sqs.create_queue(QueueName=f"q{number}", Attributes={"RedrivePolicy": policy})
+            queue = Queue(sqs, created["QueueUrl"])
+            queue.send()
+            queue.receive_one(VisibilityTimeout=0)
+            assert queue.receive(wait=1) == []
+        wait_until_firing("SquorumDeadLetters", count=6)
+
+        cluster.kill(1, 2)
+        wait_until_firing("SquorumClusterDown")
+        cluster.start_node(1)
+        wait_until_firing("SquorumClusterDown", count=0)
+        cluster.kill(0, 1, 2)
+        wait_until_firing("SquorumClusterDown")
+
+
+def test_the_example_is_well_formed_and_names_metrics_that_exist(make_node, promtool, tmp_path):
+    own_node = make_node(arguments=peers_on_loopback(1)[0])
+    command = [binary("squorum", "SQUORUM_BINARY"), "certificates", "--out", tmp_path / "tls"]
+    subprocess.run([*command, "--name", "node", "--host", "127.0.0.1"], check=True)
+    own_node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = str(tmp_path / "tls/node")
+    if "SQUORUM_TLS_KEY" not in own_node.environment:
+        certify(own_node, tmp_path, days=90)
+    own_node.start()
     promtool("check", "config", str(EXAMPLE / "prometheus.yml"))
     sqs = client.sqs(own_node.endpoint)
     url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
@@ -108,4 +216,4 @@ def test_the_example_is_well_formed_and_names_metrics_that_exist(own_node, promt
     for file in ("alerts.yml", "dashboard.json"):
         named = set(METRIC.findall((EXAMPLE / file).read_text()))
         assert named
-        assert named <= told, file
+        assert named - told == set(), file

@@ -1,0 +1,225 @@
+# Unit tests of alerts.yml: promtool test rules alerts_test.yml
+# Series have one sample a minute. Each check lists every alert that fires at that time.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: all nodes are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="squorum", instance="a"}', values: '1x4 0x10'}
+      - {series: 'up{job="squorum", instance="b"}', values: '1x2 0x12'}
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x4 stale'}
+    promql_expr_test:
+      - expr: &firing count by (alertname, instance, queue, topic) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="SquorumScrapeFails", instance="b"}', value: 1}
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="SquorumClusterDown"}', value: 1}
+
+  - name: no target is discovered
+    interval: 1m
+    input_series: []
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SquorumClusterDown"}', value: 1}
+
+  - name: a node without a majority
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '0x9'}
+      - {series: 'squorum_members{job="squorum", instance="a"}', values: '3x9'}
+      - {series: 'squorum_members_alive{job="squorum", instance="a"}', values: '1x9'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SquorumNodeDown", instance="a"}', value: 1}
+          - {labels: '{alertname="SquorumNotServing", instance="a"}', value: 1}
+
+  - name: counters that first appear above zero
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'process_start_time_seconds{job="squorum", instance="a"}', values: '-9000x60'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="new"}', values: '_x20 1x40'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="rising"}', values: '0x19 1x40'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="quiet"}', values: '_x20 0x40'}
+      - {series: 'squorum_topic_dead_letters_total{job="squorum", instance="a", topic="t"}', values: '_x20 1x40'}
+      - {series: 'squorum_topic_notifications_dropped_total{job="squorum", instance="a", topic="t"}', values: '_x20 1x40'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="SquorumDeadLetters", queue="new"}', value: 1}
+          - {labels: '{alertname="SquorumDeadLetters", queue="rising"}', value: 1}
+          - {labels: '{alertname="SquorumTopicDeadLetters", topic="t"}', value: 1}
+          - {labels: '{alertname="SquorumTopicDrops", topic="t"}', value: 1}
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: []
+
+  - name: a counter has its old value again after a restart between two scrapes
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'process_start_time_seconds{job="squorum", instance="a"}', values: '-9000x19 1190x40'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="jobs"}', values: '1x60'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="SquorumDeadLetters", queue="jobs"}', value: 1}
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: []
+
+  - name: old counts are not new when Prometheus starts or misses scrapes
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x19 stale _x20 1x20'}
+      - {series: 'process_start_time_seconds{job="squorum", instance="a"}', values: '-9000x19 stale _x20 -9000x20'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="jobs"}', values: '7x19 stale _x20 7x20'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 43m
+        exp_samples: []
+
+  - name: a version that does not export its start time
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="jobs"}', values: '1x60'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="SquorumDeadLetters", queue="jobs"}', value: 1}
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+
+  - name: certificates
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_tls_certificate_expires_at_seconds{job="squorum", instance="a"}', values: '7776000x4 864000x4 7776000x20'}
+      - {series: 'squorum_cluster_tls_certificate_expires_at_seconds{job="squorum", instance="a"}', values: '7776000x9 0x4 7776000x20'}
+      - {series: 'squorum_cluster_tls_certificate_failed_reads_total{job="squorum", instance="a"}', values: '0x19 1x10'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="SquorumCertificateExpiresSoon", instance="a"}', value: 1}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="SquorumCertificateExpiresSoon", instance="a"}', value: 1}
+          - {labels: '{alertname="SquorumCertificateExpires", instance="a"}', value: 1}
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="SquorumCertificateReloadFails", instance="a"}', value: 1}
+
+  - name: both certificates expire
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_tls_certificate_expires_at_seconds{job="squorum", instance="a"}', values: '864000x9'}
+      - {series: 'squorum_cluster_tls_certificate_expires_at_seconds{job="squorum", instance="a"}', values: '864000x9'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="SquorumCertificateExpiresSoon", instance="a"}', value: 1}
+
+  - name: encryption
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_kms_failing{job="squorum", instance="a"}', values: '0x4 1x20 0x9'}
+      - {series: 'squorum_encryption_pending{job="squorum", instance="a"}', values: '0x4 1x20 0x9'}
+      - {series: 'squorum_unreadable_messages{job="squorum", instance="a", queue="jobs"}', values: '0x4 2x20 0x9'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="SquorumKmsFailing", instance="a"}', value: 1}
+          - {labels: '{alertname="SquorumEncryptionPending", instance="a"}', value: 1}
+          - {labels: '{alertname="SquorumUnreadableMessages", queue="jobs"}', value: 1}
+      - expr: *firing
+        eval_time: 27m
+        exp_samples: []
+
+  - name: disks
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_disk_standby{job="squorum", instance="a"}', values: '0x4 1x9'}
+      - {series: 'squorum_disk_size_bytes{job="squorum", instance="a"}', values: '1000x20'}
+      - {series: 'squorum_disk_room_bytes{job="squorum", instance="a"}', values: '500x4 50x9'}
+      - {series: 'squorum_group_leader_changes_total{job="squorum", instance="a"}', values: '0x4 40x9'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="SquorumDiskStandby", instance="a"}', value: 1}
+          - {labels: '{alertname="SquorumDiskFills", instance="a"}', value: 1}
+          - {labels: '{alertname="SquorumLeadersChange", instance="a"}', value: 1}
+
+  - name: members and connections
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_members{job="squorum", instance="a"}', values: '3x4 2x20'}
+      - {series: 'squorum_connections{job="squorum", instance="a"}', values: '10x4 546x20'}
+      - {series: 'squorum_connections_max{job="squorum", instance="a"}', values: '546x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="SquorumTwoMembers"}', value: 1}
+          - {labels: '{alertname="SquorumConnectionsAtLimit", instance="a"}', value: 1}
+
+  - name: a queue without consumers
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_queue_oldest_message_age_seconds{job="squorum", instance="a", queue="jobs"}', values: '0+60x20'}
+      - {series: 'squorum_queue_messages{job="squorum", instance="a", queue="jobs", state="visible"}', values: '1x20'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="SquorumQueueWaits", queue="jobs"}', value: 1}
