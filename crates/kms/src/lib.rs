@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 use squorum_aws_client::Transport;
 use squorum_http::client::Address;
 use squorum_sealing::Key;
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 pub use self::cache::KeyCache;
@@ -26,6 +27,8 @@ pub use self::error::{KmsError, KmsRefusal};
 
 /// The deadline of one call, including its retries. It is shorter than the time clients wait for a send.
 const TIMEOUT: Duration = Duration::from_secs(3);
+/// Each call takes a file descriptor, and storage must not run out of them.
+const CONCURRENT_CALLS_MAX: usize = 32;
 /// The encryption context binds a wrapped key to its cluster and appears in the KMS's audit log. The name
 /// is part of the persisted format.
 const CLUSTER_CONTEXT: &str = "squorum:cluster";
@@ -49,6 +52,7 @@ pub struct GeneratedKey {
 #[derive(Debug)]
 pub struct Kms {
     connection: Connection,
+    calls: Semaphore,
     outage: Mutex<Option<String>>,
 }
 
@@ -57,6 +61,7 @@ impl Kms {
     pub fn new(address: &Address, key_id: &str, transport: Transport) -> Kms {
         Kms {
             connection: Connection::new(address, key_id, transport),
+            calls: Semaphore::new(CONCURRENT_CALLS_MAX),
             outage: Mutex::default(),
         }
     }
@@ -113,6 +118,7 @@ impl Kms {
         F: Future<Output = Result<T, Failure>>,
     {
         let attempts = async {
+            let _permit = self.calls.acquire().await;
             match request(self.connection.client().await).await {
                 Err(failure) if failure.suspects_credentials && self.connection.reset() => {
                     request(self.connection.client().await).await

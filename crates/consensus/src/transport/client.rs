@@ -243,7 +243,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         };
         let response = self.ask(PRE_VOTE_TIMEOUT, rpc).await?;
         let response = messages::to_vote_response(response).map_err(|status| malformed(&status))?;
-        if response.vote_granted && pre_vote.is_vetoed(deadline).await {
+        if response.vote_granted && pre_vote.wait_for_veto(deadline).await {
             return Err(NetworkError::from_string("another election is in progress").into());
         }
         Ok(response)

@@ -55,7 +55,7 @@ impl PreVote<'_> {
     }
 
     /// Waits for the other requests, at most until `deadline`. Returns whether any peer sent a veto.
-    pub(super) async fn is_vetoed(self, deadline: Instant) -> bool {
+    pub(super) async fn wait_for_veto(self, deadline: Instant) -> bool {
         let mut round = self.round.subscribe();
         drop(self);
         let is_complete = |round: &Round| round.awaited.is_empty() || round.is_vetoed;
@@ -85,7 +85,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_late_veto_cancels_a_grant_of_the_same_round_only() {
         let vetoes = Vetoes::default();
-        let grant = || vetoes.request(VOTER).is_vetoed(Instant::now() + WAIT);
+        let grant = || vetoes.request(VOTER).wait_for_veto(Instant::now() + WAIT);
         vetoes.begin_round([VOTER, CANDIDATE].into());
         let veto = async {
             tokio::time::sleep(WAIT / 2).await;
@@ -101,7 +101,7 @@ mod tests {
         for (awaited, waited) in [(VOTER, Duration::ZERO), (CANDIDATE, WAIT)] {
             let (vetoes, began) = (Vetoes::default(), Instant::now());
             vetoes.begin_round([awaited].into());
-            assert!(!vetoes.request(VOTER).is_vetoed(began + WAIT).await);
+            assert!(!vetoes.request(VOTER).wait_for_veto(began + WAIT).await);
             assert_eq!(began.elapsed(), waited);
         }
     }
