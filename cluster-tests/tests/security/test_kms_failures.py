@@ -132,9 +132,8 @@ def test_a_new_cluster_is_not_ready_until_it_can_encrypt(kms, make_node):
     nodes = [make_node(arguments=peers) for peers in peers_on_loopback(3)]
     for node in nodes:
         node.found_closed()
-    # A founder without keys must not create the cluster in plaintext either.
+    # Founders without keys must not create the cluster in plaintext, even if one of them leads.
     kms.configure(nodes[0])
-    kms.configure(nodes[1])
     kms.faults["*"] = "AccessDeniedException"
     Cluster(nodes).spawn()
     wait_for(lambda: "AccessDeniedException for master" in readiness(nodes[0]))

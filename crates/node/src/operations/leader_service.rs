@@ -1,6 +1,6 @@
 //! Answers other nodes' gateways.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use prost::Message;
@@ -20,9 +20,9 @@ use tonic::{Request, Response, Status};
 use super::peek::NO_ROOM;
 use super::refusals;
 use super::{Gateway, Started};
-use crate::proposals::SubmitError;
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
+use crate::proposals::{MetaHandle, SubmitError};
 use crate::traffic;
 
 /// Time limit of calls for which the caller sets none.
@@ -31,7 +31,12 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// The service of the peers' port; see `gateway.proto`.
 pub(crate) struct LeaderService<S> {
     pub(crate) started: Started<S>,
+    pub(crate) starting_meta: StartingMeta<S>,
 }
+
+/// Meta's handle while the node is starting. Meta's leader must accept the command that creates the
+/// cluster from another founder, because it may be unable to make that command itself.
+pub(crate) type StartingMeta<S> = Arc<OnceLock<Weak<MetaHandle<S>>>>;
 
 impl<S: Store> LeaderService<S> {
     fn gateway(&self) -> Result<Arc<Gateway<S>>, Status> {
@@ -101,7 +106,11 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     ) -> Result<Response<ProposeMetaResponse>, Status> {
         let command = meta::Command::decode(request.into_inner().command);
         let command = command.map_err(|_| malformed("command"))?;
-        let result = match self.gateway()?.meta.propose_here(command).await {
+        let proposed = match self.starting_meta.get().and_then(Weak::upgrade) {
+            Some(meta) => meta.propose_here(command).await,
+            None => self.gateway()?.meta.propose_here(command).await,
+        };
+        let result = match proposed {
             Ok(applied) => propose_meta_response::Result::LogIndex(applied.index),
             Err(SubmitError::OutcomeUnknown) => {
                 propose_meta_response::Result::OutcomeUnknown(proto::OutcomeUnknown {})

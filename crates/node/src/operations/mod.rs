@@ -37,7 +37,7 @@ pub(crate) use self::capacity::Capacity;
 pub use self::gateway::Gateway;
 pub use self::identities::{is_bootstrapped, speaks_only_tls};
 pub(crate) use self::identities::{read_error, service_error};
-pub(crate) use self::leader_service::LeaderService;
+pub(crate) use self::leader_service::{LeaderService, StartingMeta};
 pub use self::locate::PartitionPlace;
 pub use self::overview::{QueueMessages, QueueOverview, QueuesOverview};
 pub use self::sealing::KeyService;

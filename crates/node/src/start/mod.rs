@@ -28,7 +28,7 @@ use crate::error::NodeError;
 use crate::groups::GroupParts;
 use crate::node::{Inner, Node, NodeParts};
 use crate::operations::sealing::Sealer;
-use crate::operations::{Capacity, DiskRoom, Gateway, Started};
+use crate::operations::{Capacity, DiskRoom, Gateway, Started, StartingMeta};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, WorkDriver};
 use crate::workers::found_shards;
@@ -48,6 +48,8 @@ impl<S: Store> Node<S> {
         let joined = starting.join(progress.clone()).await?;
         let parts = starting.group_parts(&joined);
         let groups = starting.start_groups(&parts, &joined).await?;
+        let meta = Arc::new(groups.meta.clone());
+        starting.starting_meta.get_or_init(|| Arc::downgrade(&meta));
         let roster = joined.roster.watch();
         let founded = async {
             let record = &joined.record;
@@ -90,6 +92,7 @@ struct Starting<S> {
     peers: Peers,
     transport: Arc<RaftTransport>,
     started: Started<S>,
+    starting_meta: StartingMeta<S>,
     tasks: JoinSet<()>,
     stop: watch::Sender<bool>,
     shutdown: watch::Receiver<bool>,

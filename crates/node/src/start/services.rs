@@ -16,7 +16,7 @@ use super::Starting;
 use super::reports::Reports;
 use crate::error::NodeError;
 use crate::node::NodeParts;
-use crate::operations::{LeaderService, Started};
+use crate::operations::{LeaderService, Started, StartingMeta};
 use crate::options::NodeOptions;
 use crate::workers::DiskKeeper;
 
@@ -49,7 +49,7 @@ impl<S: Store> Starting<S> {
         }
         let starts = Starts::open(&parts.store, &parts.log, &peers, options.apply_on)?;
         let transport = RaftTransport::new(peers.clone(), options.snapshot_bytes_per_second);
-        let started = Started::default();
+        let (started, starting_meta) = (Started::default(), StartingMeta::default());
         let reporter = Reporter {
             node,
             name: options.name.clone(),
@@ -74,7 +74,7 @@ impl<S: Store> Starting<S> {
                 reporter.clone(),
                 starts.clone(),
             ))
-            .for_members(leader_service(started.clone()));
+            .for_members(leader_service(&started, &starting_meta));
         let served = squorum_peer::serve(peers.clone(), parts.incoming, services, ended(&shutdown));
         tasks.spawn(served);
         Ok(Starting {
@@ -91,6 +91,7 @@ impl<S: Store> Starting<S> {
             peers,
             transport,
             started,
+            starting_meta,
             tasks,
             stop,
             shutdown,
@@ -118,8 +119,15 @@ fn ended(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()> + Send + 
     async move { stopped(&mut shutdown).await }
 }
 
-fn leader_service<S: Store>(started: Started<S>) -> GatewayServer<LeaderService<S>> {
-    GatewayServer::new(LeaderService { started })
+fn leader_service<S: Store>(
+    started: &Started<S>,
+    starting_meta: &StartingMeta<S>,
+) -> GatewayServer<LeaderService<S>> {
+    let service = LeaderService {
+        started: started.clone(),
+        starting_meta: Arc::clone(starting_meta),
+    };
+    GatewayServer::new(service)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
 }

@@ -14,10 +14,17 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
     let founded = shards.iter().map(async |shard| {
         let mut reached = shard.feature_level.clone();
-        while *reached.borrow() < level {
-            raise(shard, level).await;
-            let reached = reached.wait_for(|reached| *reached >= level);
-            let _ = tokio::time::timeout(RETRY_PAUSE, reached).await;
+        let propose = async {
+            while *shard.feature_level.borrow() < level {
+                raise(shard, level).await;
+                tokio::time::sleep(RETRY_PAUSE).await;
+            }
+        };
+        // A leader that is still starting rejects this node's proposal, but makes its own.
+        tokio::select! {
+            biased;
+            _ = reached.wait_for(|reached| *reached >= level) => {}
+            () = propose => {}
         }
     });
     join_all(founded).await;
