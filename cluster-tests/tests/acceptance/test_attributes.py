@@ -232,8 +232,8 @@ def test_conflicts_over_several_calls(queue, fifo):
     made = queue(KmsMasterKeyId="alias/mine")
     two_kinds = "You can use one type of server-side encryption (SSE) at one time…"
     with refused("InvalidAttributeName", two_kinds):
-        made.set(SqsManagedSseEnabled="true")
-    made.set(KmsMasterKeyId="", SqsManagedSseEnabled="TRUE")
+        made.set(KmsMasterKeyId="alias/mine", SqsManagedSseEnabled="true")
+    made.set(SqsManagedSseEnabled="TRUE")
     assert made.attributes("SqsManagedSseEnabled", "KmsMasterKeyId") == {
         "SqsManagedSseEnabled": "true"
     }

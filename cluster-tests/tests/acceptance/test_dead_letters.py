@@ -54,14 +54,14 @@ def test_time_of_sending_is_kept(queue):
 
 
 @pytest.mark.fact("dead-letter.age")
-def test_age_of_fifo_dead_letters_counts_from_their_move(fifo):
+def test_fifo_dead_letters_show_their_original_time_of_sending(fifo):
     dead = fifo()
     source = fifo(RedrivePolicy=policy(dead), VisibilityTimeout=0, ContentBasedDeduplication="true")
     source.send("a", group="g")
     first = source.receive_one()["Attributes"]
     time.sleep(0.3)
     moved = until_moved(source, dead)["Attributes"]
-    assert int(moved["SentTimestamp"]) >= int(first["SentTimestamp"]) + 300
+    assert moved["SentTimestamp"] == first["SentTimestamp"]
     assert moved["ApproximateReceiveCount"] == "2"
 
 

@@ -71,6 +71,13 @@ def test_every_action_asks_who_calls(node, sns, topic, user):
         )
 
 
+def test_a_denial_spells_the_action_as_sns_does(node, topic, user):
+    nobody = client.of_service("sns", node.endpoint, user())
+    text = f"…perform: SNS:Publish on resource: {topic.arn} because no identity-based policy…"
+    with refused(DENIED, text, status=403):
+        nobody.publish(TopicArn=topic.arn, Message="m")
+
+
 @pytest.mark.sns("5.2-3 12.3")
 def test_a_queue_takes_what_its_policy_allows(node, topic, queue):
     topic.may_send_to(dead := queue())

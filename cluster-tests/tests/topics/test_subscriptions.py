@@ -212,6 +212,9 @@ def test_tokens(node, sns, topic):
     ):
         with refusal:
             sns.confirm_subscription(TopicArn=name, Token=token)
+    sns.unsubscribe(SubscriptionArn=arn)
+    with refused("NotFound", "Subscription does not exist", 404):
+        sns.confirm_subscription(TopicArn=topic.arn, Token=one)
 
 
 @pytest.mark.sns("6.4 7.1")

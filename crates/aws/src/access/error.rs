@@ -52,7 +52,7 @@ pub enum AccessError {
 )]
 pub struct Denial {
     pub principal: String,
-    /// In lower case.
+    /// As the service writes it: `sqs:sendmessage`, but `SNS:Publish`.
     pub action: String,
     pub resource: String,
     pub verdict: Verdict,

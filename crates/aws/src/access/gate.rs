@@ -337,7 +337,10 @@ fn request<'a>(
 fn denied(requester: &Requester, demand: Demand<'_>, verdict: Verdict) -> AccessError {
     AccessError::Denied(Box::new(Denial {
         principal: requester.principal().arn(),
-        action: demand.action.to_ascii_lowercase(),
+        action: match demand.action.strip_prefix("sns:") {
+            Some(name) => format!("SNS:{name}"),
+            None => demand.action.to_ascii_lowercase(),
+        },
         resource: demand.resource.to_owned(),
         verdict,
     }))

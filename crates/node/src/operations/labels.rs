@@ -3,7 +3,7 @@
 use squorum_proto::queue::id_change::Kind;
 use squorum_proto::queue::{self as proto, Addressee, IdChange};
 use squorum_topics::{SubscriptionId, notification};
-use squorum_types::{MessageEnvelope, MessageId};
+use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 
 #[derive(Debug, Default)]
 pub(super) struct Labels {
@@ -34,6 +34,16 @@ impl Labels {
             }
             (None, None) => Some(stored),
         }
+    }
+
+    /// Returns the time that consumers see as `SentTimestamp`. A FIFO dead letter is stored with the time
+    /// of its arrival, from which its retention counts, but shows the original time.
+    pub(super) fn sent_at(&self, stored: Timestamp) -> Timestamp {
+        let newest_first = self.id_changes.iter().rev();
+        let since_last_move =
+            newest_first.take_while(|change| !matches!(change.kind, Some(Kind::MessageId(_))));
+        let first = since_last_move.last();
+        first.map_or(stored, |change| Timestamp(change.sent_at_ms))
     }
 
     /// Turns a decrypted envelope into the message that consumers see. Returns `None` if the stored

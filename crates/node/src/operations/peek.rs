@@ -170,7 +170,7 @@ impl<S: Store> Gateway<S> {
         kms_deadline: Instant,
     ) -> Result<PeekedMessage, OpenError> {
         let fifo = queue.attributes.is_fifo();
-        let envelope = self.open(queue, &row.message, kms_deadline).await?;
+        let (envelope, sent_at) = self.open(queue, &row.message, kms_deadline).await?;
         Ok(PeekedMessage {
             id: envelope.id,
             position,
@@ -178,7 +178,7 @@ impl<S: Store> Gateway<S> {
             body_md5: envelope.body_md5,
             attributes: envelope.attributes,
             sender_id: envelope.sender_id,
-            sent_at: row.message.sent_at,
+            sent_at,
             receive_count: row.receive_count,
             first_received_at: row.first_received_at,
             visible_at: row.visible_at,

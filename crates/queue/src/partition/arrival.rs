@@ -56,7 +56,10 @@ impl Partition {
         } else {
             (step.settings.fifo).then_some(Kind::DeduplicatesById(Done {}))
         };
-        kind.map(|kind| IdChange { kind: Some(kind) })
+        kind.map(|kind| IdChange {
+            kind: Some(kind),
+            sent_at_ms: message.sent_at_ms,
+        })
     }
 
     /// Takes back a message that had left for a queue that is gone: unchanged, but at the end.

@@ -44,7 +44,13 @@ pub(super) async fn confirm(call: &Call<'_, impl Backend>, request: Request) -> 
         .and_then(|arn| SubscriptionArn::parse(str::from_utf8(arn).ok()?));
     let (arn, digest) = (arn.ok_or_else(unknown)?, digest_of(&token));
     let plan = || {
-        let (topic, mut subscription) = subscriptions::read(call, &arn)?.ok_or_else(unknown)?;
+        let Some((topic, mut subscription)) = subscriptions::read(call, &arn)? else {
+            // A record that is still there has expired, and its token with it.
+            let record = call
+                .service
+                .read(&records::subscription(&arn.to_string()))?;
+            return Err(record.map_or(SnsError::NotFound("Subscription"), |_| unknown()));
+        };
         if call.is_signed() {
             let wish = Wish {
                 account: Some(&call.caller.account),

@@ -1,5 +1,6 @@
-use crate::backend::Backend;
+use squorum_types::QueueAttributes;
 
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
@@ -17,7 +18,14 @@ pub(super) async fn handle<S: Backend>(
     // Without attributes, AWS reports the Query protocol's name of the first one as missing.
     let given = request.attributes.filter(|given| !given.is_empty());
     let attributes = given.ok_or_else(|| ApiError::missing("Attribute.Name"))?;
-    let changes = validation::changes_of_queue(&queue, &attributes)?;
+    let mut changes = validation::changes_of_queue(&queue, &attributes)?;
+    // Switching to SQS-managed encryption removes the queue's KMS settings.
+    if changes.sqs_managed_sse_enabled == Some(true) && queue.attributes.kms_master_key_id.is_some()
+    {
+        changes.kms_master_key_id.get_or_insert(None);
+        let reuse_period = &mut changes.kms_data_key_reuse_period_seconds;
+        reuse_period.get_or_insert(QueueAttributes::KMS_REUSE_SECONDS_DEFAULT);
+    }
     let redrive = changes.redrive_policy.as_ref().and_then(Option::as_ref);
     context.authorize_redrive(redrive).await?;
     let policy = changes.policy.as_ref().and_then(Option::as_deref);

@@ -100,17 +100,16 @@ impl<S: Store> Gateway<S> {
                 delivery_number,
             };
             match self.open(queue, &message, kms_deadline).await {
-                Ok(envelope) if fifo && waiting_groups.contains(&envelope.group_id) => {
+                Ok((envelope, _)) if fifo && waiting_groups.contains(&envelope.group_id) => {
                     opened.unreadable.push(reference);
                 }
-                Ok(envelope) => {
+                Ok((envelope, sent_at)) => {
                     let handle = ReceiptHandle {
                         partition,
                         seq,
                         delivery_number,
                     };
                     let handle = handle.encode(&self.cluster.receipt_handle_key);
-                    let sent_at = message.sent_at;
                     let message = received_message(handle, delivered, envelope, sent_at, fifo);
                     opened.readable.push(message);
                 }

@@ -5,7 +5,7 @@ use squorum_queue::StoredMessage;
 use squorum_sealing::AccountKey;
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{MessageEnvelope, MessageId};
+use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 use thiserror::Error;
 use tokio::time::Instant;
 
@@ -64,14 +64,14 @@ impl SealingKey {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Returns the message as it was sent, or as its topic delivers it. Waits for the KMS until
-    /// `kms_deadline` at most.
+    /// Returns the message as it was sent, or as its topic delivers it, and its time of sending. Waits
+    /// for the KMS until `kms_deadline` at most.
     pub(crate) async fn open(
         &self,
         queue: &QueueInfo,
         stored: &StoredMessage,
         kms_deadline: Instant,
-    ) -> Result<MessageEnvelope, OpenError> {
+    ) -> Result<(MessageEnvelope, Timestamp), OpenError> {
         let (mut envelope, labels) = decode(stored)?;
         let damaged = OpenError::Damaged(envelope.id);
         if is_kms_data_key(&envelope.key_id) {
@@ -87,9 +87,9 @@ impl<S: Store> Gateway<S> {
             let key = self.opening_key(&envelope.key_id).await?;
             envelope = unseal(envelope, &*key.ok_or(damaged.clone())?)?;
         }
-        labels
-            .apply(envelope, queue.attributes.is_fifo())
-            .ok_or(damaged)
+        let sent_at = labels.sent_at(stored.sent_at);
+        let envelope = labels.apply(envelope, queue.attributes.is_fifo());
+        Ok((envelope.ok_or(damaged)?, sent_at))
     }
 }
 
@@ -143,7 +143,6 @@ fn context(key: &str, id: MessageId) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use squorum_sealing::Key;
-    use squorum_types::Timestamp;
 
     use super::*;
 
