@@ -146,10 +146,10 @@ impl ClusterStatus {
             severity: Severity::Critical,
             what: "this node does not serve yet".to_owned(),
             why: reason.unwrap_or_else(|| "it is starting".to_owned()),
-            next_step: "start the seeds that are missing: a cluster is founded once all of them \
-                        answer and agree; into one that is founded, its members have to take this \
-                        node in"
-                .to_owned(),
+            next_step:
+                "resolve the cause above. A new cluster needs all of its seeds to run and agree, \
+                        and an existing cluster has to add this node"
+                    .to_owned(),
         };
         ClusterStatus {
             cluster_id: None,
