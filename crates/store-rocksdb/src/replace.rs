@@ -169,6 +169,7 @@ mod tests {
         let tables = build_parts(&database, key(8)..key(92), &mut rows, &scratch, 1).unwrap();
         assert_eq!(tables.files.len(), 16);
         tables.ingest(store.db()).unwrap();
+        drop(tables);
         assert_eq!(
             std::fs::read_dir(&scratch).unwrap().count(),
             0,

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use squorum_aws::ResponseClass;
 use squorum_node::{
-    AdmissionObservation, CommandCounts, GroupObservation, LogObservation, Members, MessageTotals,
-    NamedQueue, QueueCounters, QueueCounts, QueueKey, QueueMessages, QueuesByName, ReplicaLag,
-    SnapshotCounts,
+    AdmissionObservation, CommandCounts, EncryptionObservation, GroupObservation, LogObservation,
+    Members, MessageTotals, NamedQueue, QueueCounters, QueueCounts, QueueKey, QueueMessages,
+    QueuesByName, ReplicaLag, SnapshotCounts,
 };
 use squorum_types::measure::DurationHistogram;
 use squorum_types::{AccountId, NodeId, QueueName, Region};
@@ -62,7 +62,10 @@ fn observation() -> Observation {
             ..MessageTotals::default()
         },
         discards: Default::default(),
-        encryption: Default::default(),
+        encryption: EncryptionObservation {
+            unreadable: vec![("arn:aws:sqs:us-east-1:000000000000:jobs".into(), 1)],
+            ..Default::default()
+        },
         queues: queues(),
     }
 }

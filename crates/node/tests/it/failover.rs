@@ -81,12 +81,13 @@ fn a_receive_repeated_after_its_leaders_death_gives_the_same() {
             let body = format!("body-{victim}");
             survivor.send(&queue, "group", &body).await.unwrap();
         });
+        let attempt = format!("attempt-{victim}");
         let dying = Client(cluster.node(victim));
-        let first = block_on(dying.receive(&queue, 5, "attempt")).unwrap();
+        let first = block_on(dying.receive(&queue, 5, &attempt)).unwrap();
         assert_eq!(first.len(), 1);
         drop(dying);
         cluster.kill(victim);
-        let again = block_on(survivor.receive(&queue, 0, "attempt")).unwrap();
+        let again = block_on(survivor.receive(&queue, 0, &attempt)).unwrap();
         assert_eq!(again, first);
         block_on(survivor.delete(&queue, &again)).unwrap();
         cluster.restart(victim);

@@ -86,12 +86,16 @@ pub(super) fn id_change_of(
     (partition, seq): (&proto::Partition, u64),
     clock_ms: u64,
 ) -> Vec<u8> {
-    if message.r#move.is_some() {
+    let mut change = if message.r#move.is_some() {
         let id = squorum_types::MessageId::of_moved(partition.try_into().unwrap(), seq, clock_ms);
-        [&[12 << 3 | 2, 18, 1 << 3 | 2, 16], &id.0[..]].concat()
+        [&[1 << 3 | 2, 16], &id.0[..]].concat()
     } else if message.group_id.is_empty() {
-        Vec::new()
+        return Vec::new();
     } else {
-        vec![12 << 3 | 2, 2, 2 << 3 | 2, 0]
+        vec![2 << 3 | 2, 0]
+    };
+    if message.sent_at_ms != 0 {
+        prost::encoding::uint64::encode(3, &message.sent_at_ms, &mut change);
     }
+    [&[12 << 3 | 2, change.len() as u8], &change[..]].concat()
 }
