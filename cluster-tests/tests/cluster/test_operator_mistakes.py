@@ -121,3 +121,15 @@ def test_draining_to_two_members_warns(make_cluster):
     added = cluster.command(0, "node", "add", cluster.start_waiting(2, through=0))
     assert (added.returncode, added.stderr) == (0, "")
     cluster.wait_until_well()
+
+
+def test_a_drain_that_would_stop_the_cluster_is_rejected(make_cluster):
+    cluster = make_cluster(arguments=("--shards", "1"))
+    name_nodes(cluster)
+    cluster.start()
+    cluster.wait_until_well()
+    cluster.kill_and_wipe(2)
+    drained = cluster.command(0, "node", "drain", "node2", "--no-wait")
+    assert drained.returncode == 1
+    assert "the cluster would stop" in drained.stderr
+    client.sqs(cluster.nodes[0].endpoint).create_queue(QueueName="still-served")

@@ -1,5 +1,6 @@
 //! What operators change about members.
 
+use futures::future::join_all;
 use squorum_cluster::{Applicant, SILENCE_MAX};
 use squorum_meta::command::{AdmitNode, AdmitRefusal, RemoveRefusal};
 use squorum_meta::{Command, MemberState, Outcome};
@@ -7,6 +8,7 @@ use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
+use tokio::time::Instant;
 
 use crate::node::Node;
 
@@ -25,6 +27,12 @@ pub enum AdministrationError {
     IsAlive(NodeId),
     #[error("node {0} is not alive: start it, or take it out by `squorum node remove {0}`")]
     IsNotAlive(NodeId),
+    #[error(
+        "the members that would remain have no running majority, so the cluster would stop: first start, \
+         replace or remove the members that are down ({})",
+        join(.0)
+    )]
+    WouldLoseMajority(Vec<NodeId>),
     #[error(transparent)]
     NotAdmitted(#[from] AdmitRefusal),
     #[error(transparent)]
@@ -65,7 +73,38 @@ impl<S: Store> Node<S> {
             return Ok(());
         }
         self.alive(node).await?;
+        self.check_majority_without(node).await?;
         self.remove(node).await
+    }
+
+    /// Fails unless a majority of the other active members is running. A member that is leaving no longer
+    /// counts towards the majority, and its departure cannot be cancelled.
+    async fn check_majority_without(&self, leaving: NodeId) -> Result<(), AdministrationError> {
+        let roster = self.inner.members.roster.get();
+        let remaining: Vec<_> = roster.active().filter(|node| *node != leaving).collect();
+        let states = join_all(remaining.iter().map(|node| self.responds(*node))).await;
+        let down = remaining
+            .iter()
+            .zip(states)
+            .filter(|(_, responds)| !responds);
+        let down: Vec<_> = down.map(|(node, _)| *node).collect();
+        match down.is_empty() || 2 * down.len() < remaining.len() {
+            true => Ok(()),
+            false => Err(AdministrationError::WouldLoseMajority(down)),
+        }
+    }
+
+    /// Returns true if a member responds from now on. `alive` also holds for one that has just died.
+    async fn responds(&self, node: NodeId) -> bool {
+        let (view, started) = (&self.inner.members.view, Instant::now());
+        while started.elapsed() < 2 * SILENCE_MAX {
+            tokio::time::sleep(SILENCE_MAX / 20).await;
+            let waited = started.elapsed();
+            if view.last_heard(node).is_some_and(|ago| ago < waited) {
+                return true;
+            }
+        }
+        false
     }
 
     /// Takes a member out that is lost, without a replacement.
