@@ -113,6 +113,28 @@ def test_unusable_profiles_are_explained(run, aws, node, config, profile, error)
     assert_succeeds(run("queue", "list", AWS_PROFILE=profile, SQUORUM_DATA_DIR=str(node.data_dir)))
 
 
+def test_keys_that_cannot_be_written_are_an_error(make_node, aws):
+    node = make_node()
+    node.start()
+    owner = ("--admin", f"http://127.0.0.1:{node.admin_port}", "--data-dir", str(node.data_dir))
+    file, endpoint = aws / "credentials", {"AWS_ENDPOINT_URL": node.endpoint}
+    with open("/dev/full", "w") as full:
+        secured = run_as_user(aws.parent, "secure", *owner, stdout=full)
+        assert secured.returncode == 1
+        assert "--new-root-key" in secured.stderr
+        client.sqs(node.endpoint).list_queues()
+        file.write_text("# keys\n", encoding="utf-16")
+        with file.open("a") as output:
+            assert_succeeds(
+                run_as_user(aws.parent, "secure", "--new-root-key", *owner, stdout=output)
+            )
+        assert "[default]" in file.read_text(encoding="utf-16")
+        added = run_as_user(aws.parent, "user", "add", "ana", stdout=full, **endpoint)
+        assert added.returncode == 1
+        assert "deleted again" in added.stderr
+    assert_succeeds(run_as_user(aws.parent, "user", "add", "ana", **endpoint))
+
+
 def test_redirected_keys_form_a_valid_credentials_file(make_node, aws):
     node = make_node()
     node.start()

@@ -1,6 +1,8 @@
 //! Formats new access keys so that redirecting standard output leaves a valid credentials file.
 
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 use squorum_aws_client::parse_ini;
@@ -41,4 +43,19 @@ pub(crate) fn section(name: &str, access_key_id: &str, secret: &str) -> String {
 pub(crate) fn comment(note: &str) -> String {
     let lines: String = note.lines().map(|line| format!("# {line}\n")).collect();
     format!("\n{lines}")
+}
+
+/// Prints lines in the encoding of the file that they are appended to. Unlike other output, a secret is
+/// shown only once, so a closed pipe is an error too.
+pub(crate) fn print(text: &str) -> io::Result<()> {
+    let path = Path::new(STANDARD_OUTPUT);
+    let mut start = [0; 2];
+    if path.is_file() {
+        // An empty or unreadable file gets UTF-8.
+        let _ = File::open(path).and_then(|mut file| file.read_exact(&mut start));
+    }
+    let lines = format!("{}\n", text.trim_end());
+    let mut output = io::stdout().lock();
+    output.write_all(&squorum_secret_file::encode_like(&start, &lines))?;
+    output.flush()
 }

@@ -4,15 +4,16 @@ use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 use std::process::ExitCode;
 
-/// Prints a line. A reader that has seen enough, as `head` has, is no failure, and changes neither what
-/// the command does nor what it returns.
-pub fn say(line: impl Display) {
+/// Prints a line, and returns false after reporting a failure. A reader that has closed the pipe, as
+/// `head` does, is not a failure.
+pub fn say(line: impl Display) -> bool {
     let mut output = io::stdout().lock();
-    let said = writeln!(output, "{line}").and_then(|()| output.flush());
-    if let Err(error) = said
-        && error.kind() != ErrorKind::BrokenPipe
-    {
-        complain(format!("squorum: cannot write to standard output: {error}"));
+    match writeln!(output, "{line}").and_then(|()| output.flush()) {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => {
+            complain(format!("squorum: cannot write to standard output: {error}"));
+            false
+        }
+        _ => true,
     }
 }
 
@@ -24,10 +25,8 @@ pub fn complain(line: impl Display) {
 /// Says what became of a command, without blank lines at the end.
 pub(crate) fn tell(result: Result<String, impl Display>) -> ExitCode {
     match result {
-        Ok(text) => {
-            say(text.trim_end());
-            ExitCode::SUCCESS
-        }
+        Ok(text) if text.is_empty() || say(text.trim_end()) => ExitCode::SUCCESS,
+        Ok(_) => ExitCode::FAILURE,
         Err(error) => {
             complain(format!("squorum: {error}"));
             ExitCode::FAILURE

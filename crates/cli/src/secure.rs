@@ -11,9 +11,9 @@ use squorum_admin::api::access::{AccessReport, AccessStep, RootKeys, WouldRefuse
 use squorum_types::AccountId;
 
 use crate::client::{self, AdminArguments, AskError};
-use crate::new_profile::{ProfileNames, comment, section};
+use crate::new_profile::{ProfileNames, comment, print, section};
 use crate::owner::read_owner_token;
-use crate::say::{say, tell};
+use crate::say::tell;
 use crate::table;
 
 /// Longer than the node holds a request that it cannot decide, for each account with queues.
@@ -90,19 +90,26 @@ fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
     } else {
         node.take(&AccessStep::Prepare)?
     };
+    // The cluster must not close while nobody has its root keys.
+    let text = shown(arguments.output, &keys)?;
+    if !text.is_empty() {
+        print(&text)
+            .map_err(|error| AskError::Local(format!("{UNPRINTED}: {error}; {RECOVERY}")))?;
+    }
     let closes = !arguments.prepare && !arguments.new_root_key;
-    if closes && let Err(error) = node.take(&AccessStep::Close) {
-        // The keys are told once, whatever comes after them.
-        say(shown(arguments.output, &keys)?);
-        return Err(error);
+    if closes {
+        node.take(&AccessStep::Close)?;
     }
-    let mut text = shown(arguments.output, &keys)?;
     if arguments.output == Output::Text && !arguments.new_root_key {
-        text += &comment(if closes { CLOSED } else { PREPARED });
+        // The note is not essential, and the reader may have stopped after the keys.
+        let _ = print(&comment(if closes { CLOSED } else { PREPARED }));
     }
-    Ok(text)
+    Ok(String::new())
 }
 
+const UNPRINTED: &str = "cannot write the new root keys to standard output";
+const RECOVERY: &str =
+    "they cannot be shown again, so create another with `squorum secure --new-root-key`";
 const PREPARED: &str = "\
 The cluster has access keys, and SQS still takes anybody. Give your clients their keys, see with
 `squorum secure --check` who would be refused, and close it by `squorum secure`.

@@ -1,8 +1,10 @@
 //! Reads and replaces the files that operators provide: keys, certificates, credentials and
 //! configuration.
 
+mod encoding;
 mod read;
 mod write;
 
+pub use self::encoding::encode_like;
 pub use self::read::{decode, read_bytes, read_text};
 pub use self::write::write;

@@ -6,6 +6,8 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
+use crate::encoding::Encoding;
+
 /// Far larger than a bundle of all public CAs. The limit stops a path such as `/dev/zero`.
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -35,10 +37,10 @@ pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
 /// Invalid sequences become U+FFFD, so that a comment in a legacy encoding does no harm. Callers
 /// must reject that character in the values that they use.
 pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
-    let decoded = Zeroizing::new(match bytes {
-        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => decode_utf16(bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => decode_utf16(bytes, u16::from_be_bytes),
-        _ => String::from_utf8_lossy(bytes).into_owned(),
+    let decoded = Zeroizing::new(match Encoding::of(bytes) {
+        Encoding::Utf16Le => decode_utf16(bytes, u16::from_le_bytes),
+        Encoding::Utf16Be => decode_utf16(bytes, u16::from_be_bytes),
+        Encoding::Utf8 => String::from_utf8_lossy(bytes).into_owned(),
     });
     let mut text = Zeroizing::new(String::with_capacity(decoded.len()));
     let content = decoded.trim_end_matches(['\0', END_OF_FILE_MARK]);

@@ -39,10 +39,8 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
         }
     };
     match text {
-        Ok(text) => {
-            say(text.trim_end());
-            ExitCode::SUCCESS
-        }
+        Ok(text) if say(text.trim_end()) => ExitCode::SUCCESS,
+        Ok(_) => ExitCode::FAILURE,
         Err(error) => {
             complain(format!("squorum: {error:#}"));
             ExitCode::FAILURE

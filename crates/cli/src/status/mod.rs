@@ -132,7 +132,8 @@ fn unanswered(output: Output, admin: &AdminArguments, error: &AskError) -> (Stri
         AskError::Refused(reason) => (
             "refused",
             format!("{admin} does not say how the cluster is: {reason}"),
-            "sign with another access key, or run this where the node's data directory can be read",
+            "check that --admin names an admin port and that your credentials are valid, or run this where \
+             the node's data directory can be read",
         ),
         error => (
             "unreachable",

@@ -31,7 +31,7 @@ pub(super) struct AddArguments {
     output: Output,
 }
 
-pub(super) fn add(iam: &Iam, arguments: &AddArguments) -> Result<String, IamError> {
+pub(super) fn add(iam: &Iam, arguments: &AddArguments) -> Result<(), IamError> {
     let name = arguments.name.as_str();
     let created = iam.call("CreateUser", &[("UserName", name)])?;
     complete(iam, arguments, &created["User"]).inspect_err(|_| {
@@ -40,11 +40,7 @@ pub(super) fn add(iam: &Iam, arguments: &AddArguments) -> Result<String, IamErro
     })
 }
 
-fn complete(
-    iam: &Iam,
-    arguments: &AddArguments,
-    user: &serde_json::Value,
-) -> Result<String, IamError> {
+fn complete(iam: &Iam, arguments: &AddArguments, user: &serde_json::Value) -> Result<(), IamError> {
     if let Some(pattern) = &arguments.queue {
         let arn = text(user, "Arn")?;
         let account = arn.split(':').nth(4).unwrap_or_default();
@@ -56,5 +52,5 @@ fn complete(
         ];
         iam.call("PutUserPolicy", &parameters)?;
     }
-    new_key::make(iam, &arguments.name)?.shown(arguments.output)
+    new_key::create(iam, &arguments.name, arguments.output)
 }

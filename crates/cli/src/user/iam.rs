@@ -48,6 +48,12 @@ impl FromStr for Endpoint {
 
 #[derive(Debug, Error)]
 pub(super) enum IamError {
+    #[error("cannot write the new access key to standard output, so it was deleted again: {0}")]
+    NotPrinted(std::io::Error),
+    #[error(
+        "cannot write the new access key to standard output: {error}; delete it with `squorum user remove-key {id}`"
+    )]
+    NotPrintedOrDeleted { id: String, error: std::io::Error },
     #[error(
         "there is no access key to sign with: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile of \
          ~/.aws/credentials by AWS_PROFILE; `squorum secure --prepare` makes the first keys of a cluster"

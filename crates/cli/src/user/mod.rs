@@ -108,10 +108,12 @@ pub(crate) fn run(arguments: &UserArguments) -> ExitCode {
 fn answer(arguments: &UserArguments) -> Result<String, IamError> {
     let iam = Iam::new(arguments.endpoint_url.clone(), arguments.trust.clone())?;
     match &arguments.command {
-        UserCommand::Add(arguments) => add::add(&iam, arguments),
+        UserCommand::Add(arguments) => add::add(&iam, arguments).map(|()| String::new()),
         UserCommand::List { output } => list::list(&iam, *output),
         UserCommand::Remove { name } => remove::remove(&iam, name),
-        UserCommand::NewKey { name, output } => new_key::make(&iam, name)?.shown(*output),
+        UserCommand::NewKey { name, output } => {
+            new_key::create(&iam, name, *output).map(|()| String::new())
+        }
         UserCommand::DisableKey { id } => keys::disable(&iam, id),
         UserCommand::EnableKey { id } => keys::enable(&iam, id),
         UserCommand::RemoveKey { id } => keys::remove(&iam, id),

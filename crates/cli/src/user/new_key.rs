@@ -2,18 +2,33 @@ use serde::Serialize;
 
 use super::iam::{Iam, IamError, text};
 use super::{Output, json};
-use crate::new_profile::{ProfileNames, comment, section};
+use crate::new_profile::{ProfileNames, comment, print, section};
 use crate::say::complain;
 
 /// An access key that was just made: nobody can be told its secret again.
 #[derive(Serialize)]
-pub(super) struct NewKey {
+struct NewKey {
     user: String,
     access_key_id: String,
     secret_access_key: String,
 }
 
-pub(super) fn make(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
+/// Creates an access key and prints it. If it cannot be printed, it is deleted again.
+pub(super) fn create(iam: &Iam, user: &str, output: Output) -> Result<(), IamError> {
+    let key = make(iam, user)?;
+    print(&key.shown(output)?).map_err(|error| {
+        let id = key.access_key_id;
+        match iam.call(
+            "DeleteAccessKey",
+            &[("UserName", user), ("AccessKeyId", &id)],
+        ) {
+            Ok(_) => IamError::NotPrinted(error),
+            Err(_) => IamError::NotPrintedOrDeleted { id, error },
+        }
+    })
+}
+
+fn make(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
     let created = iam.call("CreateAccessKey", &[("UserName", user)]);
     let created = created.map_err(|error| match error.has_code("LimitExceeded") {
         true => IamError::TwoKeys(user.to_owned()),
@@ -30,7 +45,7 @@ pub(super) fn make(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
 impl NewKey {
     /// In the format of `~/.aws/credentials`, so that it can be appended there. What else is to be said goes to
     /// standard error.
-    pub(super) fn shown(&self, output: Output) -> Result<String, IamError> {
+    fn shown(&self, output: Output) -> Result<String, IamError> {
         if output == Output::Json {
             return json(self);
         }

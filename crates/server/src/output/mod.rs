@@ -61,7 +61,7 @@ pub(crate) fn start() -> io::Result<()> {
 pub(crate) fn greet(text: &str) {
     match STREAMS.get() {
         Some(streams) => streams.output.push(text.as_bytes()),
-        None => say(text.trim_end()),
+        None => _ = say(text.trim_end()),
     }
 }
 
