@@ -1,6 +1,7 @@
 """Encryption at rest: what is on disk, and what happens without the key."""
 
 import json
+import re
 import secrets
 import signal
 import time
@@ -9,6 +10,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from squorum_tests.nodes import keys
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.queue import Queue, code_of
@@ -130,6 +132,18 @@ def test_a_wrong_master_key_never_seals(sealed_node):
     sealed_node.process.send_signal(signal.SIGHUP)
     keys.wait_until_sealed(sealed_node, "one")
     assert queue.all_bodies() == ["before"]
+
+
+def test_a_reload_does_not_drop_the_key_in_use(sealed_node):
+    queue = queue_at(sealed_node, "jobs")
+    queue.send("before")
+    # The node checks every second which keys are in use.
+    time.sleep(2)
+    sealed_node.expected_errors.append(re.compile("cannot reload the master keys"))
+    keys.write_master_keys(sealed_node.directory / "master-keys", "other")
+    wait_for(lambda: "which stored data still needs" in sealed_node.log_path.read_text())
+    queue.send("after")
+    assert sorted(queue.all_bodies()) == ["after", "before"]
 
 
 def test_a_new_master_key_takes_the_place_of_the_old_one(sealed_node):

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use squorum_admin::api::keys::{KeyRotated, KeyRotation, ShownKeys};
-use squorum_sealing::add_master_key;
+use squorum_sealing::{add_master_key, unused_master_key_id};
 use squorum_types::AccountId;
 use time::OffsetDateTime;
 
@@ -47,7 +47,7 @@ enum KeysCommand {
         /// The file; the key is added to those that it has
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// What the key is called [default: the date]
+        /// What the key is called [default: the date, with a number if the file has that id]
         #[arg(long)]
         id: Option<String>,
     },
@@ -96,8 +96,8 @@ fn rotate(arguments: &KeysArguments, account: &str) -> Result<String, AskError> 
 
 fn make(file: &Path, id: Option<&str>) -> Result<String, AskError> {
     let today = OffsetDateTime::now_utc().date().to_string();
-    let id = id.unwrap_or(&today);
-    let added = add_master_key(file, id);
+    let id = id.map_or_else(|| unused_master_key_id(file, &today), str::to_owned);
+    let added = add_master_key(file, &id);
     added.map_err(|error| AskError::Refused(error.to_string()))?;
     Ok(format!("{} has the new master key {id}.", file.display()))
 }
@@ -166,7 +166,7 @@ fn needed_kms_keys(keys: &ShownKeys) -> String {
     if let Some(scan) = keys.message_scan {
         if scan.unidentified > 0 {
             text += &format!(
-                "Messages whose KMS key is unknown, because the KMS did not unwrap it: {}\n",
+                "Messages that need a disabled or inaccessible KMS key, which may not be listed above: {}\n",
                 scan.unidentified
             );
         }

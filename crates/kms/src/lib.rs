@@ -18,7 +18,7 @@ use squorum_aws_client::Transport;
 use squorum_http::client::Address;
 use squorum_sealing::Key;
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 pub use self::cache::KeyCache;
 use self::connection::Connection;
@@ -29,6 +29,7 @@ pub use self::error::{KmsError, KmsRefusal};
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// Each call takes a file descriptor, and storage must not run out of them.
 const CONCURRENT_CALLS_MAX: usize = 32;
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
 /// The encryption context binds a wrapped key to its cluster and appears in the KMS's audit log. The name
 /// is part of the persisted format.
 const CLUSTER_CONTEXT: &str = "squorum:cluster";
@@ -54,6 +55,7 @@ pub struct Kms {
     connection: Connection,
     calls: Semaphore,
     outage: Mutex<Option<String>>,
+    failure_logged_at: Mutex<Option<Instant>>,
 }
 
 impl Kms {
@@ -63,6 +65,7 @@ impl Kms {
             connection: Connection::new(address, key_id, transport),
             calls: Semaphore::new(CONCURRENT_CALLS_MAX),
             outage: Mutex::default(),
+            failure_logged_at: Mutex::default(),
         }
     }
 
@@ -135,7 +138,15 @@ impl Kms {
         };
         let transient = result.as_ref().err().filter(|error| error.is_transient());
         *self.outage.lock() = transient.map(ToString::to_string);
-        result
+        result.inspect_err(|error| self.log_failure(error))
+    }
+
+    fn log_failure(&self, error: &KmsError) {
+        let mut logged_at = self.failure_logged_at.lock();
+        if logged_at.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
+            *logged_at = Some(Instant::now());
+            tracing::warn!(error = error.to_string(), "a KMS call failed");
+        }
     }
 }
 

@@ -12,6 +12,10 @@ use crate::{MasterKeyError, MasterKeys};
 
 /// Adds a new key to a file of master keys, which is made if there is none. It seals once all nodes have it.
 pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
+    if has_id(path, id) {
+        let (path, id) = (path.display().to_string(), id.to_owned());
+        return Err(MasterKeyError::IdInUse { path, id });
+    }
     let written = |source| MasterKeyError::Write {
         path: path.to_owned(),
         source,
@@ -31,6 +35,19 @@ pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
     }
     MasterKeys::parse(&text, path.display().to_string())?;
     squorum_secret_file::write(path, &text).map_err(written)
+}
+
+/// Returns `id`, with a number appended if the file already has a key with that id.
+pub fn unused_master_key_id(path: &Path, id: &str) -> String {
+    let keys = MasterKeys::read(path).unwrap_or_default();
+    let numbered = (2..keys.names().count() + 2).map(|number| format!("{id}-{number}"));
+    let mut candidates = std::iter::once(id.to_owned()).chain(numbered);
+    let unused = candidates.find(|candidate| !keys.has_id(candidate));
+    unused.unwrap_or_else(|| id.to_owned())
+}
+
+fn has_id(path: &Path, id: &str) -> bool {
+    MasterKeys::read(path).is_ok_and(|keys| keys.has_id(id))
 }
 
 #[cfg(test)]
@@ -53,5 +70,15 @@ mod tests {
             assert!(add_master_key(&path, id).is_err(), "{id}");
         }
         assert_eq!(MasterKeys::read(&path).unwrap().names().count(), 2);
+    }
+
+    #[test]
+    fn keys_of_the_same_day_are_numbered() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("keys");
+        for expected in ["today", "today-2", "today-3"] {
+            assert_eq!(unused_master_key_id(&path, "today"), expected);
+            add_master_key(&path, expected).unwrap();
+        }
     }
 }

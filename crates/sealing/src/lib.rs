@@ -24,6 +24,6 @@ pub use self::account_key::AccountKey;
 pub use self::aead::SealError;
 pub use self::data_key::DataKey;
 pub use self::key::Key;
-pub use self::key_file::add_master_key;
+pub use self::key_file::{add_master_key, unused_master_key_id};
 pub use self::master_key_ring::MasterKeyRing;
 pub use self::master_keys::{MasterKeyError, MasterKeys};

@@ -14,6 +14,8 @@ pub struct MasterKeyRing {
     /// Those that the file does not have.
     // Held while `keys` is written.
     added: Mutex<Vec<(String, Key)>>,
+    /// The names of the keys that a reload must not remove.
+    needed: Mutex<Vec<String>>,
 }
 
 impl MasterKeyRing {
@@ -23,6 +25,7 @@ impl MasterKeyRing {
             file: Some(file),
             keys,
             added: Mutex::default(),
+            needed: Mutex::default(),
         })
     }
 
@@ -30,7 +33,12 @@ impl MasterKeyRing {
         Arc::clone(&self.keys.read())
     }
 
-    /// Takes the file as it is now; if it is bad, the keys stay that were read before.
+    /// Sets the names of the keys that stored data is encrypted with.
+    pub fn set_needed(&self, names: Vec<String>) {
+        *self.needed.lock() = names;
+    }
+
+    /// Reloads the file. If it is invalid or drops a needed key, the previous keys stay in use.
     pub fn read_again(&self) -> Result<(), MasterKeyError> {
         if let Some(file) = &self.file {
             let added = self.added.lock();
@@ -38,6 +46,12 @@ impl MasterKeyRing {
             let keys = added
                 .iter()
                 .fold(keys, |keys, (id, key)| keys.with(id, key));
+            let (previous, needed) = (self.keys(), self.needed.lock().clone());
+            let is_dropped = |name: &String| previous.has_name(name) && !keys.has_name(name);
+            if let Some(name) = needed.into_iter().find(is_dropped) {
+                let path = file.clone();
+                return Err(MasterKeyError::LacksNeededKey { path, name });
+            }
             *self.keys.write() = Arc::new(keys);
         }
         Ok(())

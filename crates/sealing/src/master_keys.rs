@@ -39,6 +39,10 @@ pub enum MasterKeyError {
     Line { path: String, line: usize },
     #[error("{path} has the key {id} twice")]
     Twice { path: String, id: String },
+    #[error("{path} already has a key with the id {id}; choose another --id")]
+    IdInUse { path: String, id: String },
+    #[error("{} lacks the master key {name}, which stored data still needs", path.display())]
+    LacksNeededKey { path: PathBuf, name: String },
 }
 
 /// The master keys of a cluster. The last one seals, all of them open.
@@ -84,6 +88,10 @@ impl MasterKeys {
 
     pub(crate) fn has_id(&self, id: &str) -> bool {
         self.0.iter().any(|key| key.id == id)
+    }
+
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        self.cipher(name).is_some()
     }
 
     /// The same keys with one more, which seals.

@@ -27,7 +27,7 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
                 |()| tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
             )
         },
-        |error| tracing::error!(%error, "the new file of master keys is bad; using the previous keys and retrying"),
+        |error| tracing::error!(%error, "cannot reload the master keys; using the previous keys and retrying"),
     )?;
     Ok(Some(ring))
 }

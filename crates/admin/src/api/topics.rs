@@ -53,7 +53,9 @@ impl SubscriptionTrouble {
             SubscriptionTrouble::Unconfirmed => "not confirmed",
             SubscriptionTrouble::NoQueue => "the queue does not exist",
             SubscriptionTrouble::Forbidden => "the queue's policy does not let the topic send",
-            SubscriptionTrouble::NoKey => "the queue's key cannot be had",
+            SubscriptionTrouble::NoKey => {
+                "the KMS does not provide the queue's key; see the node's log"
+            }
         }
     }
 }

@@ -33,10 +33,13 @@ pub(crate) struct Resealer<S> {
 
 impl<S: Store> Resealer<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut done = String::new();
+        let (mut done, mut needed) = (String::new(), Vec::new());
         loop {
             let round = async {
                 sleep(INTERVAL).await;
+                if let Err(error) = self.protect_needed_keys(&mut needed) {
+                    tracing::debug!(%error, "cannot determine the master keys in use");
+                }
                 if let Err(error) = self.round(&mut done).await {
                     tracing::debug!(%error, "secrets are not all sealed yet");
                 }
@@ -46,6 +49,25 @@ impl<S: Store> Resealer<S> {
                 () = stopped(&mut shutdown) => return,
             }
         }
+    }
+
+    /// Updates `needed`, the master keys that records are encrypted with. Records are scanned only until
+    /// all of them use the current key.
+    fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), IdentityError> {
+        let Some(gateway) = self.gateway.get() else {
+            return Ok(());
+        };
+        let Some(sealing) = gateway.get::<Sealing>(&RecordKey::sealing())? else {
+            return Ok(());
+        };
+        let current = sealing.value.master_key;
+        if *needed != [current.as_str()] {
+            let names = gateway.secrets_by_key()?.into_iter().map(|(name, _)| name);
+            let older = names.filter(|name| !name.is_empty() && *name != current);
+            *needed = older.chain([current.clone()]).collect();
+            gateway.sealer.protect_master_keys(needed);
+        }
+        Ok(())
     }
 
     /// `done` is the master key by which everything is sealed, as far as this node has seen.

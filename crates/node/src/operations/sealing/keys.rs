@@ -88,6 +88,13 @@ impl Sealer {
         self.master.as_ref().map(|ring| ring.keys())
     }
 
+    /// Keeps a reload of the key file from removing these master keys.
+    pub(crate) fn protect_master_keys(&self, names: &[String]) {
+        if let Some(ring) = &self.master {
+            ring.set_needed(names.to_vec());
+        }
+    }
+
     /// Where a service's keys are kept once they are open.
     pub(crate) fn service_and_ring(&self) -> Option<(&KeyService, &MasterKeyRing)> {
         self.service.as_ref().zip(self.master.as_deref())
