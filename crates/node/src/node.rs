@@ -133,7 +133,7 @@ impl<S: Store> Node<S> {
             finding.into_iter().for_each(|finding| status.add(finding));
         }
         let findings = self.encryption_findings().into_iter();
-        for finding in findings.chain(self.standby_findings()) {
+        for finding in findings.chain(self.disk_findings()) {
             status.add(finding);
         }
         status

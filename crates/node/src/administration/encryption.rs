@@ -4,7 +4,8 @@ use squorum_cluster::{Finding, Severity};
 use squorum_peer::Encryption;
 use squorum_store::Store;
 
-use super::{NodeKeys, kms_findings};
+use super::NodeKeys;
+use super::kms_findings::{self, Stage};
 use crate::node::Node;
 
 /// A certificate that ends sooner should have been renewed.
@@ -31,7 +32,12 @@ impl<S: Store> Node<S> {
         let members = self.inner.members.observed();
         let alive = members.iter().filter(|member| member.is_alive);
         let reports: Vec<_> = alive.filter_map(|it| it.report.as_deref()).collect();
-        findings.extend(kms_findings::findings(&reports, self.sealing().is_some()));
+        let stage = match self.sealing() {
+            Some(_) => Stage::Encrypting,
+            None if self.gateway().stores_records() => Stage::NoMasterKey,
+            None => Stage::AwaitsUpgrade,
+        };
+        findings.extend(kms_findings::findings(&reports, stage));
         findings.extend(self.unknown_key_findings());
         findings.extend(self.handshake_findings());
         findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {

@@ -5,10 +5,19 @@ use std::collections::BTreeMap;
 use squorum_cluster::{Finding, NodeReport, Severity};
 use squorum_proto::cluster::UnreadableMessages;
 
-/// `reports` are those of the live members. `is_encrypting` is true once the cluster has a master key.
-pub(super) fn findings(reports: &[&NodeReport], is_encrypting: bool) -> Vec<Finding> {
+/// How far the cluster is from encrypting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Its feature level has no encryption.
+    AwaitsUpgrade,
+    NoMasterKey,
+    Encrypting,
+}
+
+/// `reports` are those of the live members.
+pub(super) fn findings(reports: &[&NodeReport], stage: Stage) -> Vec<Finding> {
     let mut findings: Vec<_> = reports.iter().filter_map(|it| kms_failure(it)).collect();
-    findings.extend(pending(reports).filter(|_| !is_encrypting));
+    findings.extend(pending(reports, stage));
     let mut by_queue = BTreeMap::<&str, &UnreadableMessages>::new();
     for messages in reports.iter().flat_map(|it| &it.encryption.unreadable) {
         // Nodes meet the same messages, so their counts cannot be added.
@@ -33,16 +42,20 @@ fn kms_failure(report: &NodeReport) -> Option<Finding> {
     })
 }
 
-fn pending(reports: &[&NodeReport]) -> Option<Finding> {
+fn pending(reports: &[&NodeReport], stage: Stage) -> Option<Finding> {
     let has_keys = |it: &&NodeReport| it.encryption.is_configured || !it.master_keys.is_empty();
     let (configured, others): (Vec<&NodeReport>, Vec<_>) =
         reports.iter().copied().partition(has_keys);
-    if configured.is_empty() {
+    if configured.is_empty() || stage == Stage::Encrypting {
         return None;
     }
     let others: Vec<_> = others.iter().map(|it| it.node.to_string()).collect();
     // The cluster stays healthy during a rolling restart that turns encryption on.
     let (severity, why) = match others.is_empty() {
+        true if stage == Stage::AwaitsUpgrade => (
+            Severity::Info,
+            "encryption begins after `squorum upgrade finish`".to_owned(),
+        ),
         true => (
             Severity::Warning,
             "the members do not all have the same master key yet".to_owned(),

@@ -1,12 +1,12 @@
 //! What operators ask of a node, beside how it is.
 
 mod access;
+mod disks;
 mod encryption;
 mod keys;
 mod kms_findings;
 mod kms_keys;
 mod members;
-mod standby;
 mod upgrade;
 
 pub(crate) use self::access::access_finding;

@@ -38,7 +38,7 @@ fn age_max(state: AccessState) -> Duration {
 
 impl<S: Store> Identities for Gateway<S> {
     async fn access(&self) -> Result<Access, IdentityError> {
-        if *self.meta.feature_level.borrow() < LEVEL {
+        if !self.stores_records() {
             return Ok(Access {
                 state: AccessState::Open,
                 revision: 0,
@@ -91,7 +91,7 @@ impl<S: Store> Identities for Gateway<S> {
     }
 
     async fn change(&self, change: Change) -> Result<(), ChangeError> {
-        if *self.meta.feature_level.borrow() < LEVEL {
+        if !self.stores_records() {
             return Err(ChangeError::NotYet);
         }
         // A member that misses the end of an open cluster takes anybody for longer.
@@ -130,6 +130,11 @@ pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
 }
 
 impl<S: Store> Gateway<S> {
+    /// Returns false until the feature level lets the metadata group store records.
+    pub(crate) fn stores_records(&self) -> bool {
+        *self.meta.feature_level.borrow() >= LEVEL
+    }
+
     /// Returns when this node's replica has the change.
     pub(super) async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
         let command = Command::ChangeIdentities(Box::new(self.sealed(change)?));

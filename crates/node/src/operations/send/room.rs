@@ -89,6 +89,15 @@ impl<S: Store> DiskRoom<S> {
         scarcity.map_or(Ok(()), |scarcity| scarcity.admit(queue, bytes))
     }
 
+    /// Returns the reason if even one byte for an empty queue would be rejected.
+    pub(crate) fn rejection_of_all_sends(&self) -> Option<String> {
+        // No queue has this id.
+        match self.admit(QueueId(u64::MAX), 1) {
+            Err(ServiceError::DiskFull { reason }) => Some(reason),
+            _ => None,
+        }
+    }
+
     /// What messages may still take of this node's disk, as other members are told several times a second.
     pub(crate) fn own_bytes(&self) -> Option<u64> {
         let last = self.last.lock().own;
