@@ -1,6 +1,7 @@
 """What `make package` builds, as users install it; afterwards nothing is left but data."""
 
 import contextlib
+import functools
 import os
 import re
 import shlex
@@ -153,7 +154,9 @@ def test_reload_needs_no_program_but_the_shell():
     (reload,) = re.findall(r"^ExecReload=(.*)$", UNIT.read_text(), re.MULTILINE)
     command = shlex.split(reload.replace("$$", "$"))
     assert command[0] == "/bin/sh"
-    with subprocess.Popen(["sleep", "60"]) as service:
+    # The signal may be ignored in this process, as under nohup.
+    restore = functools.partial(signal.signal, signal.SIGHUP, signal.SIG_DFL)
+    with subprocess.Popen(["sleep", "60"], preexec_fn=restore) as service:
         run(command, env={"MAINPID": str(service.pid), "PATH": "/nonexistent"})
         assert service.wait(READY_SECONDS_MAX) == -signal.SIGHUP
 

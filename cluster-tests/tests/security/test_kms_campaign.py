@@ -77,8 +77,11 @@ class Campaign:
         if fault is not None:
             self.faults += 1
             self.kms.faults[chance.choice(("*", "Decrypt", "GenerateDataKey", key))] = fault
-        queue = chance.choice(self.keyed)
-        code_of(lambda: queue.set(KmsMasterKeyId=key))
+        url = chance.choice(self.keyed).url
+        # A node that was killed may not be back yet.
+        ready = next((node for node in self.cluster.nodes if node.is_ready()), None)
+        if ready is not None:
+            code_of(lambda: Queue(client.sqs(ready.endpoint), url).set(KmsMasterKeyId=key))
         if step % 10 == 5:
             self.kills += 1
             node = chance.choice(self.cluster.nodes)
