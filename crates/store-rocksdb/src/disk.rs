@@ -29,8 +29,10 @@ pub(crate) fn needs(db: &DB, most: DiskNeeds) -> DiskNeeds {
         _ => table_bytes(db.path()).saturating_sub(live_bytes),
     };
     let rewrite_bytes = most.rewrite_bytes.min(live_bytes + most.flush_bytes);
+    // A large batch takes a memtable beyond its configured size, and a failed flush is repeated for all of them.
+    let memtable_bytes = number("rocksdb.cur-size-all-mem-tables");
     DiskNeeds {
-        flush_bytes: most.flush_bytes,
+        flush_bytes: most.flush_bytes.max(memtable_bytes),
         rewrite_bytes: rewrite_bytes.saturating_sub(taken_bytes),
     }
 }

@@ -36,6 +36,7 @@ mod reclaim;
 mod replace;
 mod snapshot;
 mod store;
+mod write_stall;
 
 pub use checkpoint::CheckpointView;
 pub use cursor::RocksCursor;

@@ -1,6 +1,6 @@
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, LogLevel, ReadOptions,
-    WriteOptions,
+    BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, InfoLogger, LogLevel,
+    ReadOptions, WriteOptions,
 };
 
 const KIB: usize = 1 << 10;
@@ -104,9 +104,9 @@ impl Options {
         // No thread may wake up for statistics nobody reads.
         options.set_stats_dump_period_sec(0);
         options.set_stats_persist_period_sec(0);
-        options.set_log_level(LogLevel::Info);
-        options.set_keep_log_file_num(4);
-        options.set_max_log_file_size((self.memtable_bytes / 16).clamp(256 * KIB, 8 * MIB));
+        // RocksDB's own LOG file crashes the process if it has to be rotated on a full disk.
+        options.set_info_logger(InfoLogger::new_callback_logger(LogLevel::Info, log));
+        options.set_keep_log_file_num(1);
         options.set_max_manifest_file_size(self.memtable_bytes.clamp(4 * MIB, 64 * MIB));
         options.set_paranoid_checks(true);
         options
@@ -149,4 +149,12 @@ pub(crate) fn check_options() -> ReadOptions {
     options.fill_cache(false);
     options.set_readahead_size(2 * MIB);
     options
+}
+
+/// Errors also reach the store's callers, so RocksDB's messages are only for debugging.
+fn log(level: LogLevel, message: &str) {
+    match level {
+        LogLevel::Warn | LogLevel::Error | LogLevel::Fatal => tracing::debug!(message),
+        _ => tracing::trace!(message),
+    }
 }

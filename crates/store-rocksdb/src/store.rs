@@ -15,6 +15,7 @@ use crate::disk;
 use crate::error::{file_error, open_error, store_error};
 use crate::failure::failure;
 use crate::options::{check_options, write_options};
+use crate::write_stall::wait_until_writable;
 use crate::{Damage, Options, RocksCursor, RocksSnapshot, replace};
 
 /// Bytes that RocksDB's encoding of a batch adds at most: to each write, and to the batch.
@@ -164,8 +165,8 @@ impl Store for RocksStore {
                 None => encoded.delete(&key[..]),
             }
         }
-        self.db
-            .write_opt(encoded, &write_options())
+        wait_until_writable(&self.db)
+            .and_then(|()| self.db.write_opt(encoded, &write_options()))
             .map_err(|error| self.db.damage.note(error))
     }
 

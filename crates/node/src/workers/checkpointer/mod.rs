@@ -132,15 +132,15 @@ impl<S: Store> Checkpointer<S> {
 
     /// While there is little room the store gives back at once what consumers deleted.
     async fn make_room_repeatedly(&self) {
-        let mut may_rewrite = true;
+        let mut may_rewrite = None;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let Some(budget) = self.budget() else {
                 continue;
             };
-            if budget.store_may_rewrite != may_rewrite {
+            if Some(budget.store_may_rewrite) != may_rewrite {
                 match self.store.allow_rewrites(budget.store_may_rewrite) {
-                    Ok(()) => may_rewrite = budget.store_may_rewrite,
+                    Ok(()) => may_rewrite = Some(budget.store_may_rewrite),
                     Err(error) => tracing::debug!(%error, "the store goes on as before"),
                 }
             }

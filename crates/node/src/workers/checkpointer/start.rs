@@ -24,6 +24,10 @@ pub(crate) fn make_room<S: Store>(
         return Ok(());
     }
     tracing::warn!("the disk has little room: the log gives up what is kept for others");
+    // Compactions would compete with the replay for the space. The checkpointer turns them on again.
+    if let Err(error) = parts.store.allow_rewrites(false) {
+        tracing::debug!(%error, "cannot pause compactions");
+    }
     for group in record.groups() {
         purge_stored(group, &*parts.log, &parts.store)?;
     }
