@@ -18,7 +18,8 @@ from squorum_tests.sqs.bulk import body_of, delete_all, drain, send_all, tag_of
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.workloads.traffic import Traffic
 
-DISK_BYTES = 300 << 20
+# XFS takes 64 MiB of the device for its journal.
+DISK_BYTES = {"ext4": 300 << 20, "xfs": 364 << 20}
 BACKLOG_MESSAGES, BACKLOG_BODY_BYTES = size(200, 600), 40_000
 
 pytestmark = pytest.mark.timeout(1800)
@@ -32,7 +33,8 @@ def mount(tmp_path):
         def make(file_system, name="disk"):
             if not is_supported(file_system):
                 pytest.skip(f"{file_system} cannot be mounted here")
-            return mounted.enter_context(DiskImage(tmp_path / name, DISK_BYTES, file_system))
+            image = DiskImage(tmp_path / name, DISK_BYTES[file_system], file_system)
+            return mounted.enter_context(image)
 
         yield make
 

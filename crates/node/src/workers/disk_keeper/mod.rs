@@ -115,8 +115,12 @@ impl<S: Store> DiskKeeper<S> {
             state_bytes: self.store.stored_bytes(),
         };
         let was_standby = gateway.disks.standby.is_on();
-        let is_standby = (was_standby || own.is_short())
-            && should_stand_by(&self.situation(&gateway, own).await);
+        let situation = match was_standby || own.is_short() {
+            true => Some(self.situation(&gateway, own).await),
+            false => None,
+        };
+        let is_standby = situation.as_ref().is_some_and(should_stand_by);
+        let is_crowded_out = situation.is_some_and(|it| it.is_crowded() && own.is_short());
         match (was_standby, is_standby) {
             (false, true) => tracing::warn!(
                 "other files have filled the disk: this node stops replicating messages until there is space"
@@ -127,7 +131,7 @@ impl<S: Store> DiskKeeper<S> {
         self.transport.pause_shards(is_standby);
         gateway.disks.standby.set(SpaceReport {
             is_standby,
-            is_stalled: self.log.health().no_room_for.is_some(),
+            is_at_risk: is_crowded_out || self.log.health().no_room_for.is_some(),
             state_bytes: own.state_bytes,
             state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
         });
@@ -146,7 +150,7 @@ impl<S: Store> DiskKeeper<S> {
             // A node that cannot measure its disk has no reason to reject anything.
             let space = report.space.unwrap_or_default();
             let has_groups = !report.groups.is_empty();
-            let replicates = has_groups && !space.is_standby && !space.is_stalled;
+            let replicates = has_groups && !space.is_standby && !space.is_at_risk;
             (all_know_standby && replicates).then_some(Peer {
                 room_bytes: report.room_bytes.unwrap_or(u64::MAX),
                 state_bytes: space.state_bytes,

@@ -18,7 +18,7 @@ pub(super) struct OwnDisk {
     pub(super) state_bytes: u64,
 }
 
-/// Another active member that is alive and replicates.
+/// Another active member that is alive and replicates, and whose disk other files have not filled.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Peer {
     pub(super) room_bytes: u64,
@@ -51,10 +51,16 @@ impl OwnDisk {
     }
 }
 
+impl Situation {
+    /// Returns true if files outside the data directory take a significant part of the disk.
+    pub(super) fn is_crowded(&self) -> bool {
+        self.other_files_bytes > self.own.space.total_bytes / OTHER_FILES_SHARE
+    }
+}
+
 pub(super) fn should_stand_by(situation: &Situation) -> bool {
     let Situation { own, peers, .. } = situation;
-    let is_crowded = situation.other_files_bytes > own.space.total_bytes / OTHER_FILES_SHARE;
-    if !is_crowded || peers.len() < situation.majority {
+    if !situation.is_crowded() || peers.len() < situation.majority {
         return false;
     }
     // A replica in standby does not see deletes, so it judges by the state that it would catch up to.
