@@ -54,6 +54,14 @@ def accepts_sends(queue):
     return False
 
 
+def send_backlog(endpoint, queue, tags):
+    """A gateway admits a twelfth of the remaining space in 250 ms, which is a few MiB on these disks."""
+    for start in range(0, len(tags), 50):
+        send_all(endpoint, queue, tags[start : start + 50], BACKLOG_BODY_BYTES)
+        time.sleep(0.15)
+    return tags
+
+
 def take(queue, count):
     tags = set()
     while len(tags) < count:
@@ -90,17 +98,20 @@ def run_round(cluster, disks, number, full):
     probe, purged = queue_at(endpoint, "probe"), queue_at(endpoint, f"purged-{number}")
     wait_for(lambda: all(ballast_bytes(node) > 16 << 20 for node in cluster.nodes))
     tags = [f"backlog-{number}-{n}" for n in range(BACKLOG_MESSAGES)]
-    send_all(endpoint, backlog, tags, BACKLOG_BODY_BYTES)
+    send_backlog(endpoint, backlog, tags)
     purged.send()
     for index in full:
         disks[index].fill()
 
     if len(full) == 1:
         wait_for(lambda: cluster.nodes[restarted].metric("squorum_disk_standby") == 1)
+        gateway = cluster.nodes[cluster.others(restarted)[0]]
+        wait_for(lambda: "redundancy is reduced" in json.dumps(gateway.status()))
+        # A gateway's view of the disks is up to 250 ms old, and may be from before the standby.
+        time.sleep(0.3)
         wait_for(lambda: accepts_sends(probe))
-        assert "redundancy is reduced" in json.dumps(cluster.nodes[restarted].status())
         more = [f"late-{number}-{n}" for n in range(BACKLOG_MESSAGES)]
-        tags += send_all(endpoint, backlog, more, BACKLOG_BODY_BYTES)
+        tags += send_backlog(endpoint, backlog, more)
     else:
         wait_for(lambda: not accepts_sends(probe))
         wait_for(lambda: "for lack of disk space" in json.dumps(cluster.nodes[restarted].status()))
@@ -157,7 +168,7 @@ def test_a_program_that_takes_every_freed_block_stops_no_node(mount, make_node, 
     node.start()
     queue = queue_at(node.endpoint, "jobs")
     tags = [str(n) for n in range(300)]
-    send_all(node.endpoint, queue, tags, BACKLOG_BODY_BYTES)
+    send_backlog(node.endpoint, queue, tags)
     with Traffic([]) as traffic:
         traffic.repeat(lambda: (disk.fill(), time.sleep(0.02)))
         wait_for(lambda: "releasing part of the ballast" in node.log_tail())
