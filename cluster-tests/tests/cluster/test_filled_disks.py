@@ -55,7 +55,7 @@ def accepts_sends(queue):
 
 
 def send_backlog(endpoint, queue, tags):
-    """A gateway admits a twelfth of the remaining space in 250 ms, which is a few MiB on these disks."""
+    """A gateway admits a twelfth of the remaining space in 250 ms: a few MiB on these disks."""
     for start in range(0, len(tags), 50):
         send_all(endpoint, queue, tags[start : start + 50], BACKLOG_BODY_BYTES)
         time.sleep(0.15)
