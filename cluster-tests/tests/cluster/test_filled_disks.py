@@ -19,7 +19,7 @@ from squorum_tests.sqs.queue import Queue
 from squorum_tests.workloads.traffic import Traffic
 
 # XFS takes 64 MiB of the device for its journal.
-DISK_BYTES = {"ext4": 300 << 20, "xfs": 364 << 20}
+DISK_BYTES = {"ext4": 300 << 20, "xfs": 364 << 20, "btrfs": 300 << 20}
 BACKLOG_MESSAGES, BACKLOG_BODY_BYTES = size(200, 600), 40_000
 
 pytestmark = pytest.mark.timeout(1800)

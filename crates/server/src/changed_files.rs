@@ -13,6 +13,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// no more than this number of polls.
 const UNSETTLED_POLLS_MAX: u32 = 2;
 
+/// Number of retries after which an error that may be transient is reported.
+const QUIET_RETRIES_MAX: u32 = 2;
+
 /// Identifies a version of a file without reading it: device, inode, size and change time.
 type Stamp = Option<(u64, u64, u64, i64, i64)>;
 
@@ -20,10 +23,12 @@ type Stamp = Option<(u64, u64, u64, i64, i64)>;
 ///
 /// A failed reload is retried at every poll, because a file can become usable without changing: a
 /// certificate reaches its start date, or a directory becomes readable. `report` is not called
-/// again while the same files fail with the same error.
-pub(crate) fn follow<E: Display>(
+/// again while the same files fail with the same error. If `may_be_transient` returns true for an
+/// error, it is reported only if it persists for a few seconds.
+pub(crate) fn follow<E: Display + 'static>(
     files: Vec<PathBuf>,
     reload: impl Fn() -> Result<(), E> + Send + 'static,
+    may_be_transient: fn(&E) -> bool,
     report: impl Fn(&E) + Send + 'static,
 ) -> std::io::Result<()> {
     let mut hangup = signal(SignalKind::hangup())?;
@@ -42,6 +47,7 @@ pub(crate) fn follow<E: Display>(
             }
             match reload() {
                 Ok(()) => tracker.failure = None,
+                Err(error) if may_be_transient(&error) && tracker.retries_quietly() => {}
                 Err(error) if tracker.is_new_failure(error.to_string()) => report(&error),
                 Err(_) => {}
             }
@@ -59,6 +65,7 @@ struct Tracker {
     unsettled_polls: u32,
     /// The error of the last reload.
     failure: Option<String>,
+    quiet_retries: u32,
 }
 
 impl Tracker {
@@ -68,6 +75,7 @@ impl Tracker {
             seen: stamps,
             unsettled_polls: 0,
             failure: None,
+            quiet_retries: 0,
         }
     }
 
@@ -81,10 +89,20 @@ impl Tracker {
         self.unsettled_polls = 0;
         if is_forced || self.seen != self.attempted {
             self.attempted.clone_from(&self.seen);
-            self.failure = None;
+            (self.failure, self.quiet_retries) = (None, 0);
             return true;
         }
         self.failure.is_some()
+    }
+
+    /// Schedules a retry without recording the error, unless that has happened too often.
+    fn retries_quietly(&mut self) -> bool {
+        if self.quiet_retries == QUIET_RETRIES_MAX {
+            return false;
+        }
+        self.quiet_retries += 1;
+        self.failure = Some(String::new());
+        true
     }
 
     fn is_new_failure(&mut self, error: String) -> bool {
@@ -129,5 +147,17 @@ mod tests {
             assert_eq!(polls(tracker, [number]), [true]);
             assert!(!tracker.is_new_failure("not yet valid".to_owned()));
         }
+    }
+
+    #[test]
+    fn a_transient_failure_is_reported_only_if_it_persists() {
+        let mut tracker = Tracker::new(version(1));
+        assert!(tracker.should_reload(version(2), true));
+        for _ in 0..QUIET_RETRIES_MAX {
+            assert!(tracker.retries_quietly());
+            assert!(tracker.should_reload(version(2), false));
+        }
+        assert!(!tracker.retries_quietly());
+        assert!(tracker.is_new_failure("still failing".to_owned()));
     }
 }

@@ -31,6 +31,7 @@ impl Links {
         changed_files::follow(
             encryption.identity().files(),
             move || reloaded.identity().read_again(),
+            |_| false,
             move |error| {
                 counted.identity().count_failed_read();
                 tracing::error!(%error, "the node's new certificate is bad; using the previous one and retrying");

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use squorum_aws_client::Transport;
 use squorum_kms::Kms;
 use squorum_node::KeyService;
-use squorum_sealing::MasterKeyRing;
+use squorum_sealing::{MasterKeyError, MasterKeyRing};
 use squorum_tls::client_config;
 
 use crate::changed_files;
@@ -27,6 +27,8 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
                 |()| tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
             )
         },
+        // This node may learn a moment later than `squorum keys` that a key is no longer used.
+        |error| matches!(error, MasterKeyError::LacksNeededKey { .. }),
         |error| tracing::error!(%error, "cannot reload the master keys; using the previous keys and retrying"),
     )?;
     Ok(Some(ring))

@@ -20,6 +20,7 @@ pub(crate) fn open(
     changed_files::follow(
         vec![files.certificate.clone(), files.key.clone()],
         move || reloaded.read_again(),
+        |_| false,
         move |error| {
             counted.count_failed_read();
             tracing::error!(%error, "the new certificate is bad; serving the previous one and retrying");
