@@ -47,7 +47,7 @@ enum KeysCommand {
         /// The file; the key is added to those that it has
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// What the key is called [default: the date, with a number if the file has that id]
+        /// The id of the new key [default: the date, with a number if the file has that id]
         #[arg(long)]
         id: Option<String>,
     },

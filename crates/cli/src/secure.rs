@@ -90,7 +90,7 @@ fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
     } else {
         node.take(&AccessStep::Prepare)?
     };
-    // The cluster must not close while nobody has its root keys.
+    // Authentication must not be turned on unless the root keys have been printed.
     let text = shown(arguments.output, &keys)?;
     if !text.is_empty() {
         print(&text)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use squorum_cluster::{Finding, NodeReport, Severity};
 use squorum_proto::cluster::UnreadableMessages;
 
-/// How far the cluster is from encrypting.
+/// The progress of turning encryption on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
     /// Its feature level has no encryption.
