@@ -1,81 +1,32 @@
-use axum::Router;
-use axum::body::Body;
-use axum::response::IntoResponse;
-use http::header::WWW_AUTHENTICATE;
-use http::{HeaderValue, Request, Response, StatusCode};
-use http_body_util::BodyExt;
-use hyper::body::Incoming;
-use squorum_aws::AccessError;
-use squorum_http::{Connection, Handler, RequestBodyError, ResponseBody};
-use squorum_store::Store;
-use tower::ServiceExt;
+//! Passes the requests of the admin port to the pipeline.
 
-use crate::audited::Visit;
-use crate::door::{self, Visitor};
+use http::request::Parts;
+use http::{Request, Response, StatusCode};
+use hyper::body::Incoming;
+use squorum_http::{Connection, Handler, RequestBodyError, ResponseBody};
+use squorum_records::Records;
+use squorum_store::Store;
+use squorum_types::MessageId;
+
+use crate::operation::RouteCall;
+use crate::reply::Reply;
+use crate::router::Router;
 use crate::state::AdminState;
 
-/// Brings requests to axum's routes, if they may come in.
-#[derive(Clone, Debug)]
-pub(crate) struct RouterHandler<S> {
-    pub(crate) router: Router,
-    pub(crate) state: AdminState<S>,
+pub(crate) struct AdminHandler<S> {
+    router: Router<S>,
+    state: AdminState<S>,
 }
 
-impl<S: Store> Handler for RouterHandler<S> {
+impl<S: Store> Handler for AdminHandler<S> {
     async fn respond(
         &self,
         request: Request<Incoming>,
         connection: &Connection,
     ) -> Response<ResponseBody> {
         let (head, body) = request.into_parts();
-        let response = match connection.read_body(body).await {
-            Ok(body) => {
-                let origin = connection.origin(&head.headers);
-                let is_refused = connection.refuses(&origin) && !door::is_health(&head);
-                let admitted = match is_refused {
-                    true => Err(AccessError::PlainHttp.into()),
-                    false => door::admit(&self.state, &head, &body.bytes, &origin).await,
-                };
-                let mut visit = Visit {
-                    running: self.state.running(),
-                    head: &head,
-                    body: &body.bytes,
-                    origin: &origin,
-                    admitted: &admitted,
-                    status: None,
-                };
-                let response = match &admitted {
-                    // The node may have come up meanwhile: the routes would ask nobody who he is.
-                    Ok(Visitor::Early) if !door::is_monitoring(&head) => {
-                        let reason = self.state.waits_for();
-                        (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n")).into_response()
-                    }
-                    Ok(_) => {
-                        let body = Body::from(body.bytes.clone());
-                        let request = Request::from_parts(head.clone(), body);
-                        let Ok(response) = self.router.clone().oneshot(request).await;
-                        response
-                    }
-                    Err(refusal) => {
-                        tokio::time::sleep(visit.patience(&refusal.error)).await;
-                        refused(&refusal.error)
-                    }
-                };
-                visit.answered(response.status());
-                response
-            }
-            Err(error) => {
-                let status = match error {
-                    RequestBodyError::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
-                    RequestBodyError::Broken | RequestBodyError::Late => StatusCode::BAD_REQUEST,
-                    RequestBodyError::NoShare => StatusCode::SERVICE_UNAVAILABLE,
-                };
-                (status, format!("{error}\n")).into_response()
-            }
-        };
-        let (mut head, body) = response.into_parts();
-        // The answers of routes are in memory as a whole.
-        let body = body.collect().await.unwrap_or_default().to_bytes();
+        let reply = self.reply(&head, body, connection).await;
+        let (mut head, body) = reply.response.into_parts();
         let body = connection.body(body, None).or_else(|error| {
             head.status = StatusCode::SERVICE_UNAVAILABLE;
             head.headers.clear();
@@ -85,13 +36,51 @@ impl<S: Store> Handler for RouterHandler<S> {
     }
 }
 
-/// Says why nobody is let in. A browser or a scraper is asked for a name and a password.
-fn refused(error: &AccessError) -> axum::response::Response {
-    let status = StatusCode::from_u16(error.status()).unwrap_or(StatusCode::FORBIDDEN);
-    let mut response = (status, error.client_message() + "\n").into_response();
-    if status == StatusCode::UNAUTHORIZED {
-        let asked = HeaderValue::from_static("Basic realm=\"squorum\"");
-        response.headers_mut().insert(WWW_AUTHENTICATE, asked);
+impl<S: Store> AdminHandler<S> {
+    pub(crate) fn new(state: AdminState<S>) -> AdminHandler<S> {
+        let router = Router::new();
+        AdminHandler { router, state }
     }
-    response
+
+    async fn reply(&self, head: &Parts, body: Incoming, connection: &Connection) -> Reply {
+        let body = match connection.read_body(body).await {
+            Ok(body) => body,
+            Err(error) => return Reply::text(status_of(&error), &error.to_string()),
+        };
+        let origin = connection.origin(&head.headers);
+        let call = RouteCall {
+            state: &self.state,
+            matched: self.router.find(&head.method, head.uri.path()),
+            head,
+            body: &body.bytes,
+            lacks_tls: connection.refuses(&origin),
+            name: format!("{} {}", head.method, head.uri.path()),
+        };
+        let Some(running) = self.state.running() else {
+            return call.respond_early().await;
+        };
+        let gateway = &**running.node.gateway();
+        let mut random = [0; 16];
+        gateway.entropy().fill(&mut random);
+        let request = squorum_pipeline::Request {
+            id: &MessageId::from_random(random).to_string(),
+            head,
+            body: &body.bytes,
+            origin: &origin,
+        };
+        let served = running.pipeline.serve(gateway, call, request).await;
+        drop(body);
+        if !served.delay.is_zero() {
+            tokio::time::sleep(served.delay).await;
+        }
+        served.response
+    }
+}
+
+fn status_of(error: &RequestBodyError) -> StatusCode {
+    match error {
+        RequestBodyError::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
+        RequestBodyError::Broken | RequestBodyError::Late => StatusCode::BAD_REQUEST,
+        RequestBodyError::NoShare => StatusCode::SERVICE_UNAVAILABLE,
+    }
 }

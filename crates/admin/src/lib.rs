@@ -1,28 +1,32 @@
 //! The admin port: one API for the command line, programs, load balancers and Prometheus.
 //!
 //! ```text
-//! port      what is served under which path, and of what
+//! port       binds the port
+//! handler    passes each request to the pipeline
+//! router     finds the route of a request
+//! operation  loads a route's resource and runs its handler, for the pipeline
 //!   │
-//! door      who may ask for it
+//! routes     the table of routes with their permissions, and their handlers
 //!   │
-//! routes    one file a route
-//!   │
-//! api       the JSON of requests and responses, for the command line too
-//! metrics   figures as text for Prometheus
+//! api        the JSON of requests and responses, which the command line also uses
+//! metrics    the Prometheus text format
 //! ```
 
 pub mod api;
-mod audited;
-mod door;
 mod handler;
 mod metrics;
+mod operation;
 mod owner;
 mod port;
+mod reply;
+mod router;
 mod routes;
 mod state;
 
-pub use self::door::SERVICE;
 pub use self::metrics::LostLines;
 pub use self::owner::{OWNER_HEADER, OwnerToken};
 pub use self::port::AdminPort;
 pub use self::state::{AdminState, Running};
+
+/// The service in the scope of signatures for this port.
+pub const SERVICE: &str = "squorum";

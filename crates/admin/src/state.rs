@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use squorum_aws::{Gate, ServerHandle};
+use squorum_aws::ServerHandle;
 use squorum_node::{Health, Node};
+use squorum_pipeline::Pipeline;
 use squorum_store::Store;
 use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
@@ -16,7 +17,7 @@ use crate::metrics::{CertificateFigures, Figures, LostLines, ProcessFigures, Req
 pub struct Running<S> {
     pub node: Node<S>,
     pub server: ServerHandle,
-    pub gate: Arc<Gate>,
+    pub pipeline: Arc<Pipeline>,
 }
 
 /// What the port shows.
@@ -75,7 +76,7 @@ impl<S: Store> AdminState<S> {
             node: running.as_ref().map(|running| running.node.observe()),
             audit_lost_lines: running
                 .as_ref()
-                .map(|running| running.gate.audit().lost_lines()),
+                .map(|running| running.pipeline.audit().lost_lines()),
             requests: running.as_ref().map(|running| Requests {
                 connections: running.server.connection_count(),
                 connections_max: running.server.connections_max(),

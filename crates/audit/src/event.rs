@@ -24,13 +24,14 @@ pub struct Event<'a> {
     pub endpoint: Option<&'a str>,
     pub user_agent: Option<&'a str>,
     pub identity: UserIdentity<'a>,
-    /// As the client sent them: the log hides their secrets.
+    /// The decoded parameters. The log hides their secrets.
     pub parameters: Option<Value>,
     /// Only of actions that change something. The log hides its secrets, too.
     pub response: Option<Value>,
     pub error: Option<EventError<'a>>,
     pub decided_by: Option<Decision<'a>>,
-    pub resource: Option<Resource<'a>>,
+    /// The resources that were authorized or denied, in that order.
+    pub resources: &'a [Resource],
     /// The account that the request was about.
     pub account: &'a str,
     pub is_read_only: bool,
@@ -46,12 +47,12 @@ pub struct EventError<'a> {
 }
 
 /// What a request acted on.
-#[derive(Clone, Copy, Debug)]
-pub struct Resource<'a> {
-    pub arn: &'a str,
-    pub account: &'a str,
+#[derive(Clone, Debug)]
+pub struct Resource {
+    pub arn: String,
+    pub account: String,
     /// For example `AWS::SQS::Queue`.
-    pub resource_type: &'a str,
+    pub resource_type: &'static str,
 }
 
 /// What settled whether a request was allowed.

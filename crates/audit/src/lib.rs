@@ -31,6 +31,7 @@ mod writer;
 pub use self::event::{Decision, Event, EventError, Resource};
 pub use self::failures::Failures;
 pub use self::log::{AuditLog, NodeLabel};
+pub use self::parameters::HIDDEN;
 pub use self::user_identity::UserIdentity;
 
 /// The error of a request that got no response.

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::text::{TEXT_BYTES_MAX, cut};
 
 /// What AWS writes in the place of secrets.
-pub(crate) const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
+pub const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
 
 /// Bytes that a policy takes on the line, at most. It is longer than any that AWS takes.
 const POLICY_BYTES_MAX: usize = 64 * 1024;

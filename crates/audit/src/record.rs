@@ -34,8 +34,8 @@ struct Record<'a> {
     #[serde(rename = "eventID")]
     event_id: Text<'a>,
     read_only: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    resources: Option<[Resource<'a>; 1]>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    resources: Vec<Resource<'a>>,
     event_type: &'static str,
     management_event: bool,
     recipient_account_id: Text<'a>,
@@ -104,13 +104,11 @@ impl<'a> Record<'a> {
             request_id: event.request_id.into(),
             event_id: event.event_id.into(),
             read_only: event.is_read_only,
-            resources: event.resource.map(|resource| {
-                [Resource {
-                    account_id: resource.account.into(),
-                    resource_type: resource.resource_type.into(),
-                    arn: resource.arn.into(),
-                }]
-            }),
+            resources: Vec::from_iter(event.resources.iter().map(|resource| Resource {
+                account_id: resource.account.as_str().into(),
+                resource_type: resource.resource_type.into(),
+                arn: resource.arn.as_str().into(),
+            })),
             event_type: "AwsApiCall",
             management_event: !event.is_data,
             recipient_account_id: event.account.into(),

@@ -37,7 +37,7 @@ pub(crate) fn event<'a>(request_id: &'a str, identity: UserIdentity<'a>) -> Even
         response: None,
         error: None,
         decided_by: None,
-        resource: None,
+        resources: &[],
         account: "123456789012",
         is_read_only: true,
         is_data: false,

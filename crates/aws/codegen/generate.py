@@ -165,14 +165,39 @@ class Model:
         return "<'a>" if any("'a" in self.rust_type(m["shape"]) for m in members) else ""
 
 
+# Members of requests that are serialized, for the audit log, as a placeholder.
+HIDDEN = {"MessageAttributes", "MessageBody", "MessageSystemAttributes", "ReceiptHandle"}
+
+
+def request_enum(model: Model) -> str:
+    """An enum of all requests, with the function that decodes one."""
+    inputs = {name: operation["input"]["shape"] for name, operation in model.operations.items()}
+    variants = "".join(f"{name}({shape}<'a>),\n" for name, shape in inputs.items())
+    arms = "".join(f"Action::{name} => Request::{name}(parse(body)?),\n" for name in inputs)
+    return f"""
+/// The decoded parameters of any action.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Request<'a> {{ {variants} }}
+
+impl<'a> Request<'a> {{
+    pub(crate) fn decode(action: Action, body: &'a [u8]) -> Result<Self, Unreadable> {{
+        Ok(match action {{ {arms} }})
+    }}
+}}
+"""
+
+
 def shapes(model):
     out = [HEADER, "use serde::{Deserialize, Serialize};\n\n"]
-    out.append("use crate::shape::{Blob, Integer, List, Map, Text};\n")
+    out.append("use super::Action;\nuse crate::protocol::{Unreadable, parse};\n")
+    out.append("use crate::shape::{Blob, Integer, List, Map, Text, hidden};\n")
+    out.append(request_enum(model))
     for name, shape in model.structures():
         is_input, is_output = name in model.inputs, name in model.outputs
         derives = ["Clone", "Debug", "Default"]
         derives += ["Deserialize"] if is_input else []
-        derives += ["Serialize"] if is_output else []
+        derives += ["Serialize"]
         out.append(f"\n#[derive({', '.join(derives)})]\n")
         out.append(f"pub(crate) struct {name}{model.lifetime(name)} {{\n")
         for member, target in shape.get("members", {}).items():
@@ -181,9 +206,10 @@ def shapes(model):
             options = [f'rename = "{member}"']
             if is_input and "'a" in rust:
                 options.insert(0, "borrow")
-            if is_output:
-                empty = f"{rust.split('<')[0]}::is_empty" if collection else "Option::is_none"
-                options.append(f'skip_serializing_if = "{empty}"')
+            empty = f"{rust.split('<')[0]}::is_empty" if collection else "Option::is_none"
+            options.append(f'skip_serializing_if = "{empty}"')
+            if member in HIDDEN and not is_output:
+                options.append('serialize_with = "hidden"')
             out.append(f"    #[serde({', '.join(options)})]\n")
             rust = rust if collection else f"Option<{rust}>"
             out.append(f"    pub(crate) {snake(member)}: {rust},\n")

@@ -74,8 +74,6 @@ class Table:
         self.title = f"botocore {botocore.__version__}, {service} {version}"
         self.shapes, self.operations = model["shapes"], model["operations"]
         self.actions = sorted(actions.split())
-        # Metrics have a place for each action.
-        self.is_counted = service == "sns"
 
     def members(self, name):
         shape = self.shapes[name]
@@ -136,7 +134,7 @@ class Table:
         out.append(f"use crate::protocol::query::model::{{{', '.join(used)}}};\n")
         actions = [(action, action) for action in self.actions]
         out.append(
-            enumeration("Action", "What a client can ask for.", actions, has_list=self.is_counted)
+            enumeration("Action", "What a client can ask for.", actions)
         )
         out.append("\nimpl Action {\n    /// Of the request.\n")
         out.append("    pub(crate) fn members(self) -> &'static [Field] {\n")

@@ -15,12 +15,10 @@ use http::Request;
 use http::request::Parts;
 use serde_json::{Value, json};
 use squorum_audit::AuditLog;
-use squorum_http::Origin;
+use squorum_pipeline::Pipeline;
 use squorum_types::{Entropy, ReceiptHandle, ReceiptHandleKey};
 
-use crate::access::Gate;
-use crate::front_end::{From, FrontEnd};
-use crate::request_figures::RequestFigures;
+use crate::port::FrontEnd;
 use crate::sqs::Action;
 
 #[cfg(test)]
@@ -30,14 +28,13 @@ use crate::sqs::Action;
     reason = "shared with the tests over connections"
 )]
 #[path = "../tests/it/fake.rs"]
-mod fake;
+pub(crate) mod fake;
 
 /// A front end without connections, before a service that should answer at once.
 #[allow(missing_debug_implementations, reason = "only tests have one")]
 pub struct Subject<S> {
     service: Arc<S>,
     front_end: FrontEnd<S>,
-    figures: Arc<RequestFigures>,
     runtime: tokio::runtime::Runtime,
 }
 
@@ -48,12 +45,11 @@ impl<S: Backend> Subject<S> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
             .build();
-        let gate = Arc::new(Gate::new(Arc::default(), AuditLog::off()));
+        let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
         let service = Arc::new(service);
         let subject = Subject {
-            front_end: FrontEnd::new(Arc::clone(&service), gate, entropy, None),
+            front_end: FrontEnd::new(Arc::clone(&service), pipeline, entropy, None),
             service,
-            figures: Arc::new(RequestFigures::new()),
             runtime: runtime.expect("a runtime"),
         };
         subject.call("CreateQueue", &json!({"QueueName": "orders"}));
@@ -154,27 +150,11 @@ impl<S: Backend> Subject<S> {
     /// `None` if the request waits, as a long poll does: then its client hangs up.
     fn answer(&self, head: &Parts, body: Bytes) -> Option<(u16, Bytes)> {
         let _context = self.runtime.enter();
-        let from = from_localhost();
-        let mut open = self.figures.begin(None);
-        let answer = self.front_end.respond(head, &body, &from, "id", &mut open);
+        let answer = self.front_end.respond_locally(head, &body);
         match pin!(answer).poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(answer) => Some((answer.status, answer.body)),
             Poll::Pending => None,
         }
-    }
-}
-
-fn from_localhost() -> From {
-    let localhost = [127, 0, 0, 1];
-    From {
-        is_refused: false,
-        origin: Origin {
-            address: localhost.into(),
-            endpoint: None,
-            network: None,
-            is_secure: false,
-        },
-        local: (localhost, 9324).into(),
     }
 }
 
@@ -191,15 +171,6 @@ pub fn receipt_handle(input: &[u8]) {
     if let Ok(handle) = ReceiptHandle::decode(text, &key) {
         assert_eq!(handle.encode(&key), text);
     }
-}
-
-/// Forms of IAM and STS, one a line, of an account that has a user, a role and a policy.
-#[allow(clippy::expect_used, reason = "only tests get here")]
-pub fn iam_query(input: &[u8]) {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .build();
-    runtime.expect("a runtime").block_on(iam::answer(input));
 }
 
 #[cfg(test)]
@@ -250,7 +221,7 @@ mod tests {
 
     #[test]
     fn forms_of_iam_that_are_kept() {
-        replay("iam_query", |_, input| iam_query(input));
+        replay("iam_query", Subject::iam_query);
     }
 
     #[test]

@@ -3,10 +3,8 @@
 //! Policies are stored as they were written and normalized when they are returned or compared.
 
 use serde_json::Value;
+use squorum_identities::named_principals::{aws_principals, one_or_more};
 use squorum_types::{AccountId, Region};
-
-use crate::credential::root_of;
-use crate::named_principals::one_or_more;
 
 /// Returns a policy as AWS does: `Statement` is a list, and account ids in principals are root ARNs.
 /// The text is unchanged if it already has that form.
@@ -41,14 +39,9 @@ fn normalize(document: &mut Value, region: &Region) {
     if let Some(statement) = document.get_mut("Statement").filter(|it| it.is_object()) {
         *statement = Value::Array(vec![statement.take()]);
     }
-    for statement in one_or_more(document.get_mut("Statement")) {
-        for element in ["Principal", "NotPrincipal"] {
-            let principals = statement.get_mut(element);
-            for name in one_or_more(principals.and_then(|it| it.get_mut("AWS"))) {
-                if let Some(account) = name.as_str().and_then(AccountId::parse) {
-                    *name = root_of(&account, region).into();
-                }
-            }
+    for name in aws_principals(document) {
+        if let Some(account) = AccountId::parse(name) {
+            *name = account.root_arn(region);
         }
     }
 }

@@ -26,6 +26,18 @@ pub struct Origin {
     pub is_secure: bool,
 }
 
+impl Origin {
+    /// Returns the origin of a plain connection that passed no proxy or named endpoint.
+    pub fn direct(address: IpAddr) -> Origin {
+        Origin {
+            address,
+            endpoint: None,
+            network: None,
+            is_secure: false,
+        }
+    }
+}
+
 /// What is known of all requests of a connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {

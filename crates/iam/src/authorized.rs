@@ -1,30 +1,29 @@
 use std::ops::Deref;
 
-use crate::judge::{Decision, decide};
-use crate::{Request, Verdict};
-
-/// Something that somebody was allowed to act on. Only a verdict makes one, so that whoever forgets to ask
-/// does not compile.
+/// A value that a request was authorized to act on. Operations on queues and topics require one, so
+/// code that skips authorization does not compile.
 #[derive(Clone, Debug)]
 pub struct Authorized<T>(T);
 
 impl<T> Authorized<T> {
-    /// Judges a request. `Err` says why it is refused, and gives the subject back.
-    pub fn judge(request: &Request<'_>, subject: T) -> Result<Authorized<T>, (Verdict, T)> {
-        match decide(request) {
-            Decision::Allowed(_) => Ok(Authorized(subject)),
-            refusal => Err((refusal.into(), subject)),
-        }
-    }
-
-    /// For calls that nobody is judged for: those to an open cluster, and those that come from no client.
-    pub fn unasked(subject: T) -> Authorized<T> {
+    /// Call this only after the request pipeline has allowed the access, or for work that no client
+    /// requested.
+    pub fn new(subject: T) -> Authorized<T> {
         Authorized(subject)
     }
 
-    /// What is made of something that somebody may act on, for the same act.
+    /// Derives another value for the same access.
     pub fn map<U>(self, make: impl FnOnce(T) -> U) -> Authorized<U> {
         Authorized(make(self.0))
+    }
+
+    /// Like [`map`](Self::map), for a derivation that can fail.
+    pub fn try_map<U, E>(self, make: impl FnOnce(T) -> Result<U, E>) -> Result<Authorized<U>, E> {
+        make(self.0).map(Authorized)
+    }
+
+    pub fn as_ref(&self) -> Authorized<&T> {
+        Authorized(&self.0)
     }
 
     pub fn into_inner(self) -> T {

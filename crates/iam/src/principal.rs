@@ -87,6 +87,14 @@ impl Principal {
         }
     }
 
+    /// Returns the ARN of the resource for which a service acts.
+    pub fn source_arn(&self) -> Option<&str> {
+        match &self.identity {
+            Identity::Service { source_arn, .. } => Some(source_arn),
+            _ => None,
+        }
+    }
+
     /// `aws:userid`: of a session `AROA…:name`.
     pub fn unique_id(&self) -> String {
         match &self.identity {

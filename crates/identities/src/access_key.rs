@@ -54,7 +54,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
-    use crate::testing::Counting;
+    use squorum_records::testing::Counting;
 
     #[test]
     fn ids_hold_their_account() {

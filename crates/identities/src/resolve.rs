@@ -10,7 +10,8 @@ use squorum_proto::identity::{
 use squorum_types::{AccountId, Timestamp};
 use thiserror::Error;
 
-use crate::{AwsManaged, Credential, Identities, IdentityError, RecordKey, role_arn, user_arn};
+use crate::{AwsManaged, Credential, role_arn, user_arn};
+use squorum_records::{RecordError, RecordKey, Records};
 
 /// Why nobody is known by an access key.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -19,13 +20,13 @@ pub enum CredentialError {
     #[error("The security token included in the request is invalid.")]
     Unknown,
     #[error(transparent)]
-    Identity(#[from] IdentityError),
+    Identity(#[from] RecordError),
 }
 
 /// The holder of an access key, with every policy that is attached to him. Whether a session is over is for
 /// whoever uses it to see.
 pub fn resolve(
-    identities: &impl Identities,
+    identities: &impl Records,
     access_key_id: &str,
     token: Option<&str>,
 ) -> Result<Credential, CredentialError> {
@@ -36,7 +37,7 @@ pub fn resolve(
 }
 
 fn of_lasting_key(
-    identities: &impl Identities,
+    identities: &impl Records,
     access_key_id: &str,
 ) -> Result<Credential, CredentialError> {
     let holder = identities.get::<KeyHolder>(&RecordKey::key_holder(access_key_id))?;
@@ -61,7 +62,7 @@ fn of_lasting_key(
 }
 
 fn of_session(
-    identities: &impl Identities,
+    identities: &impl Records,
     access_key_id: &str,
     token: &str,
 ) -> Result<Credential, CredentialError> {
@@ -90,7 +91,7 @@ fn of_session(
 }
 
 fn session_principal(
-    identities: &impl Identities,
+    identities: &impl Records,
     account: &AccountId,
     token: &SessionToken,
 ) -> Result<Principal, CredentialError> {
@@ -121,7 +122,7 @@ fn session_principal(
 
 /// A user with every policy that is attached to him.
 pub fn user_principal(
-    identities: &impl Identities,
+    identities: &impl Records,
     entity: &Entity,
 ) -> Result<Principal, CredentialError> {
     let identity = Identity::User {
@@ -134,7 +135,7 @@ pub fn user_principal(
 
 /// A session of a role.
 pub fn role_principal(
-    identities: &impl Identities,
+    identities: &impl Records,
     entity: &Entity,
     session: &str,
 ) -> Result<Principal, CredentialError> {
@@ -149,7 +150,7 @@ pub fn role_principal(
 }
 
 fn with_policies(
-    identities: &impl Identities,
+    identities: &impl Records,
     entity: &Entity,
     identity: Identity,
 ) -> Result<Principal, CredentialError> {
@@ -173,7 +174,7 @@ fn with_policies(
 }
 
 fn attached(
-    identities: &impl Identities,
+    identities: &impl Records,
     inline: &[InlinePolicy],
     managed_policies: &[String],
 ) -> Result<Vec<AttachedPolicy>, CredentialError> {
@@ -189,10 +190,7 @@ fn attached(
 }
 
 /// Sessions do not keep a policy from being deleted. One that is gone allows them nothing any more.
-fn still_there(
-    identities: &impl Identities,
-    arns: &[String],
-) -> Result<Vec<String>, IdentityError> {
+fn still_there(identities: &impl Records, arns: &[String]) -> Result<Vec<String>, RecordError> {
     let mut found = Vec::new();
     for arn in arns {
         let is_kept = match policy_key(arn) {
@@ -207,7 +205,7 @@ fn still_there(
 }
 
 /// A policy that is gone cannot have been attached: nobody is judged without it.
-fn managed(identities: &impl Identities, arn: &str) -> Result<AttachedPolicy, CredentialError> {
+fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, CredentialError> {
     let policy = match AwsManaged::find(arn) {
         Some(known) => parse(known.document)?,
         None => {
@@ -242,7 +240,7 @@ fn parse(document: &str) -> Result<Arc<Policy>, CredentialError> {
     let policy = Policy::parse(document, PolicyKind::Identity);
     policy.map(Arc::new).map_err(|error| {
         let reason = format!("an attached policy cannot be read: {error}");
-        IdentityError::Internal { reason }.into()
+        RecordError::Internal { reason }.into()
     })
 }
 
@@ -252,5 +250,5 @@ fn account(text: &str) -> Result<AccountId, CredentialError> {
 
 fn damaged(what: &str) -> CredentialError {
     let reason = format!("{what} is missing or damaged");
-    IdentityError::Internal { reason }.into()
+    RecordError::Internal { reason }.into()
 }

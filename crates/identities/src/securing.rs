@@ -8,15 +8,11 @@ use squorum_proto::identity::{Access, AccessKey, AccessState, KeyHolder, Root};
 use squorum_types::{AccountId, Entropy, Timestamp};
 use thiserror::Error;
 
-use crate::{
-    AccessKeyKind, Change, ChangeError, Identities, IdentityError, Profile, Record, RecordKey,
-    new_access_key_id, new_secret,
-};
+use crate::{AccessKeyKind, Profile, new_access_key_id, new_secret};
+use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
 
 /// Keys of an account's root, at most: a second one is for the time in which clients go over.
 const ROOT_KEYS_MAX: usize = 2;
-/// Somebody else may change the same records at the same time; not so often.
-const TRIES_MAX: usize = 8;
 
 /// A new access key of an account's root. Its secret is told once.
 #[derive(Clone, PartialEq, Eq)]
@@ -34,15 +30,15 @@ pub enum SecuringError {
     Change(#[from] ChangeError),
 }
 
-impl From<IdentityError> for SecuringError {
-    fn from(error: IdentityError) -> SecuringError {
+impl From<RecordError> for SecuringError {
+    fn from(error: RecordError) -> SecuringError {
         SecuringError::Change(error.into())
     }
 }
 
 /// Makes a key for the root of the default account and of each of these, unless the cluster has keys already.
 pub async fn prepare(
-    identities: &impl Identities,
+    identities: &impl Records,
     accounts: BTreeSet<AccountId>,
 ) -> Result<Vec<RootKey>, SecuringError> {
     let access = identities.get::<Access>(&RecordKey::access())?;
@@ -65,38 +61,32 @@ pub async fn prepare(
         closed_at_ms: 0,
     };
     let change = Change::default().put(&RecordKey::access(), &Record::new(access));
-    match identities.change(change).await {
+    match identities.commit(change).await {
         // Somebody else has prepared it, with other keys.
-        Err(ChangeError::Stale) => Ok(Vec::new()),
+        Err(ChangeError::Conflict) => Ok(Vec::new()),
         changed => Ok(changed.map(|()| keys)?),
     }
 }
 
 /// From now on every request is judged.
-pub async fn close(identities: &impl Identities) -> Result<(), SecuringError> {
-    for _ in 0..TRIES_MAX {
+pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
+    let closed = identities.update(|| {
         let access = identities.get::<Access>(&RecordKey::access())?;
         let access = access.filter(|access| access.value.state() != AccessState::Open);
         let mut access = access.ok_or(SecuringError::NotPrepared)?;
         if access.value.state() == AccessState::Closed {
-            return Ok(());
+            return Ok((Change::default(), ()));
         }
         access.value.set_state(AccessState::Closed);
         access.value.closed_at_ms = identities.now().0;
-        match identities
-            .change(Change::default().put(&RecordKey::access(), &access))
-            .await
-        {
-            Err(ChangeError::Stale) => {}
-            changed => return Ok(changed?),
-        }
-    }
-    Err(ChangeError::Stale.into())
+        Ok((Change::default().put(&RecordKey::access(), &access), ()))
+    });
+    closed.await
 }
 
 /// Makes one more key for an account's root, in place of the older of two.
 pub async fn new_root_key(
-    identities: &impl Identities,
+    identities: &impl Records,
     account: AccountId,
 ) -> Result<RootKey, SecuringError> {
     let entropy = identities.entropy();
@@ -105,16 +95,11 @@ pub async fn new_root_key(
         secret: new_secret(entropy),
         account,
     };
-    for _ in 0..TRIES_MAX {
-        match identities.change(with_root_key(identities, &key)?).await {
-            Err(ChangeError::Stale) => {}
-            changed => return Ok(changed.map(|()| key)?),
-        }
-    }
-    Err(ChangeError::Stale.into())
+    let stored = identities.update(|| Ok((with_root_key(identities, &key)?, key.clone())));
+    stored.await
 }
 
-fn with_root_key(identities: &impl Identities, key: &RootKey) -> Result<Change, IdentityError> {
+fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, RecordError> {
     let record = RecordKey::root(&key.account);
     let now = identities.now();
     let root = identities.get::<Root>(&record)?;
@@ -213,7 +198,8 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
-    use crate::testing::InMemory;
+    use crate::Identities;
+    use squorum_records::testing::InMemory;
 
     #[tokio::test]
     async fn keys_come_first_and_then_the_door_closes() {

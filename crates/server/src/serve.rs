@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use anyhow::Context;
 use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
-use squorum_aws::{Gate, Server};
+use squorum_aws::Server;
 use squorum_log::Log;
 use squorum_node::{CheckpointOptions, FileSystemDisk, Node, NodeOptions, NodeParts};
+use squorum_pipeline::Pipeline;
 use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
@@ -120,12 +121,15 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let (gateway, public_url) = (Arc::clone(node.gateway()), configuration.public_url.clone());
     let audit = audit::open(configuration, directory.node_id(&*entropy)?)?;
-    let gate = Arc::new(Gate::new(
+    let pipeline = Arc::new(Pipeline::new(
         Arc::clone(gateway.refusals_here()),
         audit.clone(),
     ));
     owner.set(directory.new_owner_token(&*entropy)?);
-    let (ingress, served) = (ingress(configuration.ingress.clone())?, Arc::clone(&gate));
+    let (ingress, served) = (
+        ingress(configuration.ingress.clone())?,
+        Arc::clone(&pipeline),
+    );
     let limits = configuration.open_files.client_limits();
     let server = Server::bind(ingress, limits, public_url, gateway, served, entropy).await;
     let server = server.context("--listen")?;
@@ -136,7 +140,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     announce.send_replace(Some(Running {
         node: node.clone(),
         server: server.handle(),
-        gate,
+        pipeline,
     }));
 
     let (handed_over, expulsion) = hand_over(node.clone(), stop, raft);

@@ -1,8 +1,8 @@
 //! Topics and subscriptions are records of meta, as users are. Their keys are part of the persisted
 //! format: never change.
 
-use squorum_identities::{Change, Identities, IdentityError, RecordKey, RecordKind};
 use squorum_proto::topic::Subscription;
+use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{Region, Timestamp};
 
 use crate::TopicArn;
@@ -33,10 +33,10 @@ pub fn signing_key() -> RecordKey {
 
 /// All subscriptions of a topic in the order of their ARNs, also those that have expired.
 pub fn subscriptions_of(
-    records: &impl Identities,
+    records: &impl Records,
     topic: &TopicArn,
-) -> Result<Vec<Subscription>, IdentityError> {
-    let found = records.list_of(&subscription(&format!("{topic}:")), None, SUBSCRIPTIONS_MAX)?;
+) -> Result<Vec<Subscription>, RecordError> {
+    let found = records.list(&subscription(&format!("{topic}:")), None, SUBSCRIPTIONS_MAX)?;
     Ok(found.into_iter().map(|record| record.value).collect())
 }
 

@@ -1,7 +1,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use squorum_identities::{Change, ChangeError};
 use squorum_proto::topic::Notification;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn};
@@ -12,10 +11,6 @@ use crate::SubscriptionId;
 pub trait Topics: Send + Sync + 'static {
     /// Returns when this node knows every change of records and queues that was answered before the call.
     fn catch_up(&self) -> impl Future<Output = Result<(), ServiceError>> + Send;
-
-    /// Changes records of topics. It waits for no other node: those catch up before they read.
-    fn change_topics(&self, change: Change)
-    -> impl Future<Output = Result<(), ChangeError>> + Send;
 
     /// Finds a subscribed queue. Fails with `QueueDoesNotExist` if there is none.
     fn recipient(

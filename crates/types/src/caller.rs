@@ -19,6 +19,11 @@ impl AccountId {
     pub fn as_str(&self) -> &str {
         &self.0
     }
+
+    /// Returns the ARN of the account's root in the partition of `region`.
+    pub fn root_arn(&self, region: &Region) -> String {
+        format!("arn:{}:iam::{self}:root", region.partition())
+    }
 }
 
 impl Default for AccountId {
@@ -103,4 +108,14 @@ pub struct Caller {
     pub request_id: String,
     /// Of a call that changes queues, if the client numbers its attempts.
     pub attempt: Option<Attempt>,
+}
+
+impl Caller {
+    /// The principal of a request without a signature.
+    pub const ANONYMOUS: &'static str = "anonymous";
+
+    /// Returns true if the request has a signature. An open cluster does not verify it.
+    pub fn is_signed(&self) -> bool {
+        self.principal != Caller::ANONYMOUS
+    }
 }

@@ -6,11 +6,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_iam::Policy;
-use squorum_identities::{
-    AccessState, ChangeError, Identities, IdentityError, SecuringError, close, new_root_key,
-    prepare,
-};
+use squorum_identities::{AccessState, Identities, SecuringError, close, new_root_key, prepare};
 use squorum_node::{Gateway, QueuesOverview};
+use squorum_records::{ChangeError, RecordError};
 use squorum_store::Store;
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
@@ -35,15 +33,15 @@ pub(crate) async fn change<S: Store>(
         Err(Refusal::Securing(error)) => {
             let status = match &error {
                 SecuringError::NotPrepared
-                | SecuringError::Change(ChangeError::NotYet | ChangeError::Stale) => {
+                | SecuringError::Change(ChangeError::NotYet | ChangeError::Conflict) => {
                     StatusCode::CONFLICT
                 }
-                SecuringError::Change(ChangeError::Identity(IdentityError::Unavailable {
-                    ..
-                })) => StatusCode::SERVICE_UNAVAILABLE,
-                SecuringError::Change(ChangeError::Identity(IdentityError::Internal {
-                    ..
-                })) => StatusCode::INTERNAL_SERVER_ERROR,
+                SecuringError::Change(ChangeError::Store(RecordError::Unavailable { .. })) => {
+                    StatusCode::SERVICE_UNAVAILABLE
+                }
+                SecuringError::Change(ChangeError::Store(RecordError::Internal { .. })) => {
+                    StatusCode::INTERNAL_SERVER_ERROR
+                }
             };
             refusal(status, &error.to_string())
         }
@@ -83,8 +81,8 @@ async fn take<S: Store>(
     }
 }
 
-fn unavailable(error: ServiceError) -> IdentityError {
-    IdentityError::Internal {
+fn unavailable(error: ServiceError) -> RecordError {
+    RecordError::Internal {
         reason: error.to_string(),
     }
 }

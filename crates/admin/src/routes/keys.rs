@@ -4,8 +4,8 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
-use squorum_identities::{ChangeError, IdentityError};
 use squorum_node::{KeyOverview, NeededKmsKeys, NodeKeys};
+use squorum_records::{ChangeError, RecordError};
 use squorum_store::Store;
 use squorum_types::AccountId;
 
@@ -63,9 +63,9 @@ pub(crate) async fn rotate<S: Store>(
 
 fn refused(error: &ChangeError) -> Response {
     let status = match error {
-        ChangeError::Stale | ChangeError::NotYet => StatusCode::CONFLICT,
-        ChangeError::Identity(IdentityError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
-        ChangeError::Identity(IdentityError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
+        ChangeError::Conflict | ChangeError::NotYet => StatusCode::CONFLICT,
+        ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
+        ChangeError::Store(RecordError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
     };
     refusal(status, &error.to_string())
 }

@@ -12,9 +12,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_iam::Authorized;
 use squorum_node::Gateway;
 use squorum_store::Store;
 use squorum_types::service::{
@@ -23,6 +25,7 @@ use squorum_types::service::{
 use squorum_types::{AccountId, QueueName, Region};
 use tokio::time::Instant;
 
+use super::Target;
 use super::response::{json, refusal};
 use crate::api::messages::{
     Filter, LIMIT, LIMIT_DEFAULT, MessagesPage, ShownMessage, ShownUnreadable, Token,
@@ -37,17 +40,20 @@ const ANSWER_BYTES_MAX: usize = 2 << 20;
 
 pub(crate) async fn messages<S: Store>(
     State(state): State<AdminState<S>>,
-    Path((account, name)): Path<(String, String)>,
+    Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
-    let request = match PeekRequest::parse(&account, &name, parameters) {
+    let request = match PeekRequest::parse(&target.account, &target.name, parameters) {
         Ok(request) => request,
         Err(reason) => return refusal(StatusCode::BAD_REQUEST, &reason),
     };
     let Some(running) = state.running() else {
         return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
-    match request.answer(running.node.gateway()).await {
+    let Some(queue) = &target.queue else {
+        return refusal(StatusCode::NOT_FOUND, "the queue does not exist");
+    };
+    match request.answer(running.node.gateway(), queue).await {
         Ok(answer) => json(&answer),
         Err(PeekError::Token) => refusal(
             StatusCode::BAD_REQUEST,
@@ -79,9 +85,6 @@ impl From<ServiceError> for PeekError {
 
 #[derive(Debug)]
 struct PeekRequest {
-    account: AccountId,
-    region: Region,
-    name: QueueName,
     state: MessageState,
     limit: usize,
     token: Option<Token>,
@@ -95,10 +98,9 @@ impl PeekRequest {
         name: &str,
         parameters: Vec<(String, String)>,
     ) -> Result<PeekRequest, String> {
+        AccountId::parse(account).ok_or("an account has 12 digits")?;
+        QueueName::parse(name).map_err(|_| "no queue can have this name")?;
         let mut request = PeekRequest {
-            account: AccountId::parse(account).ok_or("an account has 12 digits")?,
-            region: Region::default(),
-            name: QueueName::parse(name).map_err(|_| "no queue can have this name")?,
             state: MessageState::Visible,
             limit: LIMIT_DEFAULT,
             token: None,
@@ -126,7 +128,7 @@ impl PeekRequest {
             }
             "token" => self.token = Some(Token::decode(&value).ok_or("this is no token")?),
             "region" => {
-                self.region = Region::parse(&value).ok_or("no region can have this name")?;
+                Region::parse(&value).ok_or("no region can have this name")?;
             }
             "body" => self.filter.body = Some(value),
             _ => match parameter.strip_prefix("attribute.") {
@@ -137,17 +139,17 @@ impl PeekRequest {
         Ok(())
     }
 
-    async fn answer<S: Store>(self, gateway: &Gateway<S>) -> Result<MessagesPage, PeekError> {
-        let (account, region) = (self.account.clone(), self.region.clone());
-        let queue = gateway
-            .confirmed_queue(account, region, self.name.clone())
-            .await?;
-        let mut position = self.begin(&queue)?;
+    async fn answer<S: Store>(
+        self,
+        gateway: &Gateway<S>,
+        queue: &Arc<QueueInfo>,
+    ) -> Result<MessagesPage, PeekError> {
+        let mut position = self.begin(queue)?;
         let mut look = Look::new(&self);
         let deadline = Instant::now() + LOOK_TIME_MAX;
         let next = loop {
             let page = gateway
-                .peek(&queue, self.state, position, self.limit)
+                .peek(queue, self.state, position, self.limit)
                 .await?;
             look.answer.looked_at += page.looked_at;
             let rest = look.take(&page.messages)?;
@@ -275,8 +277,8 @@ mod tests {
         ])
         .unwrap();
         assert_eq!(
-            (request.state, request.limit, request.region.as_str()),
-            (MessageState::InFlight, 1000, "eu-west-1")
+            (request.state, request.limit),
+            (MessageState::InFlight, 1000)
         );
         let attributes = [("kind", "order"), ("MessageGroupId", "g")];
         let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned()));

@@ -1,14 +1,51 @@
-//! One file a route, or a few that belong together.
+//! The table of routes, and one file for each group of handlers.
 
-pub(crate) mod access;
-pub(crate) mod keys;
-pub(crate) mod messages;
-pub(crate) mod metrics;
-pub(crate) mod nodes;
-pub(crate) mod policy;
-pub(crate) mod queues;
+mod access;
+mod health;
+mod keys;
+mod messages;
+mod metrics;
+mod nodes;
+mod policy;
+mod queues;
 mod request;
 mod response;
-pub(crate) mod status;
-pub(crate) mod topics;
-pub(crate) mod upgrade;
+mod route;
+mod status;
+mod topics;
+mod upgrade;
+
+use squorum_store::Store;
+
+pub(crate) use self::route::{Route, Rule, Target};
+use crate::api::access::AccessStep;
+use crate::api::keys::KeyRotation;
+use crate::api::{NodeChange, UpgradeStep};
+
+pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
+pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
+
+/// Returns every route. A route cannot be registered without a rule that says who may call it.
+#[rustfmt::skip]
+pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
+    use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
+    vec![
+        Route::get("/health/live", Public, health::live),
+        Route::get("/health/ready", Public, health::ready),
+        Route::get("/metrics", Metrics("squorum:GetMetrics"), metrics::metrics),
+        Route::get("/status", Status(GET_STATUS), status::status),
+        Route::get("/status/queue", Cluster(GET_STATUS), status::queue),
+        Route::get("/queues", Cluster(GET_STATUS), queues::list),
+        Route::get("/queues/{account}/{name}", Queue(GET_STATUS), queues::show),
+        Route::get("/queues/{account}/{name}/messages", Messages("squorum:PeekMessages"), messages::messages),
+        Route::get("/topics", Cluster(GET_STATUS), topics::list),
+        Route::get("/topics/{account}/{name}", Cluster(GET_STATUS), topics::show),
+        Route::get("/policy/explain", Cluster("squorum:ExplainPolicy"), policy::explain),
+        Route::get("/keys", Cluster(GET_STATUS), keys::show),
+        Route::post::<KeyRotation, _>("/keys", Cluster("squorum:RotateKeys"), keys::rotate),
+        Route::post::<NodeChange, _>("/nodes", Cluster(CHANGE_MEMBERS), nodes::change),
+        Route::post::<UpgradeStep, _>("/upgrade", Cluster(CHANGE_MEMBERS), upgrade::upgrade),
+        Route::get("/access", Owner, access::report),
+        Route::post::<AccessStep, _>("/access", Owner, access::change),
+    ]
+}

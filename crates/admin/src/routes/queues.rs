@@ -6,15 +6,17 @@
 //! | `limit` | queues of one answer, 20 if not given, 10,000 at most |
 //! | `account`, `region` | only queues of it |
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use clap::ValueEnum;
 use serde::Deserialize;
+use squorum_iam::Authorized;
 use squorum_node::{QueueOverview, QueuesOverview};
 use squorum_store::Store;
-use squorum_types::Region;
 
+use super::Target;
 use super::response::{json, refusal};
 use crate::api::queues::{LIMIT, LIMIT_DEFAULT, Order, ShownQueue, ShownQueues};
 use crate::state::AdminState;
@@ -31,7 +33,9 @@ pub(crate) struct ListParameters {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ShowParameters {
-    region: Option<String>,
+    /// The pipeline has already used it to find the queue.
+    #[serde(rename = "region")]
+    _region: Option<String>,
 }
 
 pub(crate) async fn list<S: Store>(
@@ -61,19 +65,15 @@ pub(crate) async fn list<S: Store>(
 
 pub(crate) async fn show<S: Store>(
     State(state): State<AdminState<S>>,
-    Path((account, name)): Path<(String, String)>,
-    Query(parameters): Query<ShowParameters>,
+    Extension(target): Extension<Authorized<Target>>,
+    _: Query<ShowParameters>,
 ) -> Response {
-    let region = parameters.region.as_deref().unwrap_or(Region::DEFAULT);
     let overview = match overview(&state).await {
         Ok(overview) => overview,
         Err(refusal) => return refusal,
     };
-    let found = overview.queues.iter().find(|overview| {
-        let queue = &overview.queue;
-        let path = (queue.account.as_str(), queue.region.as_str());
-        path == (account.as_str(), region) && queue.name.as_str() == name
-    });
+    let id = target.queue.as_ref().map(|queue| queue.id);
+    let found = overview.queues.iter().find(|it| Some(it.queue.id) == id);
     match found {
         Some(queue) => json(&ShownQueue::new(queue)),
         None => refusal(StatusCode::NOT_FOUND, "the queue does not exist"),

@@ -2,18 +2,22 @@
 
 use std::error::Error;
 
-use axum::extract::{Path, Query, State};
+use axum::Extension;
+use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
-use squorum_aws::AccessError;
-use squorum_identities::{AccessState, Identities};
+use squorum_aws::may_deliver;
+use squorum_iam::Authorized;
+use squorum_identities::AccessState;
 use squorum_proto::topic::{Subscription, Topic};
+use squorum_records::Records;
 use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, Region};
 
+use super::Target;
 use super::response::{json, refusal};
 use crate::api::topics::{
     ShownSubscription, ShownTopic, ShownTopics, SubscriptionTrouble, TopicSummary,
@@ -49,12 +53,13 @@ pub(crate) async fn list<S: Store>(
 
 pub(crate) async fn show<S: Store>(
     State(state): State<AdminState<S>>,
-    Path((account, name)): Path<(String, String)>,
+    Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<ShowParameters>,
 ) -> Response {
     let region = Region::parse(parameters.region.as_deref().unwrap_or(Region::DEFAULT));
-    let place = region.zip(AccountId::parse(&account));
-    let Some(arn) = place.and_then(|(region, account)| TopicArn::new(region, account, &name))
+    let place = region.zip(AccountId::parse(&target.account));
+    let Some(arn) =
+        place.and_then(|(region, account)| TopicArn::new(region, account, &target.name))
     else {
         return refusal(
             StatusCode::BAD_REQUEST,
@@ -83,7 +88,7 @@ async fn page<S: Store>(
     let found = running
         .node
         .gateway()
-        .list_of::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
+        .list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
     let mut topics = Vec::new();
     for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
         let subscriptions = subscriptions(&running, &arn).await?;
@@ -157,10 +162,7 @@ async fn trouble<S: Store>(
         checked => checked?,
     }
     let access = gateway.access_now()?;
-    let verdict = running
-        .gate
-        .authorize_delivery_strictly(gateway, access.revision, topic, &queue);
-    let is_forbidden =
-        access.state == AccessState::Closed && matches!(verdict, Err(AccessError::Denied(_)));
+    let is_forbidden = access.state == AccessState::Closed
+        && !may_deliver(&running.pipeline, gateway, access.revision, topic, &queue)?;
     Ok(is_forbidden.then_some(SubscriptionTrouble::Forbidden))
 }

@@ -29,11 +29,11 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
             message: "no",
         }),
         decided_by: Decision::of(&verdict),
-        resource: Some(crate::Resource {
-            arn: "arn:aws:sqs:us-east-1:123456789012:orders",
-            account: "123456789012",
+        resources: &[crate::Resource {
+            arn: "arn:aws:sqs:us-east-1:123456789012:orders".to_owned(),
+            account: "123456789012".to_owned(),
             resource_type: "AWS::SQS::Queue",
-        }),
+        }],
         is_read_only: false,
         is_data: true,
         ..event("af1b", UserIdentity::of(&user, None))

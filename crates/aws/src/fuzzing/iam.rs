@@ -1,79 +1,75 @@
-use squorum_iam::{Identity, Principal};
-use squorum_identities::testing::InMemory;
-use squorum_identities::{Change, Credential, Identities, RecordKey};
-use squorum_proto::identity::Access;
-use squorum_types::AccountId;
+#![allow(clippy::expect_used, reason = "only tests get here")]
 
-use crate::iam::{IamCaller, IamError};
-use crate::iam_call::{IamCall, IamService};
-use crate::protocol::Response;
-use crate::protocol::query::{Notation, Parameter};
+use squorum_identities::{close, prepare};
+use squorum_sigv4::{Credentials, sign};
+
+use super::Subject;
+use crate::backend::Backend;
+use crate::{iam, sts};
 
 /// Lines of one input that are answered.
 const LINES_MAX: usize = 16;
 
 /// What each input finds.
-const BEFORE: [&str; 3] = [
+const BEFORE: [&str; 4] = [
     "Action=CreateUser&UserName=ana",
+    "Action=CreateAccessKey&UserName=ana",
     "Action=CreatePolicy&PolicyName=p&PolicyDocument={\"Version\":\"2012-10-17\",\"Statement\":{\"Effect\":\
      \"Allow\",\"Action\":\"sqs:*\",\"Resource\":\"*\"}}",
     "Action=CreateRole&RoleName=r&AssumeRolePolicyDocument={\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\
      \"*\",\"Action\":\"sts:AssumeRole\"}}",
 ];
 
-pub(super) async fn answer(input: &[u8]) {
-    let identities = InMemory::default();
-    let access = Access {
-        session_key: vec![7; 32].into(),
-        ..Access::default()
-    };
-    let change = Change::default().overwrite(&RecordKey::access(), &access);
-    assert!(identities.change(change).await.is_ok());
-    let root = credential(Identity::Root);
-    let ana = credential(Identity::User {
-        name: "ana".to_owned(),
-        arn: "arn:aws:iam::000000000000:user/ana".to_owned(),
-        id: String::new(),
-    });
-    let before = BEFORE.iter().map(|form| form.as_bytes());
-    for form in before.chain(input.split(|byte| *byte == b'\n').take(LINES_MAX)) {
-        // Root cannot assume roles.
-        let (service, notation, credential) = match form.first() {
-            Some(b's') => (IamService::Sts, Notation::Xml, &ana),
-            Some(b'j') => (IamService::Iam, Notation::Json, &root),
-            _ => (IamService::Iam, Notation::Xml, &root),
-        };
-        let caller = IamCaller {
-            credential,
-            keys: &(),
-            notation,
-            request_id: "id",
-        };
-        let answer = run(&identities, &caller, service, form).await;
-        let answer = answer.unwrap_or_else(|error| service.refuse(notation, &error, "id"));
-        let text = String::from_utf8_lossy(&answer.body);
-        assert!(answer.status < 500, "{}: {text}", answer.status);
-        assert!(text.starts_with(['<', '{']), "neither XML nor JSON");
+impl<S: Backend> Subject<S> {
+    /// Forms of IAM and STS, one per line, in an account that has a user, a role and a policy.
+    pub fn iam_query(&self, input: &[u8]) {
+        self.runtime.block_on(self.answer_iam(input));
+    }
+
+    async fn answer_iam(&self, input: &[u8]) {
+        let keys = prepare(&*self.service, Default::default()).await;
+        let key = keys.expect("root keys").remove(0);
+        close(&*self.service).await.expect("authentication");
+        let root = credentials(&key.access_key_id, &key.secret);
+        let mut ana = None;
+        let before = BEFORE.iter().map(|form| form.as_bytes());
+        for form in before.chain(input.split(|byte| *byte == b'\n').take(LINES_MAX)) {
+            // The root cannot assume roles.
+            let (service, version, accept, signer) = match (form.first(), &ana) {
+                (Some(b's'), Some(ana)) => (sts::SERVICE, sts::VERSION, "*/*", ana),
+                (Some(b'j'), _) => (iam::SERVICE, iam::VERSION, "application/json", &root),
+                _ => (iam::SERVICE, iam::VERSION, "*/*", &root),
+            };
+            let body = [form, b"&Version=", version.as_bytes()].concat();
+            let request = http::Request::post("/")
+                .header("Host", "localhost")
+                .header("Accept", accept)
+                .header("Content-Type", "application/x-www-form-urlencoded");
+            let (mut head, ()) = request.body(()).expect("a request").into_parts();
+            sign(
+                &mut head,
+                &body,
+                signer,
+                "us-east-1",
+                service,
+                self.service.now().0,
+            );
+            let response = self.front_end.respond_locally(&head, &body.into()).await;
+            let text = String::from_utf8_lossy(&response.body);
+            assert!(response.status < 500, "{}: {text}", response.status);
+            assert!(text.starts_with(['<', '{']), "neither XML nor JSON");
+            let element = |name| Some(text.split_once(name)?.1.split_once('<')?.0);
+            let key = element("<AccessKeyId>").zip(element("<SecretAccessKey>"));
+            ana = ana.or(key.map(|(id, secret)| credentials(id, secret)));
+        }
+        assert!(ana.is_some(), "the initial forms were rejected");
     }
 }
 
-fn credential(identity: Identity) -> Credential {
-    let account = AccountId::default();
-    let principal = Principal::without_policies(account.to_string(), identity);
-    let (id, secret) = (String::new(), String::new());
-    Credential::new(id, secret, account, principal, None)
-}
-
-async fn run(
-    identities: &InMemory,
-    caller: &IamCaller<'_>,
-    service: IamService,
-    form: &[u8],
-) -> Result<Response, IamError> {
-    let call = IamCall::read(service, &Parameter::read(&[form])?)?;
-    for permission in call.permissions(identities, caller)? {
-        // Whatever comes of it: the call runs.
-        let _ = permission.judge(caller);
+fn credentials(access_key_id: &str, secret: &str) -> Credentials {
+    Credentials {
+        access_key_id: access_key_id.to_owned(),
+        secret: secret.to_owned(),
+        token: None,
     }
-    call.run(identities, caller).await
 }

@@ -3,11 +3,11 @@
 use std::sync::LazyLock;
 
 use http::Request;
-use squorum_identities::Change;
 use squorum_proto::topic::SigningKey;
+use squorum_records::Change;
 use squorum_topics::{FilterPolicy, Filterable, Signer, records};
 
-use super::{Subject, from_localhost};
+use super::Subject;
 use crate::backend::Backend;
 
 /// Lines of one input that are answered.
@@ -34,11 +34,11 @@ impl<S: Backend> Subject<S> {
 
     async fn answer_forms(&self, forms: &[&[u8]]) {
         let key = Change::default().overwrite(&records::signing_key(), &*KEY);
-        self.service.change(key).await.expect("a record");
+        self.service.commit(key).await.expect("a record");
         let request =
             Request::post("/").header("Content-Type", "application/x-www-form-urlencoded");
         let (head, ()) = request.body(()).expect("a request").into_parts();
-        let (from, mut subscription) = (from_localhost(), String::new());
+        let mut subscription = String::new();
         for form in BEFORE.map(str::as_bytes).iter().chain(forms) {
             let body = [
                 format!("{DEFAULTS}&SubscriptionArn={subscription}&").as_bytes(),
@@ -46,11 +46,7 @@ impl<S: Backend> Subject<S> {
             ]
             .concat()
             .into();
-            let mut open = self.figures.begin(None);
-            let answer = self
-                .front_end
-                .respond(&head, &body, &from, "id", &mut open)
-                .await;
+            let answer = self.front_end.respond_locally(&head, &body).await;
             let text = String::from_utf8_lossy(&answer.body);
             assert!(
                 answer.status < 500 && text.starts_with('<'),

@@ -3,8 +3,8 @@
 
 use serde::Deserialize;
 use serde_json::Value;
-use squorum_identities::Identities;
 use squorum_proto::identity::{Role, User};
+use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;
@@ -19,7 +19,7 @@ pub(super) struct Of {
 
 /// An empty list, if whom it is about exists.
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     name: &str,
     request: &Of,
 ) -> Result<Value, IamError> {
@@ -33,7 +33,7 @@ pub(super) fn list(
 }
 
 pub(super) fn delete_login_profile(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Of,
 ) -> Result<Value, IamError> {
     let user = context.user_name(request.user_name.as_deref())?;

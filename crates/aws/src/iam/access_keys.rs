@@ -1,9 +1,8 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::{
-    AccessKeyKind, Change, Identities, Record, RecordKey, new_access_key_id, new_secret,
-};
+use squorum_identities::{AccessKeyKind, new_access_key_id, new_secret};
 use squorum_proto::identity::{AccessKey, KeyHolder, KeyUse, Root, User};
+use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::error::IamError;
@@ -38,7 +37,7 @@ enum Owner {
 
 impl Owner {
     fn find(
-        context: &Context<'_, impl Identities>,
+        context: &Context<'_, impl Records>,
         name: Option<&str>,
     ) -> Result<(RecordKey, Owner), IamError> {
         if let Some(name) = context.user_name(name)? {
@@ -86,10 +85,10 @@ impl Owner {
 }
 
 pub(super) async fn create(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: UserNamed,
 ) -> Result<Value, IamError> {
-    let created = context.change(|| {
+    let created = context.identities.update(|| {
         let (record, mut owner) = Owner::find(context, request.user_name.as_deref())?;
         if owner.keys().len() >= KEYS_MAX {
             return Err(IamError::Quota {
@@ -118,7 +117,7 @@ pub(super) async fn create(
 }
 
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &ListKeys,
 ) -> Result<Value, IamError> {
     let (_, mut owner) = Owner::find(context, request.user_name.as_deref())?;
@@ -128,7 +127,7 @@ pub(super) fn list(
 }
 
 pub(super) async fn update(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: KeyNamed,
 ) -> Result<Value, IamError> {
     let is_active = match request.status.as_deref() {
@@ -139,7 +138,7 @@ pub(super) async fn update(
             return Err(IamError::InvalidInput(text.to_owned()));
         }
     };
-    let updated = context.change(|| {
+    let updated = context.identities.update(|| {
         let (record, mut owner) = Owner::find(context, request.user_name.as_deref())?;
         owner.key(&request.access_key_id)?.is_active = is_active;
         Ok((owner.put(Change::default(), &record), Value::Null))
@@ -148,11 +147,11 @@ pub(super) async fn update(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: KeyNamed,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;
-    let deleted = context.change(|| {
+    let deleted = context.identities.update(|| {
         let (record, mut owner) = Owner::find(context, request.user_name.as_deref())?;
         owner.key(id)?;
         owner.keys().retain(|key| key.id != *id);
@@ -165,7 +164,7 @@ pub(super) async fn delete(
 }
 
 pub(super) fn last_used(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &KeyNamed,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;
@@ -173,7 +172,7 @@ pub(super) fn last_used(
     let holder = holder.filter(|holder| holder.account == context.account().as_str());
     // AWS does not reveal whether the key exists in another account.
     let holder = holder.ok_or_else(|| {
-        let caller = context.caller.credential.principal.arn();
+        let caller = context.credential.principal.arn();
         IamError::AccessDenied(format!(
             "User: {caller} is not authorized to perform iam:GetAccessKeyLastUsed on resource: \
              access key {id}"

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::{Change, Identities};
+use squorum_records::{Change, Records};
 
 use super::context::Context;
 use super::error::IamError;
@@ -40,11 +40,11 @@ pub(super) struct Boundary {
 
 /// Attaches a policy; nothing changes if it is attached already.
 pub(super) async fn attach<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Attachment,
 ) -> Result<Value, IamError> {
     let arn = &request.policy_arn;
-    let attached = context.change(|| {
+    let attached = context.identities.update(|| {
         let (key, mut found) = context.find::<H>(&request.holder)?;
         let change = context.count_attachment(Change::default(), arn, 1)?;
         let policies = &mut found.value.entity().attached_policies;
@@ -64,11 +64,11 @@ pub(super) async fn attach<H: Holder>(
 }
 
 pub(super) async fn detach<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Attachment,
 ) -> Result<Value, IamError> {
     let arn = &request.policy_arn;
-    let detached = context.change(|| {
+    let detached = context.identities.update(|| {
         let (key, mut found) = context.find::<H>(&request.holder)?;
         let policies = &mut found.value.entity().attached_policies;
         if !policies.contains(arn) {
@@ -82,7 +82,7 @@ pub(super) async fn detach<H: Holder>(
 }
 
 pub(super) fn list<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &ListAttached,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.holder)?;
@@ -99,10 +99,10 @@ pub(super) fn list<H: Holder>(
 
 /// Sets the boundary of a user or a role, or removes it if the request has none.
 pub(super) async fn set_boundary<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Boundary,
 ) -> Result<Value, IamError> {
-    let set = context.change(|| {
+    let set = context.identities.update(|| {
         let (key, mut found) = context.find::<H>(&request.holder)?;
         let new = request.permissions_boundary.clone();
         let old = std::mem::replace(&mut found.value.entity().permissions_boundary, new.clone());

@@ -1,57 +1,50 @@
-//! What every action's handler gets beside its request.
-
-use std::time::Duration;
+//! What an action's handler gets in addition to its request.
 
 use prost::Message;
 use serde_json::Value;
-use squorum_iam::{Identity, Keys};
-use squorum_identities::{Change, ChangeError, Credential, Identities, Record, RecordKey};
+use squorum_iam::Identity;
+use squorum_identities::{Credential, Identities};
+use squorum_pipeline::{AccessError, Call};
+use squorum_records::{Change, Record, RecordKey, Records};
 use squorum_types::AccountId;
 
 use super::error::IamError;
 use super::holder::Holder;
-use crate::protocol::query::Notation;
 
-/// A change is planned this often at most, if others change the same records meanwhile.
-const PLANS_MAX: u32 = 8;
-/// Doubled after every plan: by then this node knows what the others did.
-const PAUSE: Duration = Duration::from_millis(5);
-
-/// Who calls, and by which request.
-pub(crate) struct IamCaller<'a> {
+pub(crate) struct Context<'a, I> {
+    pub(crate) identities: &'a I,
+    /// The access key that signed the request.
     pub(crate) credential: &'a Credential,
-    /// What conditions of policies may ask about the request itself: addresses, time, TLS.
-    pub(crate) keys: &'a (dyn Keys + Sync),
-    pub(crate) notation: Notation,
-    pub(crate) request_id: &'a str,
 }
 
-impl IamCaller<'_> {
-    /// Whether his key is that of a session. Those of roles count, too.
+impl<'a, I: Identities> Context<'a, I> {
+    pub(crate) fn of(call: &'a Call<'_, I>) -> Result<Self, IamError> {
+        let credential = call.requester().credential();
+        Ok(Context {
+            identities: call.backend,
+            credential: credential.ok_or(AccessError::MissingToken)?,
+        })
+    }
+}
+
+impl<I: Records> Context<'_, I> {
+    /// Returns true if the caller uses temporary credentials, including those of a role.
     pub(crate) fn is_session(&self) -> bool {
         self.credential.principal.token_issued_at_ms.is_some()
     }
 
-    /// Sessions of `GetSessionToken` may not use IAM, nor most of STS, unless they began with a second factor,
-    /// which there is none of here.
-    pub(crate) fn refuse_plain_session(&self) -> Result<(), IamError> {
+    /// Sessions from `GetSessionToken` may use IAM only with MFA, which Squorum does not support.
+    pub(super) fn refuse_plain_session(&self) -> Result<(), IamError> {
         let is_of_role = matches!(self.credential.principal.identity, Identity::Session { .. });
         match self.is_session() && !is_of_role {
             true => Err(IamError::SessionRefused),
             false => Ok(()),
         }
     }
-}
 
-pub(crate) struct Context<'a, I> {
-    pub(crate) identities: &'a I,
-    pub(crate) caller: &'a IamCaller<'a>,
-}
-
-impl<I: Identities> Context<'_, I> {
     /// Whatever a request names by a name is of this account.
     pub(crate) fn account(&self) -> &AccountId {
-        &self.caller.credential.account
+        &self.credential.account
     }
 
     pub(crate) fn now_ms(&self) -> u64 {
@@ -67,7 +60,7 @@ impl<I: Identities> Context<'_, I> {
         &'n self,
         name: Option<&'n str>,
     ) -> Result<Option<&'n str>, IamError> {
-        match (name, &self.caller.credential.principal.identity) {
+        match (name, &self.credential.principal.identity) {
             (Some(name), _) => Ok(Some(name)),
             (None, Identity::User { name, .. }) => Ok(Some(name)),
             (None, Identity::Root) => Ok(None),
@@ -92,31 +85,13 @@ impl<I: Identities> Context<'_, I> {
     pub(crate) async fn edit<H: Holder>(
         &self,
         name: &str,
-        edit: impl Fn(&mut H) -> Result<(), IamError>,
+        edit: impl Fn(&mut H) -> Result<(), IamError> + Send + Sync,
     ) -> Result<Value, IamError> {
-        let changed = self.change(|| {
+        let changed = self.identities.update(|| {
             let (key, mut found) = self.find::<H>(name)?;
             edit(&mut found.value)?;
             Ok((Change::default().put(&key, &found), Value::Null))
         });
         changed.await
-    }
-
-    /// Makes a change that `plan` derives from the records as they are: again, if somebody else was faster.
-    pub(crate) async fn change<T>(
-        &self,
-        plan: impl Fn() -> Result<(Change, T), IamError>,
-    ) -> Result<T, IamError> {
-        for count in 0..PLANS_MAX {
-            let (change, answer) = plan()?;
-            if change == Change::default() {
-                return Ok(answer);
-            }
-            match self.identities.change(change).await {
-                Err(ChangeError::Stale) => tokio::time::sleep(PAUSE * (1 << count)).await,
-                changed => return changed.map(|()| answer).map_err(IamError::from),
-            }
-        }
-        Err(IamError::ConcurrentModification)
     }
 }

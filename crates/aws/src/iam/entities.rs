@@ -2,8 +2,9 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::{Change, Identities, Record, RecordKey, new_unique_id};
+use squorum_identities::new_unique_id;
 use squorum_proto::identity::Entity;
+use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::error::IamError;
@@ -33,13 +34,13 @@ pub(super) struct Listing {
 
 /// Makes a user or a role; `complete` adds what only one of them has.
 pub(super) async fn create<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     new: &NewEntity,
-    complete: impl Fn(&mut H) -> Result<(), IamError>,
+    complete: impl Fn(&mut H) -> Result<(), IamError> + Send + Sync,
 ) -> Result<H, IamError> {
     let tags = checked(&new.tags, H::TAGS_QUOTA)?;
     let key = RecordKey::named(H::KIND, context.account(), &new.name);
-    let created = context.change(|| {
+    let created = context.identities.update(|| {
         if context.identities.read(&key)?.is_some() {
             return Err(IamError::EntityExists {
                 kind: H::TITLE,
@@ -71,7 +72,7 @@ pub(super) async fn create<H: Holder>(
 
 /// A page of those below a path. `show` writes one without what AWS leaves out of lists.
 pub(super) fn list<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     listing: &Listing,
     name: &str,
     show: impl Fn(&mut H) -> Result<Value, IamError>,
@@ -91,11 +92,11 @@ pub(super) fn list<H: Holder>(
 
 /// Deletes one that nothing hangs on any more. `check` adds what is in the way of only one of them.
 pub(super) async fn delete<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     name: &str,
-    check: impl Fn(&H) -> Result<(), IamError>,
+    check: impl Fn(&H) -> Result<(), IamError> + Send + Sync,
 ) -> Result<Value, IamError> {
-    let deleted = context.change(|| {
+    let deleted = context.identities.update(|| {
         let (key, mut found) = context.find::<H>(name)?;
         check(&found.value)?;
         let entity = found.value.entity();

@@ -1,11 +1,13 @@
 //! Every error that a client of IAM and STS can get, with AWS's words.
 
 use squorum_iam::PolicyError;
-use squorum_identities::{ChangeError, CredentialError, IdentityError};
+use squorum_identities::CredentialError;
+use squorum_identities::named_principals::BindError;
+use squorum_pipeline::AccessError;
+use squorum_records::{ChangeError, RecordError};
 use thiserror::Error;
 
-use crate::access::AccessError;
-use crate::protocol::{Fault, ResponseClass, Unreadable};
+use crate::protocol::{Fault, ResponseClass, echo};
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum IamError {
@@ -74,8 +76,6 @@ pub(crate) enum IamError {
         action: String,
         version: &'static str,
     },
-    #[error("{0}")]
-    Malformed(String),
 
     // The caller
     #[error(transparent)]
@@ -102,9 +102,14 @@ impl IamError {
         IamError::Validation(text.into())
     }
 
+    pub(crate) fn unknown_action(action: &str, version: &'static str) -> IamError {
+        let action = echo(action);
+        IamError::UnknownAction { action, version }
+    }
+
     pub(crate) fn fault(&self) -> Fault {
         if let IamError::Access(error) = self {
-            return error.fault();
+            return error.into();
         }
         let (code, status) = self.code();
         let class = match status {
@@ -147,7 +152,6 @@ impl IamError {
             E::InvalidParameterValue(_) => ("InvalidParameterValue", 400),
             E::MalformedPolicy(_) => ("MalformedPolicyDocument", 400),
             E::UnknownAction { .. } => ("InvalidAction", 400),
-            E::Malformed(_) => ("MalformedInput", 400),
             E::Access(_) | E::AccessDenied(_) => ("AccessDenied", 403),
             E::SessionRefused => ("InvalidClientTokenId", 403),
             E::NotSecured | E::NotYet(_) => ("UnsupportedOperation", 400),
@@ -157,20 +161,23 @@ impl IamError {
     }
 }
 
-impl From<Unreadable> for IamError {
-    fn from(error: Unreadable) -> IamError {
-        IamError::Malformed(error.to_string())
+impl From<BindError> for IamError {
+    fn from(error: BindError) -> IamError {
+        match error {
+            BindError::Policy(error) => error.into(),
+            BindError::Store(error) => error.into(),
+        }
     }
 }
 
-impl From<IdentityError> for IamError {
-    fn from(error: IdentityError) -> IamError {
+impl From<RecordError> for IamError {
+    fn from(error: RecordError) -> IamError {
         match error {
-            IdentityError::Unavailable { reason } => {
+            RecordError::Unavailable { reason } => {
                 tracing::debug!(reason, "identities are unavailable");
                 IamError::Unavailable
             }
-            IdentityError::Internal { reason } => {
+            RecordError::Internal { reason } => {
                 tracing::error!(reason, "cannot use identities");
                 IamError::Internal
             }
@@ -181,9 +188,9 @@ impl From<IdentityError> for IamError {
 impl From<ChangeError> for IamError {
     fn from(error: ChangeError) -> IamError {
         match error {
-            ChangeError::Stale => IamError::ConcurrentModification,
+            ChangeError::Conflict => IamError::ConcurrentModification,
             ChangeError::NotYet => IamError::NotYet(error),
-            ChangeError::Identity(error) => error.into(),
+            ChangeError::Store(error) => error.into(),
         }
     }
 }

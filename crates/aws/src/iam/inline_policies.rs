@@ -3,8 +3,8 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::PolicyKind;
-use squorum_identities::Identities;
 use squorum_proto::identity::InlinePolicy;
+use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;
@@ -27,7 +27,7 @@ pub(super) struct Inline {
 
 /// Adds a policy, in place of one with the same name.
 pub(super) async fn put<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Inline,
 ) -> Result<Value, IamError> {
     let document = documents::checked(&request.policy_document, PolicyKind::Identity)?;
@@ -56,7 +56,7 @@ pub(super) async fn put<H: Holder>(
 }
 
 pub(super) fn get<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Inline,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.holder)?;
@@ -72,7 +72,7 @@ pub(super) fn get<H: Holder>(
 }
 
 pub(super) fn list<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Inline,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.holder)?;
@@ -82,7 +82,7 @@ pub(super) fn list<H: Holder>(
 }
 
 pub(super) async fn delete<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Inline,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<H>(&request.holder, |holder| {

@@ -1,10 +1,9 @@
 //! Managed policies as records, and how often they are used.
 
 use serde_json::Value;
-use squorum_identities::{
-    AwsManaged, Change, ChangeError, Identities, Record, RecordKey, policy_arn, policy_key,
-};
+use squorum_identities::{AwsManaged, policy_arn, policy_key};
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
+use squorum_records::{Change, ChangeError, Record, RecordKey, Records};
 use squorum_types::AccountId;
 
 use super::context::Context;
@@ -13,7 +12,7 @@ use super::error::IamError;
 /// When AWS made the first of its own, 2015-02-06T18:40:00Z.
 const AWS_MADE_AT_MS: u64 = 1_423_248_000_000;
 
-impl<I: Identities> Context<'_, I> {
+impl<I: Records> Context<'_, I> {
     /// A policy that the caller's account may use, by its whole ARN. AWS's own have no counts.
     pub(crate) fn policy(&self, arn: &str) -> Result<ManagedPolicy, IamError> {
         self.policy_for(self.account(), arn)
@@ -81,9 +80,9 @@ impl<I: Identities> Context<'_, I> {
     pub(crate) async fn edit_policy(
         &self,
         arn: &str,
-        edit: impl Fn(&mut ManagedPolicy) -> Result<Value, IamError>,
+        edit: impl Fn(&mut ManagedPolicy) -> Result<Value, IamError> + Send + Sync,
     ) -> Result<Value, IamError> {
-        let edited = self.change(|| {
+        let edited = self.identities.update(|| {
             let (key, mut found) = self.own_policy(arn)?;
             let answer = edit(&mut found.value)?;
             Ok((Change::default().put(&key, &found), answer))

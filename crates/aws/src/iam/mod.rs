@@ -1,23 +1,22 @@
 //! Identity and Access Management: users, roles, their access keys and policies.
 //!
 //! ```text
-//! run              an action and its request → its result
+//! operation        declares permissions, decodes a request and loads its `subject`, for the pipeline
+//! run              dispatches an action to its handler
 //!    │
 //! users, roles, access_keys, …     a file for the actions that belong together
 //!    │
 //! entities         what users and roles have in common
 //! context          reads records, changes them by compare and set
 //!    │
-//! permissions      the rights that a call needs, asked for before it runs
 //! error            every error that a client can get, in AWS's words
 //! generated        actions and their members, made from AWS's model
 //! ```
 
 mod absent;
 mod access_keys;
-mod action_keys;
 mod attached_policies;
-pub(crate) mod context;
+mod context;
 pub(crate) mod documents;
 mod entities;
 mod error;
@@ -26,9 +25,8 @@ mod holder;
 mod inline_policies;
 mod managed_policies;
 mod matched_statements;
+mod operation;
 mod paging;
-mod permission;
-mod permissions;
 mod policies;
 mod policy_users;
 mod policy_versions;
@@ -38,19 +36,20 @@ mod run;
 pub(crate) mod shown;
 mod simulated_keys;
 mod simulation;
+mod subject;
 mod tags;
 pub(crate) mod trust;
 mod users;
 
-pub(crate) use self::action_keys::{ActionKeys, Both};
-pub(crate) use self::context::{Context, IamCaller};
+pub(crate) use self::context::Context;
 pub(crate) use self::error::IamError;
 pub(crate) use self::generated::Action;
-pub(crate) use self::holder::Holder;
-pub(crate) use self::permission::Permission;
-pub(crate) use self::permissions::needed;
-pub(crate) use self::run::{parse, run};
+pub(crate) use self::operation::{Operation, encode};
+pub(crate) use self::run::parse;
+pub(crate) use self::subject::Subject;
 use crate::protocol::query::Namespace;
 
+/// The service in the scope of a signature.
+pub(crate) const SERVICE: &str = "iam";
 pub(crate) const NAMESPACE: Namespace = Namespace("https://iam.amazonaws.com/doc/2010-05-08/");
 pub(crate) const VERSION: &str = "2010-05-08";

@@ -3,10 +3,9 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::PolicyKind;
-use squorum_identities::{
-    AWS_MANAGED, AwsManaged, Change, Identities, Record, RecordKey, new_unique_id,
-};
+use squorum_identities::{AWS_MANAGED, AwsManaged, new_unique_id};
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion, Role, User};
+use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::documents;
@@ -55,14 +54,14 @@ pub(super) struct ListPolicies {
 }
 
 pub(super) async fn create(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: NewPolicy,
 ) -> Result<Value, IamError> {
     let (text, kind) = (&request.policy_document, PolicyKind::Identity);
     let document = documents::checked_of_size(text, kind, SIZE_QUOTA, SIZE_MAX)?;
     let tags = checked(&request.tags, "TagsPerPolicy")?;
     let key = RecordKey::managed_policy(context.account(), &request.policy_name);
-    let created = context.change(|| {
+    let created = context.identities.update(|| {
         if context.identities.read(&key)?.is_some() {
             let name = request.policy_name.clone();
             return Err(IamError::PolicyExists { name });
@@ -94,7 +93,7 @@ pub(super) async fn create(
 }
 
 pub(super) fn get(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &PolicyNamed,
 ) -> Result<Value, IamError> {
     let mut policy = context.policy(&request.policy_arn)?;
@@ -109,7 +108,7 @@ pub(super) fn get(
 
 /// AWS's own policies come first.
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &ListPolicies,
 ) -> Result<Value, IamError> {
     let scope = request.scope.as_deref().unwrap_or("All");
@@ -146,10 +145,10 @@ pub(super) fn list(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: PolicyNamed,
 ) -> Result<Value, IamError> {
-    let deleted = context.change(|| {
+    let deleted = context.identities.update(|| {
         let (key, found) = context.own_policy(&request.policy_arn)?;
         let policy = &found.value;
         if policy.attachments > 0 || policy.boundaries > 0 {
@@ -170,7 +169,7 @@ pub(super) async fn delete(
 /// How often the account's users and roles use AWS's own policies: attached, and as boundaries.
 struct Uses(BTreeMap<String, (u32, u32)>);
 
-fn uses_of_aws(context: &Context<'_, impl Identities>) -> Result<Uses, IamError> {
+fn uses_of_aws(context: &Context<'_, impl Records>) -> Result<Uses, IamError> {
     let mut uses = Uses(BTreeMap::new());
     for user in context.records::<User>(None) {
         uses.add(&mut user?.1);

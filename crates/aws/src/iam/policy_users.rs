@@ -1,7 +1,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::Identities;
 use squorum_proto::identity::{Entity, Role, User};
+use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;
@@ -21,7 +21,7 @@ pub(super) struct ListEntities {
 
 /// The roles and users that a policy is attached to, or whose boundary it is.
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &ListEntities,
 ) -> Result<Value, IamError> {
     context.policy(&request.policy_arn)?;
@@ -45,7 +45,7 @@ pub(super) fn list(
 impl ListEntities {
     fn of<H: Holder>(
         &self,
-        context: &Context<'_, impl Identities>,
+        context: &Context<'_, impl Records>,
     ) -> impl Iterator<Item = Result<(String, Value), IamError>> {
         let kind = self.entity_filter.as_deref();
         let is_asked = kind.is_none_or(|kind| kind == H::TITLE);

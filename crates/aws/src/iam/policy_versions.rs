@@ -1,8 +1,8 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::PolicyKind;
-use squorum_identities::Identities;
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
+use squorum_records::Records;
 
 use super::context::Context;
 use super::documents;
@@ -38,7 +38,7 @@ pub(super) struct ListVersions {
 }
 
 pub(super) async fn create(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: NewVersion,
 ) -> Result<Value, IamError> {
     let (text, kind) = (&request.policy_document, PolicyKind::Identity);
@@ -67,7 +67,7 @@ pub(super) async fn create(
 }
 
 pub(super) fn get(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &VersionNamed,
 ) -> Result<Value, IamError> {
     let policy = context.policy(&request.policy_arn);
@@ -78,7 +78,7 @@ pub(super) fn get(
 
 /// The newest come first.
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &ListVersions,
 ) -> Result<Value, IamError> {
     let policy = context.policy(&request.policy_arn)?;
@@ -91,7 +91,7 @@ pub(super) fn list(
 }
 
 pub(super) async fn set_default(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: VersionNamed,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.policy_arn, |policy| {
@@ -103,7 +103,7 @@ pub(super) async fn set_default(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: VersionNamed,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.policy_arn, |policy| {

@@ -1,6 +1,6 @@
 use prost::Message;
-use squorum_identities::{Identities, RecordKey, RecordKind};
 use squorum_proto::identity::{ManagedPolicy, Role, User};
+use squorum_records::{RecordKey, RecordKind, Records};
 
 use super::context::Context;
 use super::error::IamError;
@@ -40,7 +40,7 @@ impl Named for ManagedPolicy {
     }
 }
 
-impl<I: Identities> Context<'_, I> {
+impl<I: Records> Context<'_, I> {
     /// The account's records of a kind behind `after`, with their names in lower case, by which they are ordered.
     /// Quotas bound their number.
     pub(crate) fn records<N: Named>(
@@ -55,7 +55,7 @@ impl<I: Identities> Context<'_, I> {
             if read.len() == 0 && !is_last {
                 let rows = self
                     .identities
-                    .list_of::<N>(&key(""), after.as_ref(), READ_AT_ONCE);
+                    .list::<N>(&key(""), after.as_ref(), READ_AT_ONCE);
                 is_last = rows.as_ref().map_or(0, Vec::len) < READ_AT_ONCE;
                 match rows {
                     Ok(rows) => read = rows.into_iter(),

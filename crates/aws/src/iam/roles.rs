@@ -1,7 +1,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::Identities;
 use squorum_proto::identity::Role;
+use squorum_records::Records;
 
 use super::context::Context;
 use super::entities::{self, Listing, NewEntity};
@@ -44,7 +44,7 @@ pub(super) struct UpdateTrust {
 }
 
 pub(super) async fn create(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: NewRole,
 ) -> Result<Value, IamError> {
     let complete = |role: &mut Role| {
@@ -63,7 +63,7 @@ pub(super) async fn create(
 }
 
 pub(super) fn get(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &RoleNamed,
 ) -> Result<Value, IamError> {
     let (_, found) = context.find::<Role>(&request.role_name)?;
@@ -74,7 +74,7 @@ pub(super) fn get(
 }
 
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Listing,
 ) -> Result<Value, IamError> {
     entities::list::<Role>(context, request, "Roles", |role| {
@@ -85,7 +85,7 @@ pub(super) fn list(
 
 /// Members that the request leaves out stay as they are.
 pub(super) async fn update(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &UpdateRole,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<Role>(&request.role_name, |role| {
@@ -102,7 +102,7 @@ pub(super) async fn update(
 }
 
 pub(super) async fn update_description(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: UpdateRole,
 ) -> Result<Value, IamError> {
     update(context, &request).await?;
@@ -113,7 +113,7 @@ pub(super) async fn update_description(
 }
 
 pub(super) async fn update_trust(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: UpdateTrust,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<Role>(&request.role_name, |role| {
@@ -123,20 +123,20 @@ pub(super) async fn update_trust(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: RoleNamed,
 ) -> Result<Value, IamError> {
     entities::delete::<Role>(context, &request.role_name, |_| Ok(())).await
 }
 
-fn shown_whole(context: &Context<'_, impl Identities>, mut role: Role) -> Result<Value, IamError> {
+fn shown_whole(context: &Context<'_, impl Records>, mut role: Role) -> Result<Value, IamError> {
     let shown = entities::shown_whole::<Role>(role.entity());
     with_details(context, &role, shown)
 }
 
 /// Adds what users do not have.
 fn with_details(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     role: &Role,
     mut shown: Value,
 ) -> Result<Value, IamError> {

@@ -1,7 +1,7 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use squorum_identities::Identities;
 use squorum_proto::identity::{Role, User};
+use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;
@@ -14,7 +14,7 @@ use super::{
 /// The result of an action; null if it never has one.
 #[allow(clippy::too_many_lines, reason = "a line for each action")]
 pub(crate) async fn run(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     action: Action,
     request: Value,
 ) -> Result<Value, IamError> {

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use squorum_iam::{
     AttachedPolicy, Identity, Policy, PolicyKind, Principal, Request, Verdict, judge,
 };
-use squorum_identities::{Identities, role_principal, user_principal};
+use squorum_identities::{role_principal, user_principal};
 use squorum_proto::identity::{Entity, Role, User};
+use squorum_records::Records;
 use squorum_types::AccountId;
 
 use super::context::Context;
@@ -43,7 +44,7 @@ pub(super) struct Simulation {
 
 /// Judges every action on every resource, as far as the page goes.
 pub(super) fn run(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     mut request: Simulation,
 ) -> Result<Value, IamError> {
     request.check_size()?;
@@ -142,7 +143,7 @@ impl Simulation {
 
 /// Whom the policies are taken from and added to.
 fn principal(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Simulation,
     sources: &mut Sources,
 ) -> Result<Principal, IamError> {
@@ -170,7 +171,7 @@ fn principal(
 
 /// A user or a role of the account with his own policies.
 fn existing(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     arn: &str,
     sources: &mut Sources,
 ) -> Result<Principal, IamError> {
@@ -200,7 +201,7 @@ fn existing(
 
 /// Records the entity's documents, and renames its inline policies as AWS does in simulations.
 fn add_sources<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     entity: &mut Entity,
     sources: &mut Sources,
 ) -> Result<(), IamError> {

@@ -1,7 +1,7 @@
 use serde::Deserialize;
 use serde_json::Value;
-use squorum_identities::Identities;
 use squorum_proto::identity::Tag;
+use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;
@@ -33,7 +33,7 @@ pub(super) struct Tagging {
 }
 
 pub(super) async fn tag<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<H>(&request.subject, |holder| {
@@ -43,7 +43,7 @@ pub(super) async fn tag<H: Holder>(
 }
 
 pub(super) async fn untag<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<H>(&request.subject, |holder| {
@@ -54,7 +54,7 @@ pub(super) async fn untag<H: Holder>(
 }
 
 pub(super) fn list<H: Holder>(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.subject)?;
@@ -62,7 +62,7 @@ pub(super) fn list<H: Holder>(
 }
 
 pub(super) async fn tag_policy(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.subject, |policy| {
@@ -73,7 +73,7 @@ pub(super) async fn tag_policy(
 }
 
 pub(super) async fn untag_policy(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.subject, |policy| {
@@ -84,7 +84,7 @@ pub(super) async fn untag_policy(
 }
 
 pub(super) fn list_of_policy(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
     let policy = context.policy(&request.subject)?;

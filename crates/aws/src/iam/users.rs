@@ -1,7 +1,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::{Change, Identities, Record, RecordKey};
 use squorum_proto::identity::{KeyHolder, Root, User};
+use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::entities::{self, Listing, NewEntity};
@@ -24,7 +24,7 @@ pub(super) struct UpdateUser {
 }
 
 pub(super) async fn create(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: NewEntity,
 ) -> Result<Value, IamError> {
     let mut user = entities::create::<User>(context, &request, |_| Ok(())).await?;
@@ -32,7 +32,7 @@ pub(super) async fn create(
 }
 
 pub(super) fn get(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &UserNamed,
 ) -> Result<Value, IamError> {
     let Some(name) = context.user_name(request.user_name.as_deref())? else {
@@ -42,18 +42,18 @@ pub(super) fn get(
     Ok(json!({"User": entities::shown_whole::<User>(found.value.entity())}))
 }
 
-fn root(context: &Context<'_, impl Identities>) -> Result<Value, IamError> {
+fn root(context: &Context<'_, impl Records>) -> Result<Value, IamError> {
     let root = context.get::<Root>(&RecordKey::root(context.account()))?;
     let created_at_ms = root.map_or(0, |root| root.created_at_ms);
     Ok(json!({"User": {
         "UserId": context.account().as_str(),
-        "Arn": context.caller.credential.principal.arn(),
+        "Arn": context.credential.principal.arn(),
         "CreateDate": shown::time(created_at_ms),
     }}))
 }
 
 pub(super) fn list(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &Listing,
 ) -> Result<Value, IamError> {
     let show = |user: &mut User| Ok(entities::shown::<User>(user.entity()));
@@ -61,10 +61,10 @@ pub(super) fn list(
 }
 
 pub(super) async fn update(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: UpdateUser,
 ) -> Result<Value, IamError> {
-    let updated = context.change(|| {
+    let updated = context.identities.update(|| {
         let (old_key, mut found) = context.find::<User>(&request.user_name)?;
         let entity = found.value.entity();
         if let Some(path) = &request.new_path {
@@ -96,7 +96,7 @@ pub(super) async fn update(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: UserNamed,
 ) -> Result<Value, IamError> {
     let name = request.user_name.unwrap_or_default();

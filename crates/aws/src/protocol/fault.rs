@@ -1,3 +1,5 @@
+use squorum_pipeline::AccessError;
+
 use super::ResponseClass;
 
 /// An error as its client gets it, whatever service it is of.
@@ -35,5 +37,37 @@ impl Fault {
 
     pub(super) fn query_message(&self) -> &str {
         self.query_message.unwrap_or(&self.message)
+    }
+}
+
+impl From<&AccessError> for Fault {
+    fn from(error: &AccessError) -> Fault {
+        let (query_code, status) = (error.code(), error.status());
+        Fault {
+            json_type: match query_code {
+                "SignatureDoesNotMatch" => "com.amazon.coral.service#InvalidSignatureException",
+                "IncompleteSignature" => "com.amazon.coral.service#IncompleteSignatureException",
+                "InvalidClientTokenId" => "com.amazon.coral.service#UnrecognizedClientException",
+                "ExpiredToken" => "com.amazon.coral.service#ExpiredTokenException",
+                "MissingAuthenticationToken" => {
+                    "com.amazon.coral.service#MissingAuthenticationTokenException"
+                }
+                "InvalidSecurity" => "com.amazonaws.sqs#InvalidSecurity",
+                "AccessDenied" => "com.amazon.coral.service#AccessDeniedException",
+                "ServiceUnavailable" => "com.amazon.coral.service#ServiceUnavailableException",
+                _ => "com.amazon.coral.service#InternalFailure",
+            },
+            query_code,
+            status,
+            class: match status {
+                503 => ResponseClass::Unavailable,
+                500 => ResponseClass::Internal,
+                _ => ResponseClass::ClientError,
+            },
+            message: error.client_message(),
+            query_message: None,
+            closes_connection: status == 403,
+            has_capital_message: matches!(error, AccessError::Denied(_)),
+        }
     }
 }

@@ -1,8 +1,9 @@
-use std::time::Duration;
+use std::borrow::Cow;
 
 use bytes::Bytes;
 use http::HeaderValue;
 use serde::Serialize;
+use squorum_pipeline::Outcome;
 use squorum_types::service::Delivery;
 
 use super::Fault;
@@ -66,8 +67,6 @@ pub(crate) struct Response {
     pub(crate) closes_connection: bool,
     /// Code and text of an error.
     pub(crate) error: Option<(&'static str, String)>,
-    /// How long the client waits for it.
-    pub(crate) delay: Duration,
 }
 
 impl Response {
@@ -105,7 +104,6 @@ impl Response {
             delivery: None,
             closes_connection: false,
             error: None,
-            delay: Duration::ZERO,
         }
     }
 
@@ -152,5 +150,16 @@ impl Response {
             class: ResponseClass::ClientError,
             ..Response::success(XML, Bytes::from_static(b"<UnknownOperationException/>\n"))
         }
+    }
+}
+
+impl Outcome for Response {
+    fn status(&self) -> u16 {
+        self.status
+    }
+
+    fn error(&self) -> Option<(&'static str, Cow<'_, str>)> {
+        let (code, message) = self.error.as_ref()?;
+        Some((code, message.into()))
     }
 }

@@ -15,6 +15,11 @@ pub(crate) use self::list::List;
 pub(crate) use self::map::Map;
 pub(crate) use self::text::Text;
 
+/// Serializes the placeholder that the audit log shows instead of message content.
+pub(crate) fn hidden<T, S: serde::Serializer>(_: &T, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(squorum_audit::HIDDEN)
+}
+
 /// Elements of one collection that are kept; the rest is only counted. Above every limit of the
 /// protocol, and low enough that nested collections of tiny elements cannot multiply a request's
 /// size in memory.

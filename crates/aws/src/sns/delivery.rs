@@ -2,21 +2,24 @@
 
 use std::sync::{Arc, OnceLock};
 
-use squorum_iam::Authorized;
+use squorum_iam::{Authorized, Identity, Principal};
+use squorum_pipeline::AccessError;
+use squorum_pipeline::{AccessRequest, Pipeline, Resource};
 use squorum_proto::topic::Notification;
-use squorum_topics::{Filterable, Recipient, TopicArn, notification};
+use squorum_topics::{Filterable, Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
 use squorum_types::QueueArn;
 use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
 use thiserror::Error;
 
-use super::Call;
+use super::Context;
 use super::catalog::{Audience, Subscriber};
 use super::error::SnsError;
-use super::figures::TopicCounts;
+use super::metrics::TopicCounts;
 use super::topic::Topic;
 use super::validation::message::Checked;
-use crate::access::AccessError;
 use crate::backend::Backend;
+
+const SEND: &str = "sqs:SendMessage";
 
 /// Why a queue does not get a message. Nothing is tried again, as on AWS.
 #[derive(Clone, Copy, Debug, Error)]
@@ -39,7 +42,7 @@ pub(super) struct Fate {
     last_dropped: Option<(QueueArn, Obstacle)>,
 }
 
-impl<S: Backend> Call<'_, S> {
+impl<S: Backend> Context<'_, S> {
     /// Gives the message its recipients, and its signature if any of them sees it.
     pub(super) async fn address(
         &self,
@@ -124,13 +127,14 @@ impl<S: Backend> Call<'_, S> {
             Err(ServiceError::QueueDoesNotExist) => return Ok(Err(Obstacle::NoQueue)),
             found => found?,
         };
-        let queue = match self
-            .gate
-            .authorize_delivery(self.service, self.requester, topic, queue)
-        {
-            Err(AccessError::Denied(_)) => return Ok(Err(Obstacle::Forbidden)),
-            judged => judged?,
-        };
+        if self.call.requester().has_policies() {
+            let access = delivery_access(topic, self.call.queue(&queue)?);
+            match self.call.authorize_service(&sender(topic), SEND, &access) {
+                Err(AccessError::Denied(_)) => return Ok(Err(Obstacle::Forbidden)),
+                authorized => authorized?,
+            }
+        }
+        let queue = Authorized::new(queue);
         if !is_valid {
             return Ok(Err(Obstacle::Content));
         }
@@ -149,13 +153,46 @@ impl<S: Backend> Call<'_, S> {
 
     /// Counts a message that was published. The log tells of drops whenever their number has doubled.
     pub(super) fn note(&self, topic: &TopicArn, fate: &Fate) {
-        let dropped = self.sns.figures.add(topic, &fate.counts).dropped;
+        let dropped = self.sns.metrics.add(topic, &fate.counts).dropped;
         if let Some((queue, reason)) = &fate.last_dropped
             && dropped.checked_ilog2() > (dropped - fate.counts.dropped).checked_ilog2()
         {
             tracing::warn!(%topic, %queue, %reason, dropped, "a subscription's message is dropped");
         }
     }
+}
+
+/// Returns whether a queue would accept a topic's messages with authentication on. `revision` is the
+/// current revision of the records.
+pub fn may_deliver(
+    pipeline: &Pipeline,
+    backend: &impl Backend,
+    revision: u64,
+    topic: &TopicArn,
+    queue: &QueueInfo,
+) -> Result<bool, AccessError> {
+    let access = delivery_access(topic, pipeline.queue(backend, queue, revision)?);
+    match pipeline.evaluate_service(&sender(topic), backend.now(), SEND, &access) {
+        Err(AccessError::Denied(_)) => Ok(false),
+        authorized => authorized.map(|()| true),
+    }
+}
+
+/// A topic sends as a service, regardless of who published, so only the queue's policy can allow it.
+fn sender(topic: &TopicArn) -> Principal {
+    let service = Identity::Service {
+        name: SERVICE_PRINCIPAL.to_owned(),
+        source_arn: topic.to_string(),
+        source_account: topic.account.to_string(),
+    };
+    Principal::without_policies(String::new(), service)
+}
+
+fn delivery_access<'a>(topic: &TopicArn, queue: Resource<'a>) -> AccessRequest<'a> {
+    let mut access = AccessRequest::from(queue);
+    access.keys.add("aws:securetransport", "true");
+    access.keys.add("aws:sourceowner", topic.account.as_str());
+    access
 }
 
 /// The subscribers whose filters let a message through.

@@ -2,17 +2,17 @@
 
 use std::fmt::Display;
 
-use squorum_identities::{ChangeError, IdentityError};
+use squorum_identities::named_principals::BindError;
+use squorum_pipeline::AccessError;
+use squorum_records::{ChangeError, RecordError};
 use squorum_topics::SigningError;
 use squorum_types::service::{KeyRefusal, ServiceError};
 use thiserror::Error;
 
-use crate::access::AccessError;
-use crate::iam::IamError;
 use crate::protocol::{Fault, ResponseClass, echo};
 
 #[derive(Clone, Debug, Error)]
-pub(super) enum SnsError {
+pub(crate) enum SnsError {
     #[error("Invalid parameter: {0}")]
     InvalidParameter(String),
     /// The same code without those words.
@@ -97,7 +97,7 @@ impl SnsError {
         }
     }
 
-    pub(super) fn fault(&self) -> Fault {
+    pub(crate) fn fault(&self) -> Fault {
         use SnsError as E;
         let (status, code) = match self {
             E::InvalidParameter(_) | E::Invalid(_) | E::UnknownAttribute(_) => {
@@ -116,7 +116,7 @@ impl SnsError {
             E::TooManySubscriptions => (403, "SubscriptionLimitExceeded"),
             E::TooManyFilterPolicies => (403, "FilterPolicyLimitExceeded"),
             E::Forbidden(_) | E::Access(AccessError::Denied(_)) => (403, "AuthorizationError"),
-            E::Access(error) => return error.fault(),
+            E::Access(error) => return error.into(),
             E::NotFound(_) => (404, "NotFound"),
             E::ResourceNotFound => (404, "ResourceNotFound"),
             E::KeyRefused { refusal, .. } => match refusal {
@@ -168,8 +168,8 @@ impl From<ServiceError> for SnsError {
     }
 }
 
-impl From<IdentityError> for SnsError {
-    fn from(error: IdentityError) -> SnsError {
+impl From<RecordError> for SnsError {
+    fn from(error: RecordError) -> SnsError {
         SnsError::Access(error.into())
     }
 }
@@ -177,20 +177,18 @@ impl From<IdentityError> for SnsError {
 impl From<ChangeError> for SnsError {
     fn from(error: ChangeError) -> SnsError {
         match error {
-            ChangeError::Stale => throttled(),
+            ChangeError::Conflict => throttled(),
             ChangeError::NotYet => SnsError::UpdateUnfinished,
-            ChangeError::Identity(error) => error.into(),
+            ChangeError::Store(error) => error.into(),
         }
     }
 }
 
-/// Of a look at the users and roles that a policy names.
-impl From<IamError> for SnsError {
-    fn from(error: IamError) -> SnsError {
+impl From<BindError> for SnsError {
+    fn from(error: BindError) -> SnsError {
         match error {
-            IamError::Unavailable => AccessError::Unavailable.into(),
-            IamError::Internal => SnsError::Internal,
-            other => invalid(format_args!("Policy Error: {other}")),
+            BindError::Policy(error) => invalid(format_args!("Policy Error: {error}")),
+            BindError::Store(error) => error.into(),
         }
     }
 }

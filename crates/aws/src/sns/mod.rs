@@ -1,14 +1,15 @@
 //! Amazon SNS: topics that fan out to queues.
 //!
 //! ```text
-//! call         one request: who makes it, which topic it means, whether he may
+//! declarations the permission that each action needs
+//! operation    decodes a request and loads its `target`, for the pipeline
 //!    │
 //! actions      one file for the actions on one subject
 //!    │
 //! delivery     which queues get a message
 //! catalog      topics with their policies and filters, parsed
 //! signing      the cluster's key
-//! figures      what became of messages
+//! metrics      counts deliveries
 //!    │
 //! validation   the rules, without effects
 //! error, xml   responses, in AWS's words and form
@@ -16,70 +17,40 @@
 //! ```
 
 mod actions;
-mod call;
 mod catalog;
+mod certificate;
+mod context;
+mod declarations;
 mod delivery;
 mod error;
-mod figures;
 mod generated;
+mod metrics;
+mod operation;
 mod signing;
+mod target;
 mod topic;
 mod validation;
 mod xml;
 
-use std::sync::LazyLock;
-
-pub(crate) use self::call::Call;
 use self::catalog::Catalog;
-use self::figures::TopicFigures;
-pub use self::figures::{TopicCounters, TopicCounts};
+pub(crate) use self::certificate::GetCertificate;
+use self::context::Context;
+pub(crate) use self::declarations::is_link;
+pub use self::delivery::may_deliver;
 pub(crate) use self::generated::Action;
+use self::metrics::TopicMetrics;
+pub use self::metrics::{TopicCounters, TopicCounts};
+pub(crate) use self::operation::{Operation, unknown_action};
 use self::signing::Signing;
 
-/// As signatures are scoped.
+/// The service in the scope of a signature.
 pub(crate) const SERVICE: &str = "sns";
 pub(crate) const VERSION: &str = "2010-03-31";
 
-/// What a node keeps from one request to the next.
+/// The state that a node keeps between requests.
 #[derive(Debug, Default)]
 pub(crate) struct Sns {
     catalog: Catalog,
     signing: Signing,
-    pub(crate) figures: TopicFigures,
-}
-
-/// Whether messages carry this action as a link, which has neither version nor signature.
-pub(crate) fn is_link(action: &str) -> bool {
-    matches!(
-        Action::parse(action),
-        Some(Action::ConfirmSubscription | Action::Unsubscribe)
-    )
-}
-
-impl Action {
-    /// As policies and metrics name it: `sns:Publish`.
-    pub(crate) fn qualified(self) -> &'static str {
-        static NAMES: LazyLock<[String; Action::ALL.len()]> =
-            LazyLock::new(|| Action::ALL.map(|action| format!("{SERVICE}:{}", action.as_str())));
-        &NAMES[self as usize]
-    }
-
-    /// Whether a topic's policy can name it.
-    fn is_shared(self) -> bool {
-        use Action as A;
-        matches!(
-            self,
-            A::AddPermission
-                | A::DeleteTopic
-                | A::GetDataProtectionPolicy
-                | A::GetTopicAttributes
-                | A::ListSubscriptionsByTopic
-                | A::ListTagsForResource
-                | A::Publish
-                | A::PutDataProtectionPolicy
-                | A::RemovePermission
-                | A::SetTopicAttributes
-                | A::Subscribe
-        )
-    }
+    pub(crate) metrics: TopicMetrics,
 }

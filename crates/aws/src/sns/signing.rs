@@ -4,22 +4,17 @@ use std::num::NonZero;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use http::request::Parts;
-use http::{HeaderValue, Method};
-use squorum_identities::{Change, ChangeError, Identities, Record};
+use squorum_records::{Change, ChangeError, Record, Records};
 use squorum_topics::{Signer, SigningError, records};
 use tokio::sync::{Mutex, Semaphore};
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 use super::error::{SnsError, internal, throttled};
-use super::{Sns, xml};
 use crate::backend::Backend;
-use crate::protocol::Response;
 
 /// A request waits so long for its turn.
 const TURN_TIMEOUT: Duration = Duration::from_secs(10);
-const PEM: HeaderValue = HeaderValue::from_static("text/plain");
 
 #[derive(Debug)]
 pub(super) struct Signing {
@@ -56,7 +51,7 @@ impl Signing {
         self.on_a_core(move || sign(&signer)).await
     }
 
-    fn known(&self, records: &impl Identities) -> Result<Option<Arc<Signer>>, SnsError> {
+    pub(super) fn known(&self, records: &impl Records) -> Result<Option<Arc<Signer>>, SnsError> {
         if self.signer.get().is_none()
             && let Some(record) = records.get(&records::signing_key())?
         {
@@ -75,11 +70,11 @@ impl Signing {
         }
         let key = Record::new(self.on_a_core(Signer::generate).await?);
         match service
-            .change_topics(Change::default().put(&records::signing_key(), &key))
+            .commit(Change::default().put(&records::signing_key(), &key))
             .await
         {
             // Another node's key counts.
-            Err(ChangeError::Stale) => Ok(()),
+            Err(ChangeError::Conflict) => Ok(()),
             changed => Ok(changed?),
         }
     }
@@ -95,28 +90,5 @@ impl Signing {
             work()
         });
         Ok(done.await.map_err(internal)??)
-    }
-}
-
-impl Sns {
-    /// Answers a request that names no action. The one file that there is, for anybody, is the certificate.
-    pub(crate) async fn file(
-        &self,
-        service: &impl Backend,
-        head: &Parts,
-        request_id: &str,
-    ) -> Response {
-        let path = head.uri.path();
-        if head.method != Method::GET || !path.starts_with(Signer::PATH_PREFIX) {
-            return Response::unknown_operation();
-        }
-        let caught_up = service.catch_up().await.map_err(SnsError::from);
-        match caught_up.and_then(|()| self.signing.known(service)) {
-            Ok(Some(signer)) if signer.certificate_path == path => {
-                Response::success(PEM, signer.certificate.clone().into())
-            }
-            Ok(_) => Response::unknown_operation(),
-            Err(error) => xml::failure(&error, request_id),
-        }
     }
 }

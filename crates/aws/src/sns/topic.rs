@@ -1,11 +1,13 @@
+use std::sync::Arc;
+
 use squorum_iam::Policy;
-use squorum_identities::{Change, Identities, Record};
+use squorum_identities::named_principals;
 use squorum_proto::topic as proto;
+use squorum_records::{Change, Record, Records};
 use squorum_topics::records::{self, SUBSCRIPTIONS_MAX};
 use squorum_topics::{SignatureVersion, TopicArn};
 
 use super::error::SnsError;
-use crate::named_principals;
 
 const MESSAGE_BYTES_DEFAULT: usize = 262_144;
 /// Subscriptions of a FIFO topic, and of one that takes larger messages.
@@ -17,14 +19,11 @@ pub(super) struct Topic {
     pub(super) arn: TopicArn,
     pub(super) record: Record<proto::Topic>,
     /// As it was read; `None` of a topic that is being made.
-    pub(super) policy: Option<Policy>,
+    pub(super) policy: Option<Arc<Policy>>,
 }
 
 impl Topic {
-    pub(super) fn read(
-        records: &impl Identities,
-        arn: &TopicArn,
-    ) -> Result<Option<Topic>, SnsError> {
+    pub(super) fn read(records: &impl Records, arn: &TopicArn) -> Result<Option<Topic>, SnsError> {
         let Some(record) = records.get(&records::topic(&arn.to_string()))? else {
             return Ok(None);
         };
@@ -33,7 +32,9 @@ impl Topic {
             record,
             policy: None,
         };
-        topic.policy = Some(Policy::parse_stored(&topic.current_policy(records)?));
+        topic.policy = Some(Arc::new(Policy::parse_stored(
+            &topic.current_policy(records)?,
+        )));
         Ok(Some(topic))
     }
 
@@ -57,9 +58,9 @@ impl Topic {
     }
 
     /// With the unique ids of users and roles that are gone.
-    pub(super) fn current_policy(&self, records: &impl Identities) -> Result<String, SnsError> {
+    pub(super) fn current_policy(&self, records: &impl Records) -> Result<String, SnsError> {
         let principals = &self.record.value.principals;
-        Ok(named_principals::current(
+        Ok(named_principals::effective(
             records,
             self.attribute("Policy"),
             principals,

@@ -1,6 +1,7 @@
 //! Responses. SNS indents its XML, declares nothing, and has an order of its own for elements.
 
 use http::HeaderValue;
+use serde_json::{Map, Value};
 
 use super::Action;
 use super::error::SnsError;
@@ -12,7 +13,7 @@ const NAMESPACE_OF_UNKNOWN_ACTIONS: &str = "http://webservices.amazon.com/AWSFau
 const CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/xml");
 
 #[derive(Debug)]
-pub(super) enum Element<'a> {
+pub(crate) enum Element<'a> {
     Text(&'a str, String),
     Nested(&'a str, Vec<Element<'a>>),
 }
@@ -41,6 +42,17 @@ pub(super) fn map(
     let entry =
         |(key, value)| Element::Nested("entry", vec![text("key", key), text("value", value)]);
     Element::Nested(name, entries.into_iter().map(entry).collect())
+}
+
+/// Returns the scalar members of a result, which are all that a write returns, or `None` if it has none.
+pub(super) fn to_json(members: &Members) -> Option<Value> {
+    let texts = members.iter().filter_map(|member| match member {
+        Element::Text(name, text) => Some(((*name).to_owned(), Value::from(text.as_str()))),
+        Element::Nested(..) => None,
+    });
+    Some(Map::from_iter(texts))
+        .filter(|map| !map.is_empty())
+        .map(Value::Object)
 }
 
 pub(super) fn success(action: Action, members: Members, request_id: &str) -> Response {

@@ -7,6 +7,7 @@
 use http::request::Parts;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
+use squorum_pipeline::Category;
 use squorum_types::{Attempt, Caller};
 
 use crate::protocol::parse;
@@ -39,7 +40,7 @@ pub(crate) fn of_request(
     body: &[u8],
     caller: &Caller,
 ) -> Option<Attempt> {
-    if !changes_queues(action) {
+    if action.declaration().category != Category::Write {
         return None;
     }
     let id = head.headers.get(ID).filter(|id| !id.is_empty())?;
@@ -85,34 +86,6 @@ impl Subject<'_> {
     }
 }
 
-fn changes_queues(action: Action) -> bool {
-    match action {
-        Action::AddPermission
-        | Action::CancelMessageMoveTask
-        | Action::CreateQueue
-        | Action::DeleteQueue
-        | Action::PurgeQueue
-        | Action::RemovePermission
-        | Action::SetQueueAttributes
-        | Action::StartMessageMoveTask
-        | Action::TagQueue
-        | Action::UntagQueue => true,
-        Action::ChangeMessageVisibility
-        | Action::ChangeMessageVisibilityBatch
-        | Action::DeleteMessage
-        | Action::DeleteMessageBatch
-        | Action::GetQueueAttributes
-        | Action::GetQueueUrl
-        | Action::ListDeadLetterSourceQueues
-        | Action::ListMessageMoveTasks
-        | Action::ListQueueTags
-        | Action::ListQueues
-        | Action::ReceiveMessage
-        | Action::SendMessage
-        | Action::SendMessageBatch => false,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
@@ -120,7 +93,6 @@ mod tests {
     use std::net::IpAddr;
 
     use super::*;
-    use crate::credential;
 
     const URL: &str = r#"{"QueueUrl":"http://one:9324/000000000000/orders"}"#;
 
@@ -130,7 +102,8 @@ mod tests {
             request.header(*name, *value)
         });
         let (head, ()) = request.body(()).unwrap().into_parts();
-        let caller = credential::caller(&head, IpAddr::from([127, 0, 0, 1]), String::new());
+        let caller =
+            squorum_pipeline::unverified_caller(&head, IpAddr::from([127, 0, 0, 1]), String::new());
         of_request(action, &head, body.as_bytes(), &caller)
     }
 

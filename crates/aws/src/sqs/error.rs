@@ -3,12 +3,12 @@
 
 use std::borrow::Cow;
 
+use squorum_pipeline::AccessError;
 use squorum_types::limits::{PERMISSION_ACCOUNTS_MAX, POLICY_STATEMENTS_MAX};
 use squorum_types::service::{KeyRefusal, MessageError, ServiceError};
 use squorum_types::{AttributeConflict, PermissionRefusal, QueueName, RedriveRefusal};
 
-use crate::access::AccessError;
-use crate::protocol::{Fault, ResponseClass, Unreadable, Unwritable, echo};
+use crate::protocol::{Fault, Protocol, Response, ResponseClass, Unreadable, Unwritable, echo};
 use crate::sqs::generated::ErrorShape;
 use crate::sqs::message_attributes::{DELIVER_AT, MessageAttributeError};
 use crate::sqs::validation::named_redrive;
@@ -387,9 +387,14 @@ impl ApiError {
         self.shape().http_status() < 500
     }
 
+    /// Encodes the error. Requests that belong to no service also get the errors of SQS.
+    pub(crate) fn response(&self, protocol: Protocol, request_id: &str) -> Response {
+        protocol.refuse(super::NAMESPACE, &self.fault(), request_id)
+    }
+
     pub(crate) fn fault(&self) -> Fault {
         if let ApiError::Access(error) = self {
-            return error.fault();
+            return error.into();
         }
         let shape = self.shape();
         Fault {

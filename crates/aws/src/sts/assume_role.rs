@@ -1,14 +1,17 @@
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::{Identity, Policy, PolicyKind, Request, judge};
-use squorum_identities::{Identities, RecordKey, role_arn};
+use squorum_iam::{Identity, Policy, PolicyKind};
+use squorum_identities::role_arn;
+use squorum_pipeline::AccessRequest;
 use squorum_proto::identity::{Role, SessionToken};
-use squorum_types::AccountId;
+use squorum_records::{RecordKey, Records};
+use squorum_types::{AccountId, Caller};
 
 use super::session;
-use crate::iam::{ActionKeys, Both, Context, IamError, documents, trust};
+use crate::iam::{Context, IamError, Subject, documents, trust};
 
 const SECONDS_DEFAULT: u32 = 3_600;
 /// Of a role that is assumed by a session.
@@ -50,46 +53,79 @@ struct SessionTag {
     key: String,
 }
 
-pub(super) fn assume(
-    context: &Context<'_, impl Identities>,
-    request: &AssumeRole,
-) -> Result<Value, IamError> {
-    // AWS validates the parameters before it authorizes the caller.
-    request.parse_role_arn()?;
-    request.check_tags()?;
-    if context.caller.credential.principal.identity == Identity::Root {
-        let text = "Roles may not be assumed by root accounts.";
-        return Err(IamError::AccessDenied(text.to_owned()));
+/// A request to assume a role, with the role if it exists. Callers whom it does not trust do not
+/// learn whether it does.
+pub(crate) struct AssumedRole {
+    request: AssumeRole,
+    account: String,
+    subject: Subject,
+    role: Option<(AccountId, Role, Arc<Policy>)>,
+}
+
+impl AssumedRole {
+    pub(super) fn load(
+        context: &Context<'_, impl Records>,
+        request: AssumeRole,
+    ) -> Result<AssumedRole, IamError> {
+        // AWS validates the parameters before it authorizes the caller.
+        let account = request.parse_role_arn()?.0.to_owned();
+        request.check_tags()?;
+        if context.credential.principal.identity == Identity::Root {
+            let text = "Roles may not be assumed by root accounts.";
+            return Err(IamError::AccessDenied(text.to_owned()));
+        }
+        let code = request.token_code.as_deref();
+        session::refuse_second_factor(request.serial_number.as_deref(), code)?;
+        Ok(AssumedRole {
+            subject: Subject::of_arn(request.role_arn.clone()),
+            role: request.role(context)?,
+            account,
+            request,
+        })
     }
-    let code = request.token_code.as_deref();
-    session::refuse_second_factor(request.serial_number.as_deref(), code)?;
-    let (account, role) = request.role(context)?;
-    let entity = role.entity.clone().unwrap_or_default();
-    let seconds = request.seconds(context, &role)?;
-    let token = request.limited(
-        context,
-        &account,
-        SessionToken {
+
+    pub(super) fn describe<'a>(&'a self, caller: &'a Caller, request: &Value) -> AccessRequest<'a> {
+        let mut access = self.subject.describe(caller, request);
+        access.resource.account = &self.account;
+        access.resource.policy = self.role.as_ref().map(|(_, _, trust)| Arc::clone(trust));
+        access
+            .keys
+            .add("sts:rolesessionname", &self.request.role_session_name);
+        if let Some(id) = &self.request.external_id {
+            access.keys.add("sts:externalid", id);
+        }
+        access
+    }
+
+    pub(super) fn assume(&self, context: &Context<'_, impl Records>) -> Result<Value, IamError> {
+        // Only a trust policy can allow the request, so the role exists.
+        let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
+        let request = &self.request;
+        request.check_supported()?;
+        let entity = role.entity.clone().unwrap_or_default();
+        let seconds = request.seconds(context, role)?;
+        let token = SessionToken {
             role: entity.name.clone(),
             entity_id: entity.id.clone(),
             session_name: request.role_session_name.clone(),
             ..SessionToken::default()
-        },
-    )?;
-    let packed_size = token.is_limited.then(|| {
-        let size = size_of_policies(&token.policies, &token.managed_policies);
-        (size * 100).div_ceil(POLICIES_MAX)
-    });
-    let credentials = session::begin(context, &account, seconds, token)?;
-    let (name, session) = (&entity.name, &request.role_session_name);
-    Ok(json!({
-        "Credentials": credentials,
-        "AssumedRoleUser": {
-            "AssumedRoleId": format!("{}:{session}", entity.id),
-            "Arn": format!("arn:aws:sts::{account}:assumed-role/{name}/{session}"),
-        },
-        "PackedPolicySize": packed_size,
-    }))
+        };
+        let token = request.limited(context, account, token)?;
+        let packed_size = token.is_limited.then(|| {
+            let size = size_of_policies(&token.policies, &token.managed_policies);
+            (size * 100).div_ceil(POLICIES_MAX)
+        });
+        let credentials = session::begin(context, account, seconds, token)?;
+        let (name, session) = (&entity.name, &request.role_session_name);
+        Ok(json!({
+            "Credentials": credentials,
+            "AssumedRoleUser": {
+                "AssumedRoleId": format!("{}:{session}", entity.id),
+                "Arn": format!("arn:aws:sts::{account}:assumed-role/{name}/{session}"),
+            },
+            "PackedPolicySize": packed_size,
+        }))
+    }
 }
 
 /// Returns the size that counts towards `POLICIES_MAX`.
@@ -129,49 +165,31 @@ impl AssumeRole {
         Ok(())
     }
 
-    /// The role, if it trusts the caller. Others do not learn whether there is one.
-    fn role(&self, context: &Context<'_, impl Identities>) -> Result<(AccountId, Role), IamError> {
+    /// Returns the role with its account and its trust policy.
+    fn role(
+        &self,
+        context: &Context<'_, impl Records>,
+    ) -> Result<Option<(AccountId, Role, Arc<Policy>)>, IamError> {
         let (account, path) = self.parse_role_arn()?;
-        let account = AccountId::parse(account);
-        let account = account.ok_or_else(|| self.refusal(context))?;
+        let Some(account) = AccountId::parse(account) else {
+            return Ok(None);
+        };
         let name = path.rsplit('/').next().unwrap_or_default();
         let role = context.get::<Role>(&RecordKey::role(&account, name))?;
-        let role = role.filter(|role| {
-            let entity = role.entity.as_ref();
-            entity.is_some_and(|entity| role_arn(entity) == self.role_arn)
-        });
-        let role = role.ok_or_else(|| self.refusal(context))?;
-        self.judge(context, &account, &role)?;
-        Ok((account, role))
-    }
-
-    fn judge(
-        &self,
-        context: &Context<'_, impl Identities>,
-        account: &AccountId,
-        role: &Role,
-    ) -> Result<(), IamError> {
-        let trust_policy = trust::current(context.identities, role)?;
+        let has_arn =
+            |role: &Role| role.entity.as_ref().map(role_arn).as_ref() == Some(&self.role_arn);
+        let Some(role) = role.filter(has_arn) else {
+            return Ok(None);
+        };
+        let trust_policy = trust::current(context.identities, &role)?;
         let trust_policy = Policy::parse(&trust_policy, PolicyKind::Trust).map_err(|error| {
             tracing::error!(%error, role = self.role_arn, "a trust policy cannot be read");
             IamError::Internal
         })?;
-        let mut keys = ActionKeys::default();
-        keys.add("sts:rolesessionname", &self.role_session_name);
-        if let Some(id) = &self.external_id {
-            keys.add("sts:externalid", id);
-        }
-        let verdict = judge(&Request {
-            principal: &context.caller.credential.principal,
-            action: "sts:AssumeRole",
-            resource: &self.role_arn,
-            resource_account: account.as_str(),
-            resource_policy: Some(&trust_policy),
-            keys: &Both(&keys, context.caller.keys),
-        });
-        if !verdict.is_allowed() {
-            return Err(self.refusal(context));
-        }
+        Ok(Some((account, role, Arc::new(trust_policy))))
+    }
+
+    fn check_supported(&self) -> Result<(), IamError> {
         let unsupported = [
             (!self.tags.is_empty(), "session tags (sts:TagSession)"),
             (
@@ -191,21 +209,9 @@ impl AssumeRole {
         }
     }
 
-    /// Without a reason: it would tell whom the role trusts.
-    fn refusal(&self, context: &Context<'_, impl Identities>) -> IamError {
-        let (caller, role) = (context.caller.credential.principal.arn(), &self.role_arn);
-        IamError::AccessDenied(format!(
-            "User: {caller} is not authorized to perform: sts:AssumeRole on resource: {role}"
-        ))
-    }
-
-    fn seconds(
-        &self,
-        context: &Context<'_, impl Identities>,
-        role: &Role,
-    ) -> Result<u32, IamError> {
+    fn seconds(&self, context: &Context<'_, impl Records>, role: &Role) -> Result<u32, IamError> {
         let seconds = self.duration_seconds.unwrap_or(SECONDS_DEFAULT);
-        if context.caller.is_session() && seconds > CHAINED_SECONDS_MAX {
+        if context.is_session() && seconds > CHAINED_SECONDS_MAX {
             return Err(IamError::validation(
                 "The requested DurationSeconds exceeds the 1 hour session limit for roles assumed by role \
                  chaining.",
@@ -222,7 +228,7 @@ impl AssumeRole {
     /// Adds the policies that the session is limited to.
     fn limited(
         &self,
-        context: &Context<'_, impl Identities>,
+        context: &Context<'_, impl Records>,
         account: &AccountId,
         token: SessionToken,
     ) -> Result<SessionToken, IamError> {

@@ -1,15 +1,16 @@
 //! What the sessions of roles and of users have in common.
 
 use serde_json::{Value, json};
-use squorum_identities::{AccessKeyKind, Identities, RecordKey, new_access_key_id, seal_token};
+use squorum_identities::{AccessKeyKind, new_access_key_id, seal_token};
 use squorum_proto::identity::{Access, SessionToken};
+use squorum_records::{RecordKey, Records};
 use squorum_types::AccountId;
 
 use crate::iam::{Context, IamError, shown};
 
 /// Begins a session. `token` says whose it is and what limits it.
 pub(super) fn begin(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     account: &AccountId,
     seconds: u32,
     token: SessionToken,

@@ -1,8 +1,8 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::Identity;
-use squorum_identities::Identities;
 use squorum_proto::identity::SessionToken;
+use squorum_records::Records;
 
 use super::session;
 use crate::iam::{Context, IamError};
@@ -21,17 +21,17 @@ pub(super) struct GetSessionToken {
 
 /// A session of the caller himself, who needs no right for it.
 pub(super) fn get(
-    context: &Context<'_, impl Identities>,
+    context: &Context<'_, impl Records>,
     request: &GetSessionToken,
 ) -> Result<Value, IamError> {
-    if context.caller.is_session() {
+    if context.is_session() {
         let text = "Cannot call GetSessionToken with session credentials";
         return Err(IamError::AccessDenied(text.to_owned()));
     }
     let code = request.token_code.as_deref();
     session::refuse_second_factor(request.serial_number.as_deref(), code)?;
     let seconds = request.duration_seconds.unwrap_or(SECONDS_DEFAULT);
-    let (seconds, token) = match &context.caller.credential.principal.identity {
+    let (seconds, token) = match &context.credential.principal.identity {
         Identity::User { name, id, .. } => {
             let token = SessionToken {
                 user: name.clone(),

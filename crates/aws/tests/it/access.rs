@@ -24,7 +24,7 @@ struct Closed {
 impl Closed {
     /// With a queue of the root's.
     async fn start() -> Closed {
-        let running = Running::start_closed().await;
+        let running = Running::start().await;
         let identities = &*running.fake;
         running.fake.identities.now.store(NOW_MS, Ordering::Relaxed);
         let mut keys = prepare(identities, Default::default()).await.unwrap();

@@ -2,7 +2,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use squorum_audit::AuditLog;
-use squorum_aws::{Gate, LIMITS, Server};
+use squorum_aws::{LIMITS, Server};
+use squorum_pipeline::Pipeline;
 
 use crate::fake::{Counting, Fake};
 
@@ -14,11 +15,11 @@ async fn serve() {
     let listen = std::env::var("SQUORUM_LISTEN").unwrap_or("127.0.0.1:9399".to_owned());
     let address: SocketAddr = listen.parse().unwrap();
     let fake = Arc::new(Fake::default());
-    let (gate, entropy) = (
-        Arc::new(Gate::new(Arc::default(), AuditLog::off())),
+    let (pipeline, entropy) = (
+        Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
         Arc::new(Counting::default()),
     );
-    let server = Server::bind(address, LIMITS, None, fake, gate, entropy)
+    let server = Server::bind(address, LIMITS, None, fake, pipeline, entropy)
         .await
         .unwrap();
     server.run(std::future::pending()).await;

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use serde_json::Value;
 use squorum_audit::AuditLog;
-use squorum_aws::{Gate, LIMITS, Server, ServerHandle};
+use squorum_aws::{LIMITS, Server, ServerHandle};
 use squorum_http::Limits;
-use squorum_identities::testing::InMemory;
+use squorum_pipeline::Pipeline;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -38,21 +38,14 @@ impl Running {
         Running::serve(limits, Fake::default()).await
     }
 
-    /// Before a cluster that judges every request.
-    pub(crate) async fn start_closed() -> Running {
-        let mut fake = Fake::default();
-        fake.identities = InMemory::default();
-        Running::serve(LIMITS, fake).await
-    }
-
     async fn serve(limits: Limits, fake: Fake) -> Running {
         let fake = Arc::new(fake);
-        let (gate, entropy) = (
-            Arc::new(Gate::new(Arc::default(), AuditLog::off())),
+        let (pipeline, entropy) = (
+            Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
             Arc::new(Counting::default()),
         );
         let address = SocketAddr::from((LOCALHOST, 0));
-        let server = Server::bind(address, limits, None, fake.clone(), gate, entropy)
+        let server = Server::bind(address, limits, None, fake.clone(), pipeline, entropy)
             .await
             .unwrap();
         let handle = server.handle();

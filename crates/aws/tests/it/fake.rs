@@ -6,8 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use squorum_identities::testing::{HasIdentities, InMemory};
-use squorum_identities::{Change, ChangeError, Identities};
+use squorum_records::testing::{HasRecords, InMemory};
 use squorum_topics::{Publish, Topics, notification};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
@@ -24,6 +23,7 @@ use tokio::sync::Notify;
 /// Name of a queue that makes a handler panic.
 pub(crate) const PANIC_QUEUE: &str = "panic";
 
+#[derive(Default)]
 pub(crate) struct Fake {
     state: Mutex<State>,
     sent: Notify,
@@ -364,19 +364,8 @@ impl Queues for Fake {
     }
 }
 
-impl Default for Fake {
-    fn default() -> Fake {
-        Fake {
-            state: Mutex::default(),
-            sent: Notify::default(),
-            counts: Arc::default(),
-            identities: InMemory::open(),
-        }
-    }
-}
-
-impl HasIdentities for Fake {
-    fn identities(&self) -> &InMemory {
+impl HasRecords for Fake {
+    fn records(&self) -> &InMemory {
         &self.identities
     }
 }
@@ -384,10 +373,6 @@ impl HasIdentities for Fake {
 impl Topics for Fake {
     async fn catch_up(&self) -> Result<(), ServiceError> {
         self.state().failure.take().map_or(Ok(()), Err)
-    }
-
-    async fn change_topics(&self, change: Change) -> Result<(), ChangeError> {
-        self.change(change).await
     }
 
     async fn recipient(&self, arn: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {

@@ -16,7 +16,7 @@ mod owed;
 
 use std::slice;
 
-pub(crate) use self::decision::{Decision, Ground};
+use self::decision::{Decision, Ground};
 use self::owed::Owed;
 use crate::action::opens_locked_resource;
 use crate::context::Context;
@@ -25,12 +25,8 @@ use crate::{AttachedPolicy, Identity, PolicyType, Request, Verdict};
 
 /// Judges a request by all policies that apply.
 pub fn judge(request: &Request<'_>) -> Verdict {
-    decide(request).into()
-}
-
-/// As [`judge`], but copies nothing.
-pub(crate) fn decide<'a>(request: &'a Request<'a>) -> Decision<'a> {
-    weigh(&Context::new(request)).unwrap_or_else(Decision::Denied)
+    let context = Context::new(request);
+    weigh(&context).unwrap_or_else(Decision::Denied).into()
 }
 
 /// Reads all policies, as each may deny; then sees whether those allow it that have to. `Err` is a Deny.

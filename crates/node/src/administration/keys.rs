@@ -1,7 +1,7 @@
 //! By which keys what is stored is sealed, and a new one on demand.
 
-use squorum_identities::{Identities, IdentityError, RecordKey, RecordKind};
 use squorum_proto::identity::{AccountKey, Sealing};
+use squorum_records::{RecordError, RecordKey, RecordKind, Records};
 use squorum_store::Store;
 use squorum_types::{AccountId, NodeId, Timestamp};
 
@@ -33,7 +33,7 @@ pub struct NodeKeys {
 }
 
 impl<S: Store> Node<S> {
-    pub fn key_overview(&self) -> Result<KeyOverview, IdentityError> {
+    pub fn key_overview(&self) -> Result<KeyOverview, RecordError> {
         let gateway = self.gateway();
         let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
         let sealing = sealing.map(|sealing| sealing.value);
@@ -62,7 +62,7 @@ impl<S: Store> Node<S> {
 
     fn account_keys(&self) -> Vec<(String, Timestamp)> {
         let all = RecordKey::all_of(RecordKind::AccountKey);
-        let keys = self.gateway().list_of::<AccountKey>(&all, None, KEYS_MAX);
+        let keys = self.gateway().list::<AccountKey>(&all, None, KEYS_MAX);
         // A node without the master key cannot say which there are.
         let keys = keys.unwrap_or_default().into_iter();
         let named = keys.map(|key| {
@@ -76,7 +76,7 @@ impl<S: Store> Node<S> {
     pub async fn rotate_account_key(
         &self,
         account: &AccountId,
-    ) -> Result<String, squorum_identities::ChangeError> {
+    ) -> Result<String, squorum_records::ChangeError> {
         self.gateway().rotate_account_key(account).await
     }
 

@@ -5,9 +5,9 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt};
-use squorum_identities::{Identities, RecordKey};
 use squorum_proto::identity::ServiceKeys;
 use squorum_queue::scan_envelopes;
+use squorum_records::{RecordKey, Records};
 use squorum_store::{Store, StoreError};
 use squorum_types::ShardId;
 use tokio::time::Instant;

@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use squorum_identities::{Change, ChangeError};
 use squorum_meta::QueueKey;
 use squorum_store::Store;
-use squorum_topics::{FEATURE_LEVEL, Publish, Topics};
+use squorum_topics::{Publish, Topics};
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, QueueArn};
 
@@ -14,13 +13,6 @@ use crate::operations::Gateway;
 impl<S: Store> Topics for Gateway<S> {
     async fn catch_up(&self) -> Result<(), ServiceError> {
         self.meta.catch_up().await
-    }
-
-    async fn change_topics(&self, change: Change) -> Result<(), ChangeError> {
-        if *self.meta.feature_level.borrow() < FEATURE_LEVEL {
-            return Err(ChangeError::NotYet);
-        }
-        self.change_records(change).await
     }
 
     async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {

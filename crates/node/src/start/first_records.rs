@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterRecord, ClusterView};
-use squorum_identities::{Change, Record, RecordKey};
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
 use squorum_proto::identity::{Sealing, ServiceKeys};
+use squorum_records::{Change, Record, RecordKey};
 use squorum_sealing::{MasterKeyRing, MasterKeys};
 use squorum_types::{Clock, Entropy};
 use tokio::sync::watch;

@@ -1,9 +1,9 @@
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, RosterWatch, stopped};
-use squorum_identities::{Change, Identities, IdentityError, Record, RecordKey};
 use squorum_peer::Encryption;
 use squorum_proto::identity::PeerEncryption;
+use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -40,7 +40,7 @@ impl<S: Store> Encrypter<S> {
         }
     }
 
-    async fn round(&self, calm_since: &mut Option<Instant>) -> Result<(), IdentityError> {
+    async fn round(&self, calm_since: &mut Option<Instant>) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
         };
@@ -63,7 +63,7 @@ impl<S: Store> Encrypter<S> {
             begun_at_ms: gateway.meta.wall().0,
         });
         // Somebody else may have noted it.
-        let _ = gateway.change(Change::default().put(&record, &begun)).await;
+        let _ = gateway.commit(Change::default().put(&record, &begun)).await;
         Ok(())
     }
 

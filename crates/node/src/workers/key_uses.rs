@@ -2,10 +2,11 @@ use std::time::Duration;
 
 use prost::Message;
 use squorum_cluster::stopped;
-use squorum_identities::{KeyUsed, RecordKey};
+use squorum_identities::KeyUsed;
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
 use squorum_meta::{Command, read};
 use squorum_proto::identity::KeyUse;
+use squorum_records::RecordKey;
 use squorum_store::{Store, StoreError};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};

@@ -1,10 +1,10 @@
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, RosterWatch, stopped};
-use squorum_identities::{Change, Identities, IdentityError, Record, RecordKey, RecordKind};
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX, IdentitiesOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity::Sealing;
+use squorum_records::{Change, Record, RecordError, RecordKey, RecordKind, Records};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
@@ -16,10 +16,10 @@ use crate::operations::sealing::sealed_by;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Rows that are read at a time.
 const ROWS_MAX: usize = 256;
-const CHANGED: IdentityError = IdentityError::Unavailable {
+const CHANGED: RecordError = RecordError::Unavailable {
     reason: "a record was changed meanwhile",
 };
-const UNDECIDED: IdentityError = IdentityError::Unavailable {
+const UNDECIDED: RecordError = RecordError::Unavailable {
     reason: "the group meta does not decide",
 };
 
@@ -53,7 +53,7 @@ impl<S: Store> Resealer<S> {
 
     /// Updates `needed`, the master keys that records are encrypted with. Records are scanned only until
     /// all of them use the current key.
-    fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), IdentityError> {
+    fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
         };
@@ -71,7 +71,7 @@ impl<S: Store> Resealer<S> {
     }
 
     /// `done` is the master key by which everything is sealed, as far as this node has seen.
-    async fn round(&self, done: &mut String) -> Result<(), IdentityError> {
+    async fn round(&self, done: &mut String) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
         };
@@ -94,7 +94,7 @@ impl<S: Store> Resealer<S> {
                 begun_at_ms: gateway.meta.wall().0,
             };
             let change = Change::default().put(&RecordKey::sealing(), &sealing);
-            match gateway.change(change).await {
+            match gateway.commit(change).await {
                 Ok(()) => tracing::info!(
                     master_key = newest,
                     "messages and secrets are sealed from now on"
@@ -127,7 +127,7 @@ impl<S: Store> Resealer<S> {
     }
 
     /// Seals all records of a kind that something else has sealed, or nothing.
-    async fn reseal(&self, kind: RecordKind, master_key: &str) -> Result<(), IdentityError> {
+    async fn reseal(&self, kind: RecordKind, master_key: &str) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
         };
@@ -135,7 +135,7 @@ impl<S: Store> Resealer<S> {
         let (mut start, end) = (all.as_bytes().clone(), all.end());
         loop {
             let rows = read::identities(&gateway.store, &start..&end, ROWS_MAX);
-            let rows = rows.map_err(|error| IdentityError::Internal {
+            let rows = rows.map_err(|error| RecordError::Internal {
                 reason: error.to_string(),
             })?;
             let Some(last) = rows.last() else {

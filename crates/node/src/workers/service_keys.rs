@@ -7,9 +7,9 @@
 use std::time::Duration;
 
 use squorum_cluster::stopped;
-use squorum_identities::{Change, Identities, IdentityError, Record, RecordKey};
 use squorum_kms::{GeneratedKey, KmsError};
 use squorum_proto::identity::{Sealing, ServiceKey, ServiceKeys as KeyRecords};
+use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use squorum_sealing::MasterKeyRing;
 use squorum_store::Store;
 use squorum_types::{QueueId, Timestamp};
@@ -183,7 +183,7 @@ impl<S: Store> MasterKeys<'_, S> {
     }
 
     /// Returns true if the key encrypts new records, or has encrypted one that still exists.
-    fn is_in_use(&self, key: &ServiceKey) -> Result<bool, IdentityError> {
+    fn is_in_use(&self, key: &ServiceKey) -> Result<bool, RecordError> {
         let sealing = self.gateway.get::<Sealing>(&RecordKey::sealing())?;
         let current = sealing.map(|sealing| sealing.value.master_key);
         let secrets = self.gateway.secrets_by_key()?;
@@ -256,7 +256,7 @@ impl<S: Store> MasterKeys<'_, S> {
         let now = self.gateway.meta.wall();
         keys.push(service_key(keys.len() + 1, self.service, generated, now));
         let change = Change::default().put(&RecordKey::service_keys(), &known);
-        let changed = self.gateway.change(change).await;
+        let changed = self.gateway.commit(change).await;
         changed.map_err(|error| format!("the new master key cannot be stored: {error}"))
     }
 }

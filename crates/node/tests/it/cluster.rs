@@ -321,7 +321,7 @@ impl Client {
         };
         self.0
             .gateway()
-            .create_queue(&caller(), Authorized::unasked(request))
+            .create_queue(&caller(), Authorized::new(request))
             .await
             .unwrap()
     }
@@ -354,7 +354,7 @@ impl Client {
     ) -> Result<Vec<Result<SentMessage, MessageError>>, ServiceError> {
         self.0
             .gateway()
-            .send(&caller(), &Authorized::unasked(Arc::clone(queue)), entries)
+            .send(&caller(), &Authorized::new(Arc::clone(queue)), entries)
             .await
     }
 
@@ -373,7 +373,7 @@ impl Client {
         let mut delivery = self
             .0
             .gateway()
-            .receive(&caller(), &Authorized::unasked(Arc::clone(queue)), request)
+            .receive(&caller(), &Authorized::new(Arc::clone(queue)), request)
             .await?;
         let messages = std::mem::take(&mut delivery.messages);
         delivery.confirm();
@@ -389,7 +389,7 @@ impl Client {
         let deleted = self
             .0
             .gateway()
-            .delete(&caller(), &Authorized::unasked(Arc::clone(queue)), handles)
+            .delete(&caller(), &Authorized::new(Arc::clone(queue)), handles)
             .await?;
         for deleted in deleted {
             deleted.unwrap();

@@ -58,7 +58,7 @@ async fn take_all(
         let mut delivery = client
             .0
             .gateway()
-            .receive(&caller(), &Authorized::unasked(Arc::clone(queue)), request)
+            .receive(&caller(), &Authorized::new(Arc::clone(queue)), request)
             .await
             .unwrap();
         let messages = std::mem::take(&mut delivery.messages);
@@ -182,7 +182,7 @@ fn a_target_that_is_gone_gives_messages_back() {
         client
             .0
             .gateway()
-            .delete_queue(&caller(), &Authorized::unasked(Arc::clone(&dead)))
+            .delete_queue(&caller(), &Authorized::new(Arc::clone(&dead)))
             .await
             .unwrap();
         // The shards find out when the first messages come back.
@@ -199,7 +199,7 @@ async fn first_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
     let tasks = client
         .0
         .gateway()
-        .list_moves(&caller(), &Authorized::unasked(Arc::clone(queue)))
+        .list_moves(&caller(), &Authorized::new(Arc::clone(queue)))
         .await
         .unwrap();
     tasks.into_iter().next().unwrap()
@@ -223,7 +223,7 @@ async fn start_move(client: &Client, queue: &Arc<QueueInfo>, rate: Option<u32>) 
     client
         .0
         .gateway()
-        .start_move(&caller(), &Authorized::unasked(Arc::clone(queue)), start)
+        .start_move(&caller(), &Authorized::new(Arc::clone(queue)), start)
         .await
         .unwrap()
 }
@@ -240,7 +240,7 @@ async fn all_dead(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo
         let described = client
             .0
             .gateway()
-            .describe_queue(&caller(), &Authorized::unasked(Arc::clone(&dead)))
+            .describe_queue(&caller(), &Authorized::new(Arc::clone(&dead)))
             .await
             .unwrap();
         if described.counters.visible as usize == MESSAGES {
@@ -299,11 +299,7 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
         client
             .0
             .gateway()
-            .cancel_move(
-                &caller(),
-                &Authorized::unasked(Arc::clone(&dead)),
-                started.id,
-            )
+            .cancel_move(&caller(), &Authorized::new(Arc::clone(&dead)), started.id)
             .await
             .unwrap();
         let task = ended_task(&client, &dead).await;
@@ -335,14 +331,14 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
         client
             .0
             .gateway()
-            .start_move(&caller(), &Authorized::unasked(Arc::clone(&dead)), start)
+            .start_move(&caller(), &Authorized::new(Arc::clone(&dead)), start)
             .await
             .unwrap();
         tokio::time::sleep(Duration::from_millis(300)).await;
         client
             .0
             .gateway()
-            .delete_queue(&caller(), &Authorized::unasked(Arc::clone(&destination)))
+            .delete_queue(&caller(), &Authorized::new(Arc::clone(&destination)))
             .await
             .unwrap();
         let task = ended_task(&client, &dead).await;
@@ -375,7 +371,7 @@ fn a_source_that_was_made_again_takes_its_messages_back() {
             client
                 .0
                 .gateway()
-                .delete_queue(&caller(), &Authorized::unasked(Arc::clone(&first)))
+                .delete_queue(&caller(), &Authorized::new(Arc::clone(&first)))
                 .await
                 .unwrap();
             cluster.let_pass(Duration::from_secs(61));

@@ -28,7 +28,7 @@ fn what_one_node_took_every_node_gives() {
             let description = clients[1]
                 .0
                 .gateway()
-                .describe_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+                .describe_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             assert_eq!(description.counters.visible, 30);
@@ -71,32 +71,32 @@ fn queues_change_for_all_nodes_at_once() {
             maker
                 .0
                 .gateway()
-                .set_queue_attributes(&caller(), &Authorized::unasked(Arc::clone(&queue)), changes)
+                .set_queue_attributes(&caller(), &Authorized::new(Arc::clone(&queue)), changes)
                 .await
                 .unwrap();
             let seen = user
                 .0
                 .gateway()
-                .describe_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+                .describe_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             assert_eq!(seen.info.attributes.delay_seconds, round as u32 + 1);
             user.0
                 .gateway()
-                .purge_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+                .purge_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             let seen = maker
                 .0
                 .gateway()
-                .describe_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+                .describe_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             assert_eq!(seen.counters.visible, 0);
             maker
                 .0
                 .gateway()
-                .delete_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+                .delete_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             let sent = user.send(&queue, "", "late").await;
@@ -127,10 +127,10 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
             let (node, caller, queue) = (&clients[number % NODES].0, &caller, &queue);
             async move {
                 node.gateway()
-                    .add_permission(caller, &Authorized::unasked(Arc::clone(queue)), permission)
+                    .add_permission(caller, &Authorized::new(Arc::clone(queue)), permission)
                     .await?;
                 node.gateway()
-                    .tag_queue(caller, &Authorized::unasked(Arc::clone(queue)), tags)
+                    .tag_queue(caller, &Authorized::new(Arc::clone(queue)), tags)
                     .await
             }
         });
@@ -139,7 +139,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
             let described = client
                 .0
                 .gateway()
-                .describe_queue(&caller, &Authorized::unasked(Arc::clone(&queue)))
+                .describe_queue(&caller, &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             let policy = described.info.attributes.policy.unwrap();
@@ -150,7 +150,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
             let tags = client
                 .0
                 .gateway()
-                .list_queue_tags(&caller, &Authorized::unasked(Arc::clone(&queue)))
+                .list_queue_tags(&caller, &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             assert_eq!(tags.len(), labels.len());
@@ -159,11 +159,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
             clients[1]
                 .0
                 .gateway()
-                .remove_permission(
-                    &caller,
-                    &Authorized::unasked(Arc::clone(&queue)),
-                    label.clone(),
-                )
+                .remove_permission(&caller, &Authorized::new(Arc::clone(&queue)), label.clone())
                 .await
                 .unwrap();
             clients[2]
@@ -171,7 +167,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
                 .gateway()
                 .untag_queue(
                     &caller,
-                    &Authorized::unasked(Arc::clone(&queue)),
+                    &Authorized::new(Arc::clone(&queue)),
                     vec![label.clone()],
                 )
                 .await
@@ -180,14 +176,14 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
         let described = clients[0]
             .0
             .gateway()
-            .describe_queue(&caller, &Authorized::unasked(Arc::clone(&queue)))
+            .describe_queue(&caller, &Authorized::new(Arc::clone(&queue)))
             .await
             .unwrap();
         assert_eq!(described.info.attributes.policy, None);
         let tags = clients[0]
             .0
             .gateway()
-            .list_queue_tags(&caller, &Authorized::unasked(Arc::clone(&queue)))
+            .list_queue_tags(&caller, &Authorized::new(Arc::clone(&queue)))
             .await
             .unwrap();
         assert_eq!(tags, QueueTags::new());
@@ -205,7 +201,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
             one.gateway()
                 .set_queue_attributes(
                     &caller,
-                    &Authorized::unasked(Arc::clone(&queue)),
+                    &Authorized::new(Arc::clone(&queue)),
                     key(Some("key")),
                 )
                 .await
@@ -214,21 +210,21 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
                 .gateway()
                 .set_queue_attributes(
                     &caller,
-                    &Authorized::unasked(Arc::clone(&queue)),
+                    &Authorized::new(Arc::clone(&queue)),
                     managed.clone(),
                 )
                 .await;
             let conflict = AttributeConflict::TwoEncryptions;
             assert_eq!(both, Err(ServiceError::AttributesConflict(conflict)));
             one.gateway()
-                .set_queue_attributes(&caller, &Authorized::unasked(Arc::clone(&queue)), key(None))
+                .set_queue_attributes(&caller, &Authorized::new(Arc::clone(&queue)), key(None))
                 .await
                 .unwrap();
             other
                 .gateway()
                 .set_queue_attributes(
                     &caller,
-                    &Authorized::unasked(Arc::clone(&queue)),
+                    &Authorized::new(Arc::clone(&queue)),
                     managed.clone(),
                 )
                 .await

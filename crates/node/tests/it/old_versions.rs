@@ -13,7 +13,7 @@ async fn change(client: &Client, queue: &Arc<QueueInfo>, changes: AttributeChang
     client
         .0
         .gateway()
-        .set_queue_attributes(&caller, &Authorized::unasked(Arc::clone(queue)), changes)
+        .set_queue_attributes(&caller, &Authorized::new(Arc::clone(queue)), changes)
         .await
         .unwrap();
 }
@@ -63,7 +63,7 @@ fn a_message_is_sent_with_the_new_delay() {
         let described = client
             .0
             .gateway()
-            .describe_queue(&caller(), &Authorized::unasked(Arc::clone(&old)))
+            .describe_queue(&caller(), &Authorized::new(Arc::clone(&old)))
             .await
             .unwrap();
         let counters = described.counters;

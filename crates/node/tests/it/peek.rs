@@ -48,7 +48,7 @@ async fn counters(client: &Client, queue: &Arc<QueueInfo>) -> QueueCounters {
     let described = client
         .0
         .gateway()
-        .describe_queue(&caller(), &Authorized::unasked(Arc::clone(queue)))
+        .describe_queue(&caller(), &Authorized::new(Arc::clone(queue)))
         .await;
     described.unwrap().counters
 }
@@ -156,7 +156,7 @@ fn a_purge_between_two_pages_leaves_nothing_to_show_but_what_came_after() {
         client
             .0
             .gateway()
-            .purge_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+            .purge_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
             .await
             .unwrap();
         client.send(&queue, "group", "after").await.unwrap();
@@ -185,7 +185,7 @@ fn a_queue_that_is_gone_is_not_found_by_any_node() {
         assert_eq!(find(1).await.unwrap().id, queue.id);
         let node = cluster.node(2);
         node.gateway()
-            .delete_queue(&caller(), &Authorized::unasked(Arc::clone(&queue)))
+            .delete_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
             .await
             .unwrap();
         assert!(matches!(

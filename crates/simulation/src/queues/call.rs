@@ -83,7 +83,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             };
             answer(to, async {
                 gateway
-                    .create_queue(&caller, Authorized::unasked(request))
+                    .create_queue(&caller, Authorized::new(request))
                     .await
                     .map(|_| ())
             })
@@ -97,7 +97,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             answer(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
-                    .send(&caller, &Authorized::unasked(queue), entries)
+                    .send(&caller, &Authorized::new(queue), entries)
                     .await
             })
             .await;
@@ -112,7 +112,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                 gateway.catch_up().await?;
                 for (number, queue) in (1..).zip(&queues) {
                     publication.recipients.push(Recipient {
-                        queue: Authorized::unasked(gateway.recipient(&arn_of(queue)).await?),
+                        queue: Authorized::new(gateway.recipient(&arn_of(queue)).await?),
                         subscription: SubscriptionId([number; 16]),
                         is_raw: true,
                     });
@@ -121,7 +121,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                     topic_id,
                     publications: vec![*publication],
                 };
-                gateway.publish(&caller, Authorized::unasked(publish)).await
+                gateway.publish(&caller, Authorized::new(publish)).await
             })
             .await;
         }
@@ -139,7 +139,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             answer(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
-                    .delete(&caller, &Authorized::unasked(queue), vec![handle])
+                    .delete(&caller, &Authorized::new(queue), vec![handle])
                     .await
             })
             .await;
@@ -152,7 +152,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             answer(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
-                    .change_visibility(&caller, &Authorized::unasked(queue), vec![entry])
+                    .change_visibility(&caller, &Authorized::new(queue), vec![entry])
                     .await
             })
             .await;
@@ -165,7 +165,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                     messages_per_second_max: None,
                 };
                 match gateway
-                    .start_move(&caller, &Authorized::unasked(queue), start)
+                    .start_move(&caller, &Authorized::new(queue), start)
                     .await
                 {
                     Ok(_) | Err(ServiceError::MoveIsRunning) => Ok(()),
@@ -190,7 +190,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             answer(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 let counters = gateway
-                    .describe_queue(&caller, &Authorized::unasked(queue))
+                    .describe_queue(&caller, &Authorized::new(queue))
                     .await?
                     .counters;
                 Ok(counters.visible + counters.in_flight + counters.delayed)
@@ -211,7 +211,7 @@ async fn receive(
     let received = async {
         let queue = gateway.find_queue(caller, &caller.account, queue).await?;
         gateway
-            .receive(caller, &Authorized::unasked(queue), request)
+            .receive(caller, &Authorized::new(queue), request)
             .await
     };
     tokio::select! {

@@ -1,37 +1,31 @@
-//! `GET /policy/explain`: whether somebody may do something, by the judge of requests.
+//! `GET /policy/explain`: runs a hypothetical request through the pipeline, up to its authorization.
 //!
 //! | parameter | |
 //! |---|---|
-//! | `user`, `role`, `access-key` or `anonymous` | who: one of them |
-//! | `action` | `sqs:SendMessage` or `SendMessage` |
-//! | `queue` | its name; needed for all actions but `ListQueues` |
-//! | `account`, `region` | of the queue, and the account of the user or the role |
-//! | `set.KEY` | what the request has for a condition, such as `set.aws:SourceIp`; any number of these |
+//! | `user`, `role`, `access-key` or `anonymous` | the caller; exactly one is required |
+//! | `action` | for example `sqs:SendMessage`, `SendMessage` or `sns:Publish` |
+//! | `queue` or `topic` | its name; required unless the action applies to a whole account |
+//! | `account`, `region` | those of the queue or topic, and the account of the user or role |
+//! | `set.KEY` | the value of a condition key, such as `set.aws:SourceIp`; may be repeated |
 
-mod keys;
 mod question;
-
-use std::sync::Arc;
 
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_iam::{Policy, Principal, Request, Verdict, judge};
-use squorum_identities::{
-    CredentialError, Identities, IdentityError, RecordKey, role_principal, user_principal,
-};
-use squorum_node::Gateway;
+use squorum_iam::{Principal, Verdict};
+use squorum_identities::{CredentialError, Identities, role_principal, user_principal};
+use squorum_pipeline::Simulation;
 use squorum_proto::identity::{Role, User};
+use squorum_records::{RecordError, RecordKey};
 use squorum_store::Store;
-use squorum_types::service::{QueueInfo, Queues, ServiceError};
 use thiserror::Error;
 
-use self::keys::ImaginedKeys;
 use self::question::{Question, Who};
 use super::access::name_of;
 use super::response::{json, refusal};
 use crate::api::policy::{DecidingStatement, Explanation, ShownVerdict};
-use crate::state::AdminState;
+use crate::state::{AdminState, Running};
 
 pub(crate) async fn explain<S: Store>(
     State(state): State<AdminState<S>>,
@@ -44,22 +38,10 @@ pub(crate) async fn explain<S: Store>(
     let Some(running) = state.running() else {
         return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
-    match answer(running.node.gateway(), &question).await {
-        Ok(explanation) => json(&explanation),
-        Err(error) => {
-            let status = match error {
-                ExplainError::Unknown(_) => StatusCode::NOT_FOUND,
-                ExplainError::Identity(IdentityError::Internal { .. })
-                | ExplainError::Service(ServiceError::Internal { .. }) => {
-                    StatusCode::INTERNAL_SERVER_ERROR
-                }
-                ExplainError::Identity(_) | ExplainError::Service(_) => {
-                    StatusCode::SERVICE_UNAVAILABLE
-                }
-            };
-            refusal(status, &error.to_string())
-        }
-    }
+    answer(&running, question).await.map_or_else(
+        |error| refusal(error.status(), &error.to_string()),
+        |explanation| json(&explanation),
+    )
 }
 
 #[derive(Debug, Error)]
@@ -67,40 +49,62 @@ enum ExplainError {
     #[error("{0}")]
     Unknown(String),
     #[error(transparent)]
-    Identity(#[from] IdentityError),
+    Store(#[from] RecordError),
     #[error(transparent)]
-    Service(#[from] ServiceError),
+    Request(squorum_aws::ExplainError),
+}
+
+impl ExplainError {
+    fn status(&self) -> StatusCode {
+        match self {
+            ExplainError::Unknown(_) => StatusCode::NOT_FOUND,
+            ExplainError::Store(RecordError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
+            ExplainError::Store(_) => StatusCode::SERVICE_UNAVAILABLE,
+            ExplainError::Request(error) => {
+                StatusCode::from_u16(error.status).unwrap_or(StatusCode::BAD_REQUEST)
+            }
+        }
+    }
 }
 
 async fn answer<S: Store>(
-    gateway: &Gateway<S>,
-    question: &Question,
+    running: &Running<S>,
+    question: Question,
 ) -> Result<Explanation, ExplainError> {
-    // Waits until this node knows what was changed lately.
+    let gateway = &**running.node.gateway();
+    // This waits until the node knows about recent changes.
     let access = gateway.access().await?;
-    let principal = principal(gateway, question)?;
-    let queue = match &question.queue {
-        Some(name) if question.is_about_what_is_there() => {
-            let (account, region) = (question.account.clone(), question.region.clone());
-            let found = gateway.confirmed_queue(account, region, name.clone()).await;
-            Some(found.map_err(|error| match error {
-                ServiceError::QueueDoesNotExist => {
-                    ExplainError::Unknown(format!("there is no queue {}", question.resource()))
-                }
-                error => error.into(),
-            })?)
-        }
-        _ => None,
+    let principal = principal(gateway, &question)?;
+    let caller = principal.arn();
+    let simulation = Simulation {
+        principal,
+        account: question.account,
+        region: question.region,
+        keys: question.keys,
     };
-    let tags = queue.as_ref().map(|queue| gateway.known_tags(queue));
-    let tags = tags.transpose()?.unwrap_or_default();
-    let keys = ImaginedKeys::new(question, gateway.now(), tags);
-    let explanation = judged(question, &principal, queue.as_ref(), &keys);
+    let explained = question
+        .action
+        .explain(&running.pipeline, gateway, &question.name, simulation);
+    let explained = Box::pin(explained).await.map_err(ExplainError::Request)?;
+    let (verdict, reason) = match explained.verdict {
+        Verdict::Allowed(reason) => (ShownVerdict::Allowed, reason),
+        Verdict::Denied(reason) => (ShownVerdict::Denied, Some(reason)),
+        Verdict::NotAllowed(_) => (ShownVerdict::NotAllowed, None),
+    };
     Ok(Explanation {
+        verdict,
+        principal: caller,
+        action: explained.permission,
+        resource: explained.resource,
+        refusal: explained.denial,
+        decided_by: reason.map(|reason| DecidingStatement {
+            policy_type: reason.policy_type.as_str().to_owned(),
+            policy: reason.policy,
+            sid: reason.sid,
+        }),
+        missing_keys: explained.missing_keys,
+        unused_keys: explained.unused_keys,
         access: name_of(access.state).to_owned(),
-        missing_keys: keys.missing(),
-        unused_keys: keys.unused(),
-        ..explanation
     })
 }
 
@@ -136,46 +140,4 @@ fn principal(identities: &impl Identities, question: &Question) -> Result<Princi
         CredentialError::Unknown => unknown("such access key, or it is disabled".to_owned()),
         CredentialError::Identity(error) => error.into(),
     })
-}
-
-/// What a request of this kind would come to.
-fn judged(
-    question: &Question,
-    principal: &Principal,
-    queue: Option<&Arc<QueueInfo>>,
-    keys: &ImaginedKeys<'_>,
-) -> Explanation {
-    let resource = question.resource();
-    let policy = queue.and_then(|queue| queue.attributes.policy.as_deref());
-    let policy = policy.map(Policy::parse_stored);
-    let request = Request {
-        principal,
-        action: question.action,
-        resource: &resource,
-        resource_account: question.account.as_str(),
-        resource_policy: policy.as_ref(),
-        keys,
-    };
-    let verdict = judge(&request);
-    let refusal = Some(verdict.refusal(&request)).filter(|text| !text.is_empty());
-    let (shown, reason) = match verdict {
-        Verdict::Allowed(reason) => (ShownVerdict::Allowed, reason),
-        Verdict::Denied(reason) => (ShownVerdict::Denied, Some(reason)),
-        Verdict::NotAllowed(_) => (ShownVerdict::NotAllowed, None),
-    };
-    Explanation {
-        verdict: shown,
-        principal: principal.arn(),
-        action: question.action.to_owned(),
-        refusal,
-        decided_by: reason.map(|reason| DecidingStatement {
-            policy_type: reason.policy_type.as_str().to_owned(),
-            policy: reason.policy,
-            sid: reason.sid,
-        }),
-        resource,
-        missing_keys: Vec::new(),
-        unused_keys: Vec::new(),
-        access: String::new(),
-    }
 }

@@ -1,17 +1,17 @@
-use squorum_aws::{queue_permission, queue_permissions};
+//! The parameters of `GET /policy/explain`.
+
+use squorum_aws::{ExplainedAction, queue_permissions};
 use squorum_types::{AccountId, QueueName, Region};
 
-/// Who would do what, by which kind of request.
 #[derive(Debug)]
 pub(super) struct Question {
     pub(super) who: Who,
     pub(super) account: AccountId,
     pub(super) region: Region,
-    /// The permission, for example `sqs:SendMessage`.
-    pub(super) action: &'static str,
-    /// `None`: all queues of the account.
-    pub(super) queue: Option<QueueName>,
-    /// Names in lower case.
+    pub(super) action: ExplainedAction,
+    /// The name of the queue or topic. It is empty if the action applies to the whole account.
+    pub(super) name: String,
+    /// Condition keys with lower-case names.
     pub(super) keys: Vec<(String, String)>,
 }
 
@@ -23,91 +23,81 @@ pub(super) enum Who {
     Anonymous,
 }
 
-const LISTS: &str = "sqs:ListQueues";
-
 impl Question {
-    /// `Err` says what is wrong.
+    /// The error is a message for the user.
     pub(super) fn parse(parameters: Vec<(String, String)>) -> Result<Question, String> {
-        let (mut who, mut action) = (None, None);
-        let mut question = Question {
-            who: Who::Anonymous,
-            account: AccountId::default(),
-            region: Region::default(),
-            action: LISTS,
-            queue: None,
-            keys: Vec::new(),
-        };
+        let (mut who, mut action, mut queue, mut topic) = (None, None, None, None);
+        let (mut account, mut region, mut keys) =
+            (AccountId::default(), Region::default(), Vec::new());
         for (parameter, value) in parameters {
-            let is_second = match parameter.as_str() {
-                "user" => who.replace(Who::User(value)).is_some(),
-                "role" => who.replace(Who::Role(value)).is_some(),
-                "access-key" => who.replace(Who::AccessKey(value)).is_some(),
-                "anonymous" => who.replace(Who::Anonymous).is_some(),
-                "action" => action.replace(permission(&value)?).is_some(),
-                _ => {
-                    question.set(&parameter, &value)?;
-                    false
+            let mut is_repeated = false;
+            match parameter.as_str() {
+                "user" => is_repeated = who.replace(Who::User(value)).is_some(),
+                "role" => is_repeated = who.replace(Who::Role(value)).is_some(),
+                "access-key" => is_repeated = who.replace(Who::AccessKey(value)).is_some(),
+                "anonymous" => is_repeated = who.replace(Who::Anonymous).is_some(),
+                "action" => is_repeated = action.replace(value).is_some(),
+                "account" => {
+                    account = AccountId::parse(&value).ok_or("an account has 12 digits")?
                 }
-            };
-            if is_second {
+                "region" => region = Region::parse(&value).ok_or("no region has this name")?,
+                "queue" => {
+                    QueueName::parse(&value).map_err(|_| "no queue can have this name")?;
+                    queue = Some(value);
+                }
+                "topic" => topic = Some(value),
+                _ => keys.push((condition_key(&parameter)?, value)),
+            }
+            if is_repeated {
                 return Err("one question is about one caller and one action".to_owned());
             }
         }
-        question.who = who.ok_or("name a user, a role or an access key, or ask for anonymous")?;
-        question.action = action.ok_or("name an action")?;
-        match (question.action, &question.queue) {
-            // Permission for the list is asked for on no queue in particular.
-            (LISTS, _) => question.queue = None,
-            (_, None) => return Err(format!("{} needs a queue", question.action)),
-            _ => {}
-        }
-        Ok(question)
-    }
-
-    fn set(&mut self, parameter: &str, value: &str) -> Result<(), String> {
-        match parameter {
-            "account" => {
-                self.account = AccountId::parse(value).ok_or("an account has 12 digits")?;
-            }
-            "region" => self.region = Region::parse(value).ok_or("no region has this name")?,
-            "queue" => {
-                let name = QueueName::parse(value).map_err(|_| "no queue can have this name")?;
-                self.queue = Some(name);
-            }
-            _ => {
-                let key = parameter.strip_prefix("set.");
-                let key = key.ok_or_else(|| format!("there is no parameter {parameter}"))?;
-                if !key.contains(':') {
-                    return Err(format!(
-                        "keys of conditions have a prefix, such as aws:{key}"
-                    ));
-                }
-                self.keys.push((key.to_lowercase(), value.to_owned()));
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether the action is done to a queue that has a policy by then.
-    pub(super) fn is_about_what_is_there(&self) -> bool {
-        self.action != "sqs:CreateQueue"
-    }
-
-    pub(super) fn resource(&self) -> String {
-        let (region, account) = (&self.region, &self.account);
-        let name = self.queue.as_ref().map_or("", |name| name.as_str());
-        format!("arn:{}:sqs:{region}:{account}:{name}", region.partition())
+        let who = who.ok_or("name a user, a role or an access key, or ask for anonymous")?;
+        let (action, name) = action_and_name(&action.ok_or("name an action")?, queue, topic)?;
+        Ok(Question {
+            who,
+            account,
+            region,
+            action,
+            name,
+            keys,
+        })
     }
 }
 
-fn permission(name: &str) -> Result<&'static str, String> {
-    queue_permission(name).ok_or_else(|| {
-        let known: Vec<_> = queue_permissions().into_iter().collect();
-        format!(
-            "{name} is no action on queues; these are: {}",
-            known.join(", ")
-        )
-    })
+fn condition_key(parameter: &str) -> Result<String, String> {
+    match parameter.strip_prefix("set.") {
+        None => Err(format!("there is no parameter {parameter}")),
+        Some(key) if key.contains(':') => Ok(key.to_lowercase()),
+        Some(key) => Err(format!(
+            "keys of conditions have a prefix, such as aws:{key}"
+        )),
+    }
+}
+
+/// An action without a prefix belongs to SNS if a topic is named or if SQS has no such action.
+fn action_and_name(
+    action: &str,
+    queue: Option<String>,
+    topic: Option<String>,
+) -> Result<(ExplainedAction, String), String> {
+    let of_queues = ExplainedAction::of_queues(action).map(|it| (it, "queue", queue));
+    let names_topic = topic.is_some();
+    let of_topics = ExplainedAction::of_topics(action).map(|it| (it, "topic", topic));
+    let found = if names_topic {
+        of_topics.or(of_queues)
+    } else {
+        of_queues.or(of_topics)
+    };
+    match found {
+        Some((parsed, _, _)) if !parsed.needs_name() => Ok((parsed, String::new())),
+        Some((parsed, _, Some(name))) => Ok((parsed, name)),
+        Some((_, kind, None)) => Err(format!("{action} needs a {kind}")),
+        None => Err(format!(
+            "{action} is not an action of SQS or SNS; the actions on queues are: {}",
+            Vec::from_iter(queue_permissions()).join(", ")
+        )),
+    }
 }
 
 #[cfg(test)]
@@ -127,18 +117,26 @@ mod tests {
     #[test]
     fn a_question_names_one_caller_one_action_and_its_queue() {
         let question = parse("user=ana&action=sendmessagebatch&queue=orders").unwrap();
-        assert_eq!(question.action, "sqs:SendMessage");
-        let resource = "arn:aws:sqs:us-east-1:000000000000:orders";
-        assert_eq!(question.resource(), resource);
+        let batch = ExplainedAction::of_queues("sqs:SendMessageBatch");
+        assert_eq!((Some(question.action), &*question.name), (batch, "orders"));
         let list = parse("anonymous&action=sqs:ListQueues&queue=orders").unwrap();
-        assert_eq!(list.resource(), "arn:aws:sqs:us-east-1:000000000000:");
+        assert_eq!(list.name, "");
+        let shared = parse("user=ana&action=AddPermission&topic=events").unwrap();
+        assert_eq!(
+            Some(shared.action),
+            ExplainedAction::of_topics("sns:AddPermission")
+        );
         for (wrong, reason) in [
             ("action=SendMessage&queue=orders", "name a user"),
             ("user=ana&role=r&action=SendMessage&queue=q", "one caller"),
             ("user=ana&queue=orders", "name an action"),
             ("user=ana&action=SendMessage", "needs a queue"),
             ("user=ana&action=Send&queue=orders", "sqs:ReceiveMessage"),
-            ("user=ana&action=iam:CreateUser&queue=orders", "no action"),
+            (
+                "user=ana&action=iam:CreateUser&queue=orders",
+                "not an action",
+            ),
+            ("user=ana&action=Publish&queue=orders", "needs a topic"),
             (
                 "anonymous&action=ListQueues&set.SourceIp=::1",
                 "aws:SourceIp",

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde_json::{Map, Value};
+use squorum_pipeline::ConditionKeys;
 
 use super::parameters::Parameter;
 pub(crate) use super::pattern::Pattern;
@@ -88,6 +89,24 @@ pub(crate) fn read_without_quoting(
     parameters: &Parameter,
 ) -> Result<Value, String> {
     check(fields, parameters, Violations::without_values())
+}
+
+/// Returns the elements of a list in a decoded request.
+pub(crate) fn elements<'a>(request: &'a Value, name: &str) -> std::slice::Iter<'a, Value> {
+    let list = request.get(name).and_then(Value::as_array);
+    list.map_or(&[][..], Vec::as_slice).iter()
+}
+
+/// Returns the condition keys for the `Tags` or `TagKeys` of a decoded request.
+pub(crate) fn tag_condition_keys(request: &Value) -> ConditionKeys {
+    fn pair(tag: &Value) -> (&str, &str) {
+        let text = |name| tag.get(name).and_then(Value::as_str).unwrap_or_default();
+        (text("Key"), text("Value"))
+    }
+    let mut keys = ConditionKeys::default();
+    keys.add_request_tags(elements(request, "Tags").map(pair));
+    keys.add_tag_keys(elements(request, "TagKeys").filter_map(Value::as_str));
+    keys
 }
 
 fn check(

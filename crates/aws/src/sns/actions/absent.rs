@@ -1,11 +1,10 @@
 //! SMS and mobile push, which Squorum does not have: it answers as AWS does to an account that uses neither.
 
 use super::Answer;
-use crate::backend::Backend;
 use crate::protocol::echo;
+use crate::sns::Action;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{list, map, text};
-use crate::sns::{Action, Call};
 
 /// Actions of Amazon SNS that are missing from the generated model.
 const UNSUPPORTED: [&str; 8] = [
@@ -27,9 +26,8 @@ pub(in crate::sns) fn unknown_action(name: &str) -> SnsError {
     }
 }
 
-pub(super) fn answer(call: &Call<'_, impl Backend>, action: Action) -> Answer {
+pub(super) fn answer(action: Action) -> Answer {
     use Action as A;
-    call.authorize_in_account(action)?;
     let member = match action {
         A::ListPlatformApplications => list("PlatformApplications", []),
         A::ListPhoneNumbersOptedOut => list("phoneNumbers", []),

@@ -5,21 +5,20 @@
 use bytes::Bytes;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
-use squorum_identities::Change;
 use squorum_proto::topic::{ConfirmationToken, Notification, Subscription};
+use squorum_records::Change;
 use squorum_topics::notification::Confirmation;
 use squorum_topics::{Publication, Publish, Recipient, SubscriptionArn, SubscriptionId, records};
 use squorum_types::QueueArn;
 
-use super::{Answer, subscriptions};
+use super::Answer;
 use crate::backend::Backend;
 use crate::hex::hex;
-use crate::sns::call::Wish;
+use crate::sns::Context;
 use crate::sns::delivery::Obstacle;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::text;
-use crate::sns::{Action, Call};
 
 const RANDOM_BYTES: usize = 32;
 const LIFE_MS: u64 = 48 * 60 * 60 * 1000;
@@ -29,36 +28,31 @@ const TOKENS_MAX: usize = 16;
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
-    topic_arn: String,
     token: String,
     authenticate_on_unsubscribe: String,
 }
 
-pub(super) async fn confirm(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    call.topic_arn(&request.topic_arn)
-        .map_err(|_| invalid("Topic"))?;
-    let token = of_hex(&request.token).ok_or(SnsError::Invalid("Invalid token"))?;
+/// Returns the subscription that a token claims to be for.
+pub(in crate::sns) fn subscription_of_token(token: &str) -> Result<SubscriptionArn, SnsError> {
+    let token = of_hex(token).ok_or(SnsError::Invalid("Invalid token"))?;
+    let arn = token.get(RANDOM_BYTES..);
+    let arn = arn.and_then(|arn| SubscriptionArn::parse(str::from_utf8(arn).ok()?));
+    arn.ok_or_else(|| invalid("Token"))
+}
+
+pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Request) -> Answer {
     let unknown = || invalid("Token");
-    let arn = token
-        .get(RANDOM_BYTES..)
-        .and_then(|arn| SubscriptionArn::parse(str::from_utf8(arn).ok()?));
-    let (arn, digest) = (arn.ok_or_else(unknown)?, digest_of(&token));
+    let arn = subscription_of_token(&request.token)?;
+    let digest = digest_of(&of_hex(&request.token).ok_or_else(unknown)?);
     let plan = || {
-        let Some((topic, mut subscription)) = subscriptions::read(call, &arn)? else {
+        let Some((topic, mut subscription)) = context.find_subscription()? else {
             // A record that is still there has expired, and its token with it.
-            let record = call
+            let record = context
                 .service
                 .read(&records::subscription(&arn.to_string()))?;
             return Err(record.map_or(SnsError::NotFound("Subscription"), |_| unknown()));
         };
-        if call.is_signed() {
-            let wish = Wish {
-                account: Some(&call.caller.account),
-                ..Action::ConfirmSubscription.into()
-            };
-            call.authorize(&topic.arn, Some(&topic), wish)?;
-        }
-        let (is_pending, now) = (records::is_pending(&subscription), call.service.now());
+        let (is_pending, now) = (records::is_pending(&subscription), context.service.now());
         let mut tokens = subscription.tokens.iter_mut();
         match tokens
             .find(|it| it.digest == digest && it.expires_at_ms > now.0)
@@ -69,7 +63,7 @@ pub(super) async fn confirm(call: &Call<'_, impl Backend>, request: Request) -> 
             _ => return Err(SnsError::Forbidden("Subscription already confirmed")),
         }
         subscription.pending_until_ms = 0;
-        subscription.is_authenticated = call.is_signed()
+        subscription.is_authenticated = context.caller.is_signed()
             && request
                 .authenticate_on_unsubscribe
                 .eq_ignore_ascii_case("true");
@@ -78,16 +72,19 @@ pub(super) async fn confirm(call: &Call<'_, impl Backend>, request: Request) -> 
             (),
         ))
     };
-    call.change(plan).await?;
+    context.service.update(plan).await?;
     Ok(vec![text("SubscriptionArn", arn)])
 }
 
 /// Makes the subscription wait for this token, or for an earlier one.
-pub(super) fn new_token(call: &Call<'_, impl Backend>, subscription: &mut Subscription) -> String {
+pub(super) fn new_token(
+    context: &Context<'_, impl Backend>,
+    subscription: &mut Subscription,
+) -> String {
     let mut token = vec![0; RANDOM_BYTES];
-    call.service.entropy().fill(&mut token);
+    context.service.entropy().fill(&mut token);
     token.extend(subscription.arn.bytes());
-    let expires_at_ms = call.service.now().plus_ms(LIFE_MS).0;
+    let expires_at_ms = context.service.now().plus_ms(LIFE_MS).0;
     if subscription.tokens.len() == TOKENS_MAX {
         subscription.tokens.remove(0);
     }
@@ -102,15 +99,18 @@ pub(super) fn new_token(call: &Call<'_, impl Backend>, subscription: &mut Subscr
 
 /// Sends the token to the queue, if that takes the topic's messages.
 pub(super) async fn ask(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     topic: &Topic,
-    wish: Wish<'_>,
     queue: &QueueArn,
     token: String,
 ) -> Result<(), SnsError> {
-    let (id, at, version) = (call.new_id(), call.service.now(), topic.signature_version());
-    let (topic_arn, base_url) = (topic.arn.to_string(), call.base_url.to_owned());
-    let document = call.sns.signing.sign(call.service, move |signer| {
+    let (id, at, version) = (
+        context.new_id(),
+        context.service.now(),
+        topic.signature_version(),
+    );
+    let (topic_arn, base_url) = (topic.arn.to_string(), context.base_url.to_owned());
+    let document = context.sns.signing.sign(context.service, move |signer| {
         Confirmation {
             id,
             topic_arn: &topic_arn,
@@ -121,7 +121,7 @@ pub(super) async fn ask(
         .document(signer, version)
     });
     let document = document.await?;
-    let recipient = match call.recipient(&topic.arn, queue, true).await? {
+    let recipient = match context.recipient(&topic.arn, queue, true).await? {
         Ok(recipient) => recipient,
         Err(Obstacle::KeyRefused(refusal)) => {
             let queue = queue.name.to_string();
@@ -152,12 +152,11 @@ pub(super) async fn ask(
             is_raw: true,
         }],
     }];
-    let allowed = call.authorize(&topic.arn, Some(topic), wish)?;
-    let publish = allowed.map(|()| Publish {
+    let publish = context.target.as_ref().map(|_| Publish {
         topic_id: topic.id(),
         publications,
     });
-    call.service.publish(call.caller, publish).await?;
+    context.service.publish(context.caller, publish).await?;
     Ok(())
 }
 

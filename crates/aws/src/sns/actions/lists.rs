@@ -4,68 +4,71 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::Message;
 use serde::Deserialize;
-use squorum_identities::RecordKey;
 use squorum_proto::topic::{Subscription, Topic};
+use squorum_records::RecordKey;
 use squorum_topics::{TopicArn, records};
 
 use super::Answer;
 use crate::backend::Backend;
+use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{Element, list, text};
-use crate::sns::{Action, Call};
 
 const PAGE_LENGTH: usize = 100;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
-    topic_arn: String,
     next_token: String,
 }
 
-pub(super) fn topics(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    call.authorize_in_account(Action::ListTopics)?;
-    let prefix = TopicArn::prefix(&call.caller.region, &call.caller.account);
-    let (topics, token) = page(call, request, &prefix, records::topic, |it: &Topic| &it.arn)?;
+pub(super) fn topics(context: &Context<'_, impl Backend>, request: &Request) -> Answer {
+    let prefix = TopicArn::prefix(&context.caller.region, &context.caller.account);
+    let (topics, token) = page(context, request, &prefix, records::topic, |it: &Topic| {
+        &it.arn
+    })?;
     let topics = topics
         .into_iter()
         .map(|topic| vec![text("TopicArn", topic.arn)]);
     Ok([list("Topics", topics)].into_iter().chain(token).collect())
 }
 
-pub(super) fn subscriptions(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    call.authorize_in_account(Action::ListSubscriptions)?;
+pub(super) fn subscriptions(context: &Context<'_, impl Backend>, request: &Request) -> Answer {
     let key = |arn: &str| {
-        records::owned_subscription(&call.caller.region, call.caller.account.as_str(), arn)
+        records::owned_subscription(&context.caller.region, context.caller.account.as_str(), arn)
     };
-    let (arns, token) = page(call, request, "arn:", key, String::as_str)?;
+    let (arns, token) = page(context, request, "arn:", key, String::as_str)?;
     let mut found = Vec::new();
     for arn in arns {
         found.extend(
-            call.service
+            context
+                .service
                 .get(&records::subscription(&arn))?
                 .map(|record| record.value),
         );
     }
-    Ok([shown(call, &found)].into_iter().chain(token).collect())
+    Ok([shown(context, &found)].into_iter().chain(token).collect())
 }
 
-pub(super) fn subscriptions_of_topic(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    let topic = call.topic(&request.topic_arn, Action::ListSubscriptionsByTopic)?;
+pub(super) fn subscriptions_of_topic(
+    context: &Context<'_, impl Backend>,
+    request: &Request,
+) -> Answer {
+    let topic = context.topic()?;
     let prefix = format!("{}:", topic.arn);
     let (found, token) = page(
-        call,
+        context,
         request,
         &prefix,
         records::subscription,
         |it: &Subscription| &it.arn,
     )?;
-    Ok([shown(call, &found)].into_iter().chain(token).collect())
+    Ok([shown(context, &found)].into_iter().chain(token).collect())
 }
 
 /// Records whose ARNs begin with `prefix`, and the token if there are more.
 fn page<T: Message + Default>(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     request: &Request,
     prefix: &str,
     key: impl Fn(&str) -> RecordKey,
@@ -80,9 +83,9 @@ fn page<T: Message + Default>(
         Ok(Ok(last)) if last.starts_with(prefix) => Some(key(&last)),
         _ => return Err(invalid("NextToken")),
     };
-    let found = call
+    let found = context
         .service
-        .list_of::<T>(&key(prefix), after.as_ref(), PAGE_LENGTH + 1)?;
+        .list::<T>(&key(prefix), after.as_ref(), PAGE_LENGTH + 1)?;
     let last = (found.len() > PAGE_LENGTH).then(|| arn(&found[PAGE_LENGTH - 1].value));
     let token = last.map(|last| text("NextToken", URL_SAFE_NO_PAD.encode(last)));
     Ok((
@@ -95,8 +98,8 @@ fn page<T: Message + Default>(
     ))
 }
 
-fn shown(call: &Call<'_, impl Backend>, subscriptions: &[Subscription]) -> Element<'static> {
-    let now = call.service.now();
+fn shown(context: &Context<'_, impl Backend>, subscriptions: &[Subscription]) -> Element<'static> {
+    let now = context.service.now();
     let alive = subscriptions
         .iter()
         .filter(|it| !records::has_expired(it, now));

@@ -15,42 +15,49 @@ use serde_json::Value;
 
 use super::error::{SnsError, internal};
 use super::xml::Members;
-use super::{Action, Call};
+use super::{Action, Context};
 use crate::backend::Backend;
 
 pub(super) use self::absent::unknown_action;
+pub(super) use self::confirmation::subscription_of_token;
+pub(super) use self::publish::publish_target;
+pub(super) use self::topics::new_topic_arn;
 
 type Answer = Result<Members, SnsError>;
 
-pub(super) async fn run(call: &Call<'_, impl Backend>, action: Action, request: Value) -> Answer {
+pub(super) async fn run(
+    context: &Context<'_, impl Backend>,
+    action: Action,
+    request: Value,
+) -> Answer {
     use Action as A;
     match action {
-        A::Publish => publish::one(call, parse(request)?).await,
-        A::PublishBatch => publish::batch(call, parse(request)?).await,
+        A::Publish => publish::one(context, parse(request)?).await,
+        A::PublishBatch => publish::batch(context, parse(request)?).await,
 
-        A::CreateTopic => topics::create(call, parse(request)?).await,
-        A::DeleteTopic => topics::delete(call, parse(request)?).await,
-        A::GetTopicAttributes => topics::get(call, &parse(request)?),
-        A::SetTopicAttributes => topics::set(call, parse(request)?).await,
-        A::GetDataProtectionPolicy => topics::get_data_protection(call, &parse(request)?),
-        A::PutDataProtectionPolicy => topics::put_data_protection(call, parse(request)?).await,
-        A::AddPermission => permissions::add(call, parse(request)?).await,
-        A::RemovePermission => permissions::remove(call, parse(request)?).await,
-        A::TagResource => tags::tag(call, parse(request)?).await,
-        A::UntagResource => tags::untag(call, parse(request)?).await,
-        A::ListTagsForResource => tags::list(call, &parse(request)?),
+        A::CreateTopic => topics::create(context, parse(request)?).await,
+        A::DeleteTopic => topics::delete(context).await,
+        A::GetTopicAttributes => topics::get(context),
+        A::SetTopicAttributes => topics::set(context, parse(request)?).await,
+        A::GetDataProtectionPolicy => topics::get_data_protection(context),
+        A::PutDataProtectionPolicy => topics::put_data_protection(context, parse(request)?).await,
+        A::AddPermission => permissions::add(context, parse(request)?).await,
+        A::RemovePermission => permissions::remove(context, parse(request)?).await,
+        A::TagResource => tags::tag(context, parse(request)?).await,
+        A::UntagResource => tags::untag(context, parse(request)?).await,
+        A::ListTagsForResource => tags::list(context),
 
-        A::Subscribe => subscribe::run(call, parse(request)?).await,
-        A::ConfirmSubscription => confirmation::confirm(call, parse(request)?).await,
-        A::Unsubscribe => subscriptions::unsubscribe(call, parse(request)?).await,
-        A::GetSubscriptionAttributes => subscriptions::get(call, &parse(request)?),
-        A::SetSubscriptionAttributes => subscriptions::set(call, parse(request)?).await,
+        A::Subscribe => subscribe::run(context, parse(request)?).await,
+        A::ConfirmSubscription => confirmation::confirm(context, parse(request)?).await,
+        A::Unsubscribe => subscriptions::unsubscribe(context).await,
+        A::GetSubscriptionAttributes => subscriptions::get(context),
+        A::SetSubscriptionAttributes => subscriptions::set(context, parse(request)?).await,
 
-        A::ListTopics => lists::topics(call, &parse(request)?),
-        A::ListSubscriptions => lists::subscriptions(call, &parse(request)?),
-        A::ListSubscriptionsByTopic => lists::subscriptions_of_topic(call, &parse(request)?),
+        A::ListTopics => lists::topics(context, &parse(request)?),
+        A::ListSubscriptions => lists::subscriptions(context, &parse(request)?),
+        A::ListSubscriptionsByTopic => lists::subscriptions_of_topic(context, &parse(request)?),
 
-        _ => absent::answer(call, action),
+        _ => absent::answer(action),
     }
 }
 

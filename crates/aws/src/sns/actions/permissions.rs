@@ -7,11 +7,10 @@ use squorum_types::AccountId;
 use super::Answer;
 use super::topics::set_attribute;
 use crate::backend::Backend;
-use crate::credential::root_of;
+use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::policy;
-use crate::sns::{Action, Call};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
@@ -24,8 +23,8 @@ pub(super) struct Request {
     actions: Vec<String>,
 }
 
-pub(super) async fn add(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    let root = |account: &String| Some(root_of(&AccountId::parse(account)?, &call.caller.region));
+pub(super) async fn add(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+    let root = |account: &String| Some(AccountId::parse(account)?.root_arn(&context.caller.region));
     let roots: Option<Vec<_>> = request.accounts.iter().map(root).collect();
     let roots = roots
         .filter(|roots| !roots.is_empty())
@@ -45,28 +44,26 @@ pub(super) async fn add(call: &Call<'_, impl Backend>, request: Request) -> Answ
         statements.push(statement.clone());
         Ok(())
     };
-    edit_statements(call, Action::AddPermission, &request.topic_arn, append).await
+    edit_statements(context, append).await
 }
 
-pub(super) async fn remove(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn remove(context: &Context<'_, impl Backend>, request: Request) -> Answer {
     let take_out = |statements: &mut Vec<Value>| {
         statements.retain(|known| known["Sid"] != request.label);
         Ok(())
     };
-    edit_statements(call, Action::RemovePermission, &request.topic_arn, take_out).await
+    edit_statements(context, take_out).await
 }
 
 async fn edit_statements(
-    call: &Call<'_, impl Backend>,
-    action: Action,
-    arn: &str,
-    edit: impl Fn(&mut Vec<Value>) -> Result<(), SnsError>,
+    context: &Context<'_, impl Backend>,
+    edit: impl Fn(&mut Vec<Value>) -> Result<(), SnsError> + Send + Sync,
 ) -> Answer {
     let edit = |topic: &mut Topic| {
-        let policy = policy::edit(&topic.current_policy(call.service)?, &edit)?;
-        set_attribute(call, topic, "Policy", &policy)
+        let policy = policy::edit(&topic.current_policy(context.service)?, &edit)?;
+        set_attribute(context, topic, "Policy", &policy)
     };
-    call.edit(arn, action.into(), edit).await
+    context.edit(edit).await
 }
 
 fn one_or_list(mut values: Vec<String>) -> Value {

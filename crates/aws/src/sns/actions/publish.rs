@@ -12,27 +12,16 @@ use squorum_types::service::SentMessage;
 use super::Answer;
 use crate::backend::Backend;
 use crate::protocol::echo;
+use crate::sns::Context;
 use crate::sns::catalog::Audience;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::message::{Checked, Given};
 use crate::sns::xml::{Members, list, text};
-use crate::sns::{Action, Call};
 use crate::sqs::message_attributes::trace_header_of;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct Request {
-    topic_arn: Option<String>,
-    target_arn: Option<String>,
-    phone_number: Option<String>,
-    #[serde(flatten)]
-    message: Given,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "PascalCase")]
 pub(super) struct BatchRequest {
-    topic_arn: String,
     #[serde(rename = "PublishBatchRequestEntries")]
     entries: Vec<Entry>,
 }
@@ -45,24 +34,24 @@ struct Entry {
     message: Given,
 }
 
-pub(super) async fn one(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    let audience = audience(call, target(&request)?).await?;
-    request.message.check_subject()?;
-    let message = check(call, &audience, request.message)?;
+pub(super) async fn one(context: &Context<'_, impl Backend>, message: Given) -> Answer {
+    let audience = audience(context)?;
+    message.check_subject()?;
+    let message = check(context, &audience, message)?;
     if message.size_bytes > audience.topic.message_bytes_max() {
         return Err(invalid("Message too long"));
     }
-    let sent = publish(call, audience, vec![message]).await?;
+    let sent = publish(context, audience, vec![message]).await?;
     Ok(sent.iter().flat_map(shown).collect())
 }
 
-pub(super) async fn batch(call: &Call<'_, impl Backend>, request: BatchRequest) -> Answer {
-    let audience = audience(call, &request.topic_arn).await?;
+pub(super) async fn batch(context: &Context<'_, impl Backend>, request: BatchRequest) -> Answer {
+    let audience = audience(context)?;
     check_ids(&request.entries)?;
     let (mut failed, mut ids, mut messages, mut bytes) = (Vec::new(), Vec::new(), Vec::new(), 0);
     for Entry { id, message } in request.entries {
         let subject = message.check_subject();
-        let message = check(call, &audience, message)?;
+        let message = check(context, &audience, message)?;
         bytes += message.size_bytes;
         if let Err(error) = subject {
             let code = error.fault().query_code;
@@ -80,7 +69,7 @@ pub(super) async fn batch(call: &Call<'_, impl Backend>, request: BatchRequest) 
     if bytes > audience.topic.message_bytes_max() {
         return Err(SnsError::BatchTooLong);
     }
-    let sent = publish(call, audience, messages).await?;
+    let sent = publish(context, audience, messages).await?;
     let successful = sent
         .iter()
         .zip(ids)
@@ -88,12 +77,13 @@ pub(super) async fn batch(call: &Call<'_, impl Backend>, request: BatchRequest) 
     Ok(vec![list("Failed", failed), list("Successful", successful)])
 }
 
-fn target(request: &Request) -> Result<&str, SnsError> {
-    match (
-        &request.topic_arn,
-        &request.target_arn,
-        &request.phone_number,
-    ) {
+/// Returns the ARN of the topic that a Publish request names.
+pub(in crate::sns) fn publish_target<'a>(
+    topic_arn: Option<&'a str>,
+    target_arn: Option<&'a str>,
+    phone_number: Option<&str>,
+) -> Result<&'a str, SnsError> {
+    match (topic_arn, target_arn, phone_number) {
         (_, _, Some(number)) if is_phone_number(number) => {
             Err(invalid("PhoneNumber Reason: Squorum does not support SMS"))
         }
@@ -119,28 +109,18 @@ fn is_phone_number(text: &str) -> bool {
     (2..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-async fn audience(
-    call: &Call<'_, impl Backend>,
-    arn: &str,
-) -> Result<Authorized<Arc<Audience>>, SnsError> {
-    let arn = call.topic_arn(arn)?;
-    let found = call.sns.catalog.audience(call.service, &arn).await?;
-    let allowed = call.authorize(
-        &arn,
-        found.as_ref().map(|it| &it.topic),
-        Action::Publish.into(),
-    )?;
-    let found = found.ok_or(SnsError::NotFound("Topic"))?;
-    Ok(allowed.map(|()| found))
+fn audience(context: &Context<'_, impl Backend>) -> Result<Authorized<Arc<Audience>>, SnsError> {
+    let target = context.target.as_ref();
+    target.try_map(|target| target.audience.clone().ok_or(SnsError::NotFound("Topic")))
 }
 
 fn check(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     audience: &Audience,
     message: Given,
 ) -> Result<Checked, SnsError> {
-    let trace_header = trace_header_of(call.head).unwrap_or_default();
-    message.check(&audience.topic, call.new_id(), trace_header)
+    let trace_header = trace_header_of(context.call.request.head).unwrap_or_default();
+    message.check(&audience.topic, context.new_id(), trace_header)
 }
 
 fn check_ids(entries: &[Entry]) -> Result<(), SnsError> {
@@ -167,7 +147,7 @@ fn check_ids(entries: &[Entry]) -> Result<(), SnsError> {
 }
 
 async fn publish(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     audience: Authorized<Arc<Audience>>,
     messages: Vec<Checked>,
 ) -> Result<Vec<SentMessage>, SnsError> {
@@ -175,7 +155,7 @@ async fn publish(
     for mut message in messages {
         fates.push((
             message.publication.id,
-            call.address(&audience, &mut message).await?,
+            context.address(&audience, &mut message).await?,
         ));
         publications.push(message.publication);
     }
@@ -183,11 +163,11 @@ async fn publish(
         topic_id: it.topic.id(),
         publications,
     });
-    let sent = call.service.publish(call.caller, publish).await?;
+    let sent = context.service.publish(context.caller, publish).await?;
     for ((id, fate), sent) in fates.iter().zip(&sent) {
         // A duplicate is answered with the first message's id.
         if *id == sent.id {
-            call.note(&audience.topic.arn, fate);
+            context.note(&audience.topic.arn, fate);
         }
     }
     Ok(sent)

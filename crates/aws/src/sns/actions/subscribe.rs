@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use squorum_identities::Change;
 use squorum_proto::topic::Subscription;
+use squorum_records::Change;
 use squorum_topics::{TopicArn, records};
 use squorum_types::QueueArn;
 
@@ -10,12 +10,11 @@ use super::subscriptions::check_filter_count;
 use super::topics::REMOVED_MAX;
 use super::{Answer, confirmation};
 use crate::backend::Backend;
-use crate::sns::call::Wish;
+use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
-use crate::sns::{Action, Call};
 
 /// The protocols that Amazon SNS offers besides `sqs`.
 const OTHER_PROTOCOLS: [&str; 8] = [
@@ -32,28 +31,19 @@ const OTHER_PROTOCOLS: [&str; 8] = [
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
-    topic_arn: String,
     protocol: String,
     endpoint: String,
     attributes: BTreeMap<String, String>,
     return_subscription_arn: bool,
 }
 
-pub(super) async fn run(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    let keys = [
-        ("sns:protocol", &*request.protocol),
-        ("sns:endpoint", &request.endpoint),
-    ];
-    let wish = Wish {
-        keys: &keys,
-        ..Action::Subscribe.into()
-    };
+pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> Answer {
     let plan = || {
-        let topic = call.topic(&request.topic_arn, wish)?;
+        let topic = context.topic()?;
         let queue = endpoint(&topic.arn, &request)?;
-        let (mut change, others) = without_expired(call, &topic)?;
+        let (mut change, others) = without_expired(context, &topic)?;
         let existing = others.iter().find(|it| it.endpoint == request.endpoint);
-        let mut subscription = asked_for(call, &topic, &request, existing)?;
+        let mut subscription = asked_for(context, &topic, &request, existing)?;
         if existing.is_some_and(|existing| !records::is_pending(existing)) {
             return Ok((Change::default(), (subscription.arn, None)));
         }
@@ -62,18 +52,18 @@ pub(super) async fn run(call: &Call<'_, impl Backend>, request: Request) -> Answ
         }
         check_filter_count(&subscription, &others)?;
         // Whoever subscribes a queue of his own has agreed.
-        let is_own = queue.account == call.caller.account;
+        let is_own = queue.account == context.caller.account;
         (subscription.pending_until_ms, subscription.is_authenticated) = (0, is_own);
-        let token = (!is_own).then(|| confirmation::new_token(call, &mut subscription));
+        let token = (!is_own).then(|| confirmation::new_token(context, &mut subscription));
         change = records::put_subscription(change, &topic.arn, &subscription);
         Ok((
             change,
             (subscription.arn, token.map(|token| (topic, queue, token))),
         ))
     };
-    let (mut arn, question) = call.change(plan).await?;
+    let (mut arn, question) = context.service.update(plan).await?;
     if let Some((topic, queue, token)) = question {
-        confirmation::ask(call, &topic, wish, &queue, token).await?;
+        confirmation::ask(context, &topic, &queue, token).await?;
         if !request.return_subscription_arn {
             arn = "pending confirmation".to_owned();
         }
@@ -106,12 +96,12 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
 
 /// A change of the topic that removes subscriptions which nobody has confirmed in time, and those that count.
 fn without_expired(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     topic: &Topic,
 ) -> Result<(Change, Vec<Subscription>), SnsError> {
-    let all = records::subscriptions_of(call.service, &topic.arn)?.into_iter();
+    let all = records::subscriptions_of(context.service, &topic.arn)?.into_iter();
     let (expired, others): (Vec<_>, _) =
-        all.partition(|it| records::has_expired(it, call.service.now()));
+        all.partition(|it| records::has_expired(it, context.service.now()));
     let remove = |change, old| records::remove_subscription(change, &topic.arn, old);
     Ok((
         expired
@@ -124,19 +114,19 @@ fn without_expired(
 
 /// A new subscription, or the existing one if the request says nothing else.
 fn asked_for(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     topic: &Topic,
     request: &Request,
     existing: Option<&Subscription>,
 ) -> Result<Subscription, SnsError> {
     let before = existing.cloned().unwrap_or_else(|| Subscription {
-        arn: format!("{}:{}", topic.arn, call.new_id()),
+        arn: format!("{}:{}", topic.arn, context.new_id()),
         endpoint: request.endpoint.clone(),
-        owner: call.caller.account.to_string(),
-        principal: call.caller.principal.clone(),
+        owner: context.caller.account.to_string(),
+        principal: context.caller.principal.clone(),
         ..Subscription::default()
     });
-    let level = call.service.feature_level();
+    let level = context.service.feature_level();
     let asked = subscription_attributes::with(before, &topic.arn, level, &request.attributes);
     match asked.map_err(SnsError::among_attributes)? {
         asked if existing.is_none_or(|existing| *existing == asked) => Ok(asked),

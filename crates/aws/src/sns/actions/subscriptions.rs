@@ -1,19 +1,16 @@
 //! Subscriptions that there are.
 
 use serde::Deserialize;
-use squorum_identities::Change;
 use squorum_proto::topic::Subscription;
-use squorum_topics::{SubscriptionArn, records};
-use squorum_types::QueueArn;
+use squorum_records::Change;
+use squorum_topics::records;
 
 use super::Answer;
 use crate::backend::Backend;
-use crate::sns::call::{Wish, check_arn};
+use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
-use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::map;
-use crate::sns::{Action, Call};
 
 /// Of one topic.
 const FILTER_POLICIES_MAX: usize = 200;
@@ -22,13 +19,12 @@ const NOT_FOUND: SnsError = SnsError::NotFound("Subscription");
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
-    subscription_arn: String,
     attribute_name: String,
     attribute_value: String,
 }
 
-pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    let (topic, it) = find(call, request, Action::GetSubscriptionAttributes)?.ok_or(NOT_FOUND)?;
+pub(super) fn get(context: &Context<'_, impl Backend>) -> Answer {
+    let (topic, it) = context.find_subscription()?.ok_or(NOT_FOUND)?;
     let scope = match it.filters_body {
         _ if it.filter_policy.is_empty() => "",
         true => "MessageBody",
@@ -60,26 +56,34 @@ pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
     )])
 }
 
-pub(super) async fn set(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> Answer {
     let plan = || {
-        let (topic, old) =
-            find(call, &request, Action::SetSubscriptionAttributes)?.ok_or(NOT_FOUND)?;
+        let (topic, old) = context.find_subscription()?.ok_or(NOT_FOUND)?;
         let attribute = (&request.attribute_name, &request.attribute_value);
-        let level = call.service.feature_level();
+        let level = context.service.feature_level();
         let new = subscription_attributes::with(old, &topic.arn, level, [attribute])?;
-        check_filter_count(&new, &records::subscriptions_of(call.service, &topic.arn)?)?;
+        check_filter_count(
+            &new,
+            &records::subscriptions_of(context.service, &topic.arn)?,
+        )?;
         Ok((
             records::put_subscription(topic.change(), &topic.arn, &new),
             Vec::new(),
         ))
     };
-    call.change(plan).await
+    context.service.update(plan).await
 }
 
-pub(super) async fn unsubscribe(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn unsubscribe(context: &Context<'_, impl Backend>) -> Answer {
+    let is_anonymous = context.call.requester().is_enforced() && !context.caller.is_signed();
     let plan = || {
-        let change = match find(call, &request, Action::Unsubscribe)? {
+        let change = match context.find_subscription()? {
             None => Change::default(),
+            Some((_, old)) if old.is_authenticated && is_anonymous => {
+                return Err(SnsError::Forbidden(
+                    "This subscription may only be deleted by an authorized user.",
+                ));
+            }
             Some((_, old)) if records::is_pending(&old) => {
                 return Err(invalid(
                     "SubscriptionArn Reason: Cannot unsubscribe a subscription that is pending \
@@ -90,7 +94,7 @@ pub(super) async fn unsubscribe(call: &Call<'_, impl Backend>, request: Request)
         };
         Ok((change, Vec::new()))
     };
-    call.change(plan).await
+    context.service.update(plan).await
 }
 
 pub(super) fn check_filter_count(
@@ -105,53 +109,4 @@ pub(super) fn check_filter_count(
         ..=FILTER_POLICIES_MAX => Ok(()),
         _ => Err(SnsError::TooManyFilterPolicies),
     }
-}
-
-/// The topic is read first: its revision then covers the subscription.
-pub(super) fn read(
-    call: &Call<'_, impl Backend>,
-    arn: &SubscriptionArn,
-) -> Result<Option<(Topic, Subscription)>, SnsError> {
-    let topic = Topic::read(call.service, &arn.topic)?;
-    let record = call.service.get(&records::subscription(&arn.to_string()))?;
-    let subscription = record.map(|record| record.value);
-    Ok(topic.zip(subscription.filter(|it| !records::has_expired(it, call.service.now()))))
-}
-
-/// The subscription that a request names, if the caller may do this with it. It is the business of the
-/// accounts of its topic, of its queue, and of who made it.
-fn find(
-    call: &Call<'_, impl Backend>,
-    request: &Request,
-    action: Action,
-) -> Result<Option<(Topic, Subscription)>, SnsError> {
-    check_arn("SubscriptionArn", &request.subscription_arn)?;
-    let arn = SubscriptionArn::parse(&request.subscription_arn)
-        .ok_or_else(|| invalid("SubscriptionId"))?;
-    let found = read(call, &arn)?;
-    let (topic, subscription) = found.as_ref().map(|(topic, it)| (topic, it)).unzip();
-    if action == Action::Unsubscribe && !call.is_signed() {
-        return match call.requester.is_judged()
-            && subscription.is_some_and(|it| it.is_authenticated)
-        {
-            true => Err(SnsError::Forbidden(
-                "This subscription may only be deleted by an authorized user.",
-            )),
-            false => Ok(found),
-        };
-    }
-    let own = &call.caller.account;
-    let is_own = subscription.is_none_or(|it| {
-        it.owner == own.as_str()
-            || QueueArn::parse(&it.endpoint).is_some_and(|queue| queue.account == *own)
-    });
-    call.authorize(
-        &arn.topic,
-        topic,
-        Wish {
-            account: is_own.then_some(own),
-            ..action.into()
-        },
-    )?;
-    Ok(found)
 }

@@ -6,18 +6,15 @@ use serde::Deserialize;
 use squorum_types::limits::TAGS_MAX;
 
 use super::Answer;
-use crate::access::RequestTags;
 use crate::backend::Backend;
-use crate::sns::call::Wish;
+use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::{self, text};
-use crate::sns::{Action, Call};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
-    resource_arn: String,
     tags: Vec<Tag>,
     tag_keys: Vec<String>,
 }
@@ -36,24 +33,12 @@ impl Tag {
     }
 }
 
-pub(super) async fn tag(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    let pairs = pairs(&request.tags);
-    let wish = Wish {
-        tags: RequestTags::Given(&pairs),
-        ..Action::TagResource.into()
-    };
-    let edit = |topic: &mut Topic| add(call, topic, &request.tags);
-    call.edit(&request.resource_arn, wish, edit)
-        .await
-        .map_err(of_resource)
+pub(super) async fn tag(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+    let edit = |topic: &mut Topic| add(context, topic, &request.tags);
+    context.edit(edit).await.map_err(of_resource)
 }
 
-pub(super) async fn untag(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    let keys: Vec<_> = request.tag_keys.iter().map(String::as_str).collect();
-    let wish = Wish {
-        tags: RequestTags::Removed(&keys),
-        ..Action::UntagResource.into()
-    };
+pub(super) async fn untag(context: &Context<'_, impl Backend>, request: Request) -> Answer {
     let edit = |topic: &mut Topic| {
         topic
             .record
@@ -62,15 +47,11 @@ pub(super) async fn untag(call: &Call<'_, impl Backend>, request: Request) -> An
             .retain(|key, _| !request.tag_keys.contains(key));
         Ok(())
     };
-    call.edit(&request.resource_arn, wish, edit)
-        .await
-        .map_err(of_resource)
+    context.edit(edit).await.map_err(of_resource)
 }
 
-pub(super) fn list(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    let topic = call
-        .topic(&request.resource_arn, Action::ListTagsForResource)
-        .map_err(of_resource)?;
+pub(super) fn list(context: &Context<'_, impl Backend>) -> Answer {
+    let topic = context.topic().map_err(of_resource)?;
     let tags = topic.record.value.tags.into_iter();
     Ok(vec![xml::list(
         "Tags",
@@ -78,12 +59,8 @@ pub(super) fn list(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
     )])
 }
 
-pub(super) fn pairs(tags: &[Tag]) -> Vec<(&str, &str)> {
-    tags.iter().map(|tag| (&*tag.key, &*tag.value)).collect()
-}
-
 pub(super) fn add(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     topic: &mut Topic,
     given: &[Tag],
 ) -> Result<(), SnsError> {
@@ -101,8 +78,8 @@ pub(super) fn add(
         return Err(SnsError::TooManyTags);
     }
     // Conditions of policies ignore the case of keys, and would see one of two such tags.
-    let distinct = BTreeSet::from_iter(tags.keys().map(|key| key.to_ascii_lowercase()));
-    if call.requester.is_judged() && distinct.len() < tags.len() {
+    let distinct = BTreeSet::from_iter(tags.keys().map(|key| key.to_lowercase()));
+    if context.call.requester().is_enforced() && distinct.len() < tags.len() {
         return Err(invalid(
             "Tag keys of a topic must differ in more than their case.",
         ));

@@ -3,21 +3,22 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use squorum_identities::{Change, Record};
+use serde_json::Value;
+use squorum_identities::named_principals;
 use squorum_proto::topic as proto;
+use squorum_records::{Change, Record};
 use squorum_topics::{TopicArn, records};
+use squorum_types::Caller;
 
 use super::Answer;
 use super::tags::{self, Tag};
-use crate::access::RequestTags;
 use crate::backend::Backend;
-use crate::sns::call::Wish;
+use crate::resource_policy;
+use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid, throttled};
 use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
-use crate::sns::{Action, Call};
-use crate::{named_principals, resource_policy};
 
 /// Subscriptions that one change removes: it names 64 records at most.
 pub(super) const REMOVED_MAX: usize = 30;
@@ -26,7 +27,6 @@ const DATA_PROTECTION_BYTES_MAX: usize = 30_720;
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Creation {
-    name: String,
     attributes: BTreeMap<String, String>,
     tags: Vec<Tag>,
     data_protection_policy: String,
@@ -35,40 +35,35 @@ pub(super) struct Creation {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub(super) struct Request {
-    #[serde(alias = "ResourceArn")]
-    topic_arn: String,
     attribute_name: String,
     attribute_value: String,
     data_protection_policy: String,
 }
 
-pub(super) async fn create(call: &Call<'_, impl Backend>, mut request: Creation) -> Answer {
-    let is_fifo = topic_attributes::is_fifo(request.attributes.remove("FifoTopic").as_deref());
+/// Returns the ARN of the topic that a CreateTopic request names.
+pub(in crate::sns) fn new_topic_arn(
+    caller: &Caller,
+    request: &Value,
+) -> Result<TopicArn, SnsError> {
+    let is_fifo = topic_attributes::is_fifo(request["Attributes"]["FifoTopic"].as_str());
     let is_fifo = is_fifo.map_err(SnsError::among_attributes)?;
-    let arn = TopicArn::new(
-        call.caller.region.clone(),
-        call.caller.account.clone(),
-        &request.name,
-    );
-    let arn = arn
-        .filter(|arn| arn.is_fifo() == is_fifo)
-        .ok_or_else(|| invalid("Topic Name"))?;
-    let pairs = tags::pairs(&request.tags);
-    let wish = |action: Action| Wish {
-        tags: RequestTags::Given(&pairs),
-        ..action.into()
-    };
+    let name = request["Name"].as_str().unwrap_or_default();
+    let arn = TopicArn::new(caller.region.clone(), caller.account.clone(), name);
+    let arn = arn.filter(|arn| arn.is_fifo() == is_fifo);
+    arn.ok_or_else(|| invalid("Topic Name"))
+}
+
+pub(super) async fn create(context: &Context<'_, impl Backend>, mut request: Creation) -> Answer {
+    request.attributes.remove("FifoTopic");
+    let arn = context.topic_arn()?;
     let plan = || {
-        let existing = call.find(&arn, wish(Action::CreateTopic))?;
-        if !pairs.is_empty() {
-            call.authorize(&arn, existing.as_ref(), wish(Action::TagResource))?;
-        }
-        let new = new_topic(call, &arn, &request)?;
+        let existing = context.find_topic()?;
+        let new = new_topic(context, arn, &request)?;
         let Some(existing) = existing else {
             return Ok((new.change(), ()));
         };
         let is_same = |name: &String| {
-            topic_attributes::is_same(&arn, name, existing.attribute(name), new.attribute(name))
+            topic_attributes::is_same(arn, name, existing.attribute(name), new.attribute(name))
         };
         if !request.attributes.keys().all(is_same) {
             return Err(invalid(
@@ -89,18 +84,18 @@ pub(super) async fn create(call: &Call<'_, impl Backend>, mut request: Creation)
         }
         Ok((Change::default(), ()))
     };
-    call.change(plan).await?;
+    context.service.update(plan).await?;
     Ok(vec![text("TopicArn", arn)])
 }
 
 fn new_topic(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     arn: &TopicArn,
     request: &Creation,
 ) -> Result<Topic, SnsError> {
     let record = Record::new(proto::Topic {
         arn: arn.to_string(),
-        id: call.new_id().0.to_vec().into(),
+        id: context.new_id().0.to_vec().into(),
         ..proto::Topic::default()
     });
     let mut topic = Topic {
@@ -108,48 +103,49 @@ fn new_topic(
         record,
         policy: None,
     };
-    set_attribute(call, &mut topic, "Policy", &policy::default(arn))?;
-    set_attribute(call, &mut topic, "ContentBasedDeduplication", "false")?;
+    set_attribute(context, &mut topic, "Policy", &policy::default(arn))?;
+    set_attribute(context, &mut topic, "ContentBasedDeduplication", "false")?;
     for (name, value) in &request.attributes {
-        set_attribute(call, &mut topic, name, value).map_err(SnsError::among_attributes)?;
+        set_attribute(context, &mut topic, name, value).map_err(SnsError::among_attributes)?;
     }
     set_data_protection(&mut topic, &request.data_protection_policy)?;
-    tags::add(call, &mut topic, &request.tags)?;
+    tags::add(context, &mut topic, &request.tags)?;
     Ok(topic)
 }
 
 /// The topic goes with the last of its subscriptions, so that a call that is repeated finishes the work.
-pub(super) async fn delete(call: &Call<'_, impl Backend>, request: Request) -> Answer {
-    let arn = call.topic_arn(&request.topic_arn)?;
+pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Answer {
+    let arn = context.topic_arn()?;
     let plan = || {
-        let Some(topic) = call.find(&arn, Action::DeleteTopic)? else {
-            return Ok((Change::default(), true));
+        let Some(topic) = context.find_topic()? else {
+            return Ok::<_, SnsError>((Change::default(), true));
         };
-        let subscriptions = records::subscriptions_of(call.service, &arn)?;
+        let subscriptions = records::subscriptions_of(context.service, arn)?;
         let is_last = subscriptions.len() <= REMOVED_MAX;
         let mut change = match is_last {
-            true => {
-                Change::default().delete(&records::topic(&request.topic_arn), topic.record.revision)
-            }
+            true => Change::default().delete(
+                &records::topic(&topic.record.value.arn),
+                topic.record.revision,
+            ),
             false => topic.change(),
         };
         for subscription in subscriptions.iter().take(REMOVED_MAX) {
-            change = records::remove_subscription(change, &arn, subscription);
+            change = records::remove_subscription(change, arn, subscription);
         }
         Ok((change, is_last))
     };
     for _ in 0..=records::SUBSCRIPTIONS_MAX / REMOVED_MAX {
-        if call.change(&plan).await? {
+        if context.service.update(&plan).await? {
             return Ok(Vec::new());
         }
     }
     Err(throttled())
 }
 
-pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    let topic = call.topic(&request.topic_arn, Action::GetTopicAttributes)?;
-    let mut subscriptions = records::subscriptions_of(call.service, &topic.arn)?;
-    subscriptions.retain(|it| !records::has_expired(it, call.service.now()));
+pub(super) fn get(context: &Context<'_, impl Backend>) -> Answer {
+    let topic = context.topic()?;
+    let mut subscriptions = records::subscriptions_of(context.service, &topic.arn)?;
+    subscriptions.retain(|it| !records::has_expired(it, context.service.now()));
     let pending = subscriptions
         .iter()
         .filter(|it| records::is_pending(it))
@@ -160,7 +156,7 @@ pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
         ("DisplayName", topic.attribute("DisplayName").to_owned()),
         (
             "Policy",
-            resource_policy::normalized(topic.current_policy(call.service)?, &topic.arn.region),
+            resource_policy::normalized(topic.current_policy(context.service)?, &topic.arn.region),
         ),
         (
             "EffectiveDeliveryPolicy",
@@ -187,15 +183,15 @@ pub(super) fn get(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
     Ok(vec![map("Attributes", attributes)])
 }
 
-pub(super) async fn set(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> Answer {
     let edit = |topic: &mut Topic| {
         set_attribute(
-            call,
+            context,
             topic,
             &request.attribute_name,
             &request.attribute_value,
         )?;
-        match records::subscriptions_of(call.service, &topic.arn)?.len()
+        match records::subscriptions_of(context.service, &topic.arn)?.len()
             <= topic.subscriptions_max()
         {
             true => Ok(()),
@@ -204,12 +200,11 @@ pub(super) async fn set(call: &Call<'_, impl Backend>, request: Request) -> Answ
             )),
         }
     };
-    call.edit(&request.topic_arn, Action::SetTopicAttributes.into(), edit)
-        .await
+    context.edit(edit).await
 }
 
 pub(super) fn set_attribute(
-    call: &Call<'_, impl Backend>,
+    context: &Context<'_, impl Backend>,
     topic: &mut Topic,
     name: &str,
     value: &str,
@@ -217,8 +212,8 @@ pub(super) fn set_attribute(
     let value = topic_attributes::checked(&topic.arn, name, value)?;
     topic_attributes::check_transition(name, topic.attribute(name), &value)?;
     let stored = &mut topic.record.value;
-    if name == "Policy" && call.requester.is_known_anywhere() {
-        stored.principals = named_principals::named_in(call.service, &value)?;
+    if name == "Policy" && context.call.requester().has_policies() {
+        stored.principals = named_principals::bind(context.service, &value)?;
     }
     match value.is_empty() {
         true => stored.attributes.remove(name),
@@ -227,22 +222,20 @@ pub(super) fn set_attribute(
     Ok(())
 }
 
-pub(super) fn get_data_protection(call: &Call<'_, impl Backend>, request: &Request) -> Answer {
-    let topic = call.topic(&request.topic_arn, Action::GetDataProtectionPolicy)?;
+pub(super) fn get_data_protection(context: &Context<'_, impl Backend>) -> Answer {
+    let topic = context.topic()?;
     Ok(vec![text(
         "DataProtectionPolicy",
         topic.record.value.data_protection_policy,
     )])
 }
 
-pub(super) async fn put_data_protection(call: &Call<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn put_data_protection(
+    context: &Context<'_, impl Backend>,
+    request: Request,
+) -> Answer {
     let edit = |topic: &mut Topic| set_data_protection(topic, &request.data_protection_policy);
-    call.edit(
-        &request.topic_arn,
-        Action::PutDataProtectionPolicy.into(),
-        edit,
-    )
-    .await
+    context.edit(edit).await
 }
 
 /// The policy is kept and shown; no message is judged by it.

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 use squorum_iam::{Policy, PolicyKind};
+use squorum_identities::named_principals::one_or_more;
 use squorum_topics::TopicArn;
 
 use super::{check_length, json};
-use crate::named_principals::one_or_more;
 use crate::sns::Action;
 use crate::sns::error::{SnsError, invalid};
 

@@ -1,8 +1,7 @@
-use crate::backend::Backend;
-
 use super::required;
+use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::AddPermissionRequest;
 use crate::sqs::validation;
@@ -10,17 +9,14 @@ use crate::sqs::validation;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: AddPermissionRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue_to_change(request.queue_url.as_ref());
-    let Some(queue) = queue.await? else {
-        return Ok(Response::empty());
-    };
     let label = required(&request.label, "Label")?;
     let accounts = request.aws_account_ids.unwrap_or_default();
     let actions = request.actions.unwrap_or_default();
     let permission = validation::check_permission(label, &accounts, &actions)?;
     let service = context.service;
-    let added = service.add_permission(context.caller, &queue, permission);
+    let added = service.add_permission(context.caller, queue, permission);
     added.await?;
     Ok(Response::empty())
 }

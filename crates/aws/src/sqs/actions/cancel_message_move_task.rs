@@ -1,26 +1,30 @@
-use crate::backend::Backend;
+use squorum_types::service::MoveTask;
 
-use super::move_task::{TaskHandle, source_queue, task_of_attempts};
+use super::move_task::TaskHandle;
 use super::required;
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Integer;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CancelMessageMoveTaskRequest, CancelMessageMoveTaskResult};
 
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: CancelMessageMoveTaskRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
     let handle = TaskHandle::decode(required(&request.task_handle, "TaskHandle")?)?;
-    let task = match source_queue(context, &handle.source_arn).await {
-        Ok(queue) => {
-            let id = handle.id().ok_or(ApiError::TaskDoesNotExist)?;
-            let cancelled = context.service.cancel_move(context.caller, &queue, id);
-            cancelled.await?
-        }
-        Err(error) => task_of_attempts(context, error).await?,
-    };
+    let id = handle.id().ok_or(ApiError::TaskDoesNotExist)?;
+    respond(
+        &context
+            .service
+            .cancel_move(context.caller, queue, id)
+            .await?,
+    )
+}
+
+pub(super) fn respond(task: &MoveTask) -> Result<Response, ApiError> {
     Ok(Response::json(&CancelMessageMoveTaskResult {
         approximate_number_of_messages_moved: Some(Integer::from(task.moved)),
     })?)

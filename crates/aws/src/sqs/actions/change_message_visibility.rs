@@ -1,9 +1,9 @@
-use crate::backend::Backend;
 use squorum_types::service::ChangeVisibilityEntry;
 
 use super::{required, single};
+use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::ChangeMessageVisibilityRequest;
 use crate::sqs::validation::check_new_visibility;
@@ -11,8 +11,8 @@ use crate::sqs::validation::check_new_visibility;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: ChangeMessageVisibilityRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let handle = required(&request.receipt_handle, "ReceiptHandle")?;
     let seconds = check_new_visibility(request.visibility_timeout)?;
     let seconds = seconds.ok_or_else(|| ApiError::missing("VisibilityTimeout"))?;
@@ -22,7 +22,7 @@ pub(super) async fn handle<S: Backend>(
     }];
     let changed = context
         .service
-        .change_visibility(context.caller, &queue, entries);
+        .change_visibility(context.caller, queue, entries);
     let changed = single(changed.await?)?;
     changed.map_err(|error| ApiError::of_message(error, handle, i64::from(seconds)))?;
     Ok(Response::empty())

@@ -1,10 +1,10 @@
-use crate::backend::Backend;
 use squorum_types::service::ChangeVisibilityEntry;
 
 use super::{counted, failed};
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     ChangeMessageVisibilityBatchRequest, ChangeMessageVisibilityBatchRequestEntry,
@@ -28,8 +28,8 @@ impl Batch for ChangeMessageVisibilityBatchRequestEntry<'_> {
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: ChangeMessageVisibilityBatchRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let entries = check_batch(request.entries)?;
     let mut result = ChangeMessageVisibilityBatchResult::default();
     let mut ids = Vec::with_capacity(entries.len());
@@ -49,7 +49,7 @@ pub(super) async fn handle<S: Backend>(
     let sent = changes.clone();
     let changed = context
         .service
-        .change_visibility(context.caller, &queue, sent)
+        .change_visibility(context.caller, queue, sent)
         .await?;
     let changed = counted(changed, ids.len())?;
     for ((id, change), changed) in ids.into_iter().zip(changes).zip(changed) {

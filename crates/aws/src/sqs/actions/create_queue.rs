@@ -1,11 +1,11 @@
 use std::sync::Arc;
 
-use crate::backend::Backend;
 use squorum_iam::Authorized;
 use squorum_types::Caller;
 use squorum_types::service::{CreateQueue, QueueInfo, ServiceError};
 
 use super::required;
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::resource_policy::are_equivalent;
 use crate::sqs::context::Context;
@@ -18,15 +18,15 @@ const POLICY: &str = "Policy";
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: CreateQueueRequest<'_>,
+    allowed: Authorized<()>,
 ) -> Result<Response, ApiError> {
     let name = required(&request.queue_name, "QueueName")?;
     let attributes = request.attributes.unwrap_or_default();
     let tags = request.tags.unwrap_or_default();
-    let allowed = context.authorize_new(name, &tags)?;
     let create = validation::create_queue(&context.caller.region, name, &attributes, &tags)?;
-    context
-        .authorize_redrive(create.attributes.redrive_policy.as_ref())
-        .await?;
+    if let Some(redrive) = &create.attributes.redrive_policy {
+        context.authorize_destination(&redrive.target).await?;
+    }
     let policy = create.attributes.policy.as_deref();
     context.check_tag_case(&create.tags, None)?;
     context.note_principals_of_new(&create.name, policy).await?;

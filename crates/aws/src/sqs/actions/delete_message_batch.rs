@@ -1,9 +1,8 @@
-use crate::backend::Backend;
-
 use super::{counted, failed};
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     DeleteMessageBatchRequest, DeleteMessageBatchRequestEntry, DeleteMessageBatchResult,
@@ -27,8 +26,8 @@ impl Batch for DeleteMessageBatchRequestEntry<'_> {
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: DeleteMessageBatchRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let entries = check_batch(request.entries)?;
     let handle_of = |entry: &DeleteMessageBatchRequestEntry<'_>| {
         entry.receipt_handle.as_deref().unwrap_or("").to_owned()
@@ -36,7 +35,7 @@ pub(super) async fn handle<S: Backend>(
     let handles = entries.iter().map(handle_of).collect();
     let deleted = context
         .service
-        .delete(context.caller, &queue, handles)
+        .delete(context.caller, queue, handles)
         .await?;
     let deleted = counted(deleted, entries.len())?;
     let mut result = DeleteMessageBatchResult::default();

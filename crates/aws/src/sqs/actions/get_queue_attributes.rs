@@ -1,36 +1,37 @@
-use crate::backend::Backend;
+use squorum_identities::named_principals::effective_for_queue;
+use squorum_pipeline::AccessError;
 use squorum_types::service::QueueDescription;
 use squorum_types::{DeduplicationScope, FifoThroughputLimit, QueueAttributes, RedrivePolicy};
 
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::resource_policy;
 use crate::shape::{List, Text};
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     GetQueueAttributesRequest, GetQueueAttributesResult, QueueAttributeName,
 };
-use crate::sqs::queue_policy;
 
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: GetQueueAttributesRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let names = wanted(&request.attribute_names.unwrap_or_default())?;
     if names.is_empty() {
         return Ok(Response::json(&GetQueueAttributesResult::default())?);
     }
     let mut described = context
         .service
-        .describe_queue(context.caller, &queue)
+        .describe_queue(context.caller, queue)
         .await?;
     let info = &mut described.info;
-    if context.requester.is_known_anywhere() {
+    if context.call.requester().has_policies() {
         let arn = info.arn().to_string();
         let policy = info.attributes.policy.take();
-        let policy = policy.map(|policy| queue_policy::current(context.service, &arn, &policy));
-        info.attributes.policy = policy.transpose()?;
+        let policy = policy.map(|policy| effective_for_queue(context.service, &arn, &policy));
+        info.attributes.policy = policy.transpose().map_err(AccessError::from)?;
     }
     let attributes = names.into_iter().filter_map(|name| {
         let value = value_of(name, &described)?;

@@ -1,20 +1,19 @@
-use crate::backend::Backend;
-
 use super::paging::Paging;
+use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{ListDeadLetterSourceQueuesRequest, ListDeadLetterSourceQueuesResult};
 
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: ListDeadLetterSourceQueuesRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let paging = Paging::new(request.max_results, request.next_token.as_deref())?;
     let page = paging.page.clone();
     let service = context.service;
-    let found = service.list_dead_letter_sources(context.caller, &queue, page);
+    let found = service.list_dead_letter_sources(context.caller, queue, page);
     let (queue_urls, next_token) = paging.answer(context, &found.await?);
     Ok(Response::json(&ListDeadLetterSourceQueuesResult {
         queue_urls,

@@ -1,12 +1,11 @@
-use crate::backend::Backend;
 use squorum_types::QueueArn;
 use squorum_types::service::{MoveFailure, MoveStatus, MoveTask};
 
-use super::move_task::{TaskHandle, source_queue};
-use super::required;
+use super::move_task::TaskHandle;
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Integer;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     ListMessageMoveTasksRequest, ListMessageMoveTasksResult, ListMessageMoveTasksResultEntry,
@@ -16,11 +15,10 @@ use crate::sqs::validation::check_tasks_listed;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: ListMessageMoveTasksRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let source = required(&request.source_arn, "SourceArn")?;
     let count = check_tasks_listed(request.max_results)?;
-    let queue = source_queue(context, source).await?;
-    let tasks = context.service.list_moves(context.caller, &queue).await?;
+    let tasks = context.service.list_moves(context.caller, queue).await?;
     let arn = queue.arn();
     let entries = tasks.iter().take(count).map(|task| entry(task, &arn));
     let results = entries.collect::<Result<Vec<_>, _>>()?.into();

@@ -1,17 +1,15 @@
 use crate::backend::Backend;
-
 use crate::protocol::Response;
 use crate::shape::Text;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
-use crate::sqs::generated::{ListQueueTagsRequest, ListQueueTagsResult};
+use crate::sqs::generated::ListQueueTagsResult;
 
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
-    request: ListQueueTagsRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
-    let tags = context.service.list_queue_tags(context.caller, &queue);
+    let tags = context.service.list_queue_tags(context.caller, queue);
     let tags = tags.await?.into_iter();
     let tags: Vec<_> = tags
         .map(|(key, value)| (Text::from(key), Text::from(value)))

@@ -1,7 +1,7 @@
-use crate::backend::Backend;
-use squorum_types::service::ListQueues;
+use squorum_types::service::{Authorized, ListQueues};
 
 use super::paging::Paging;
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::Context;
@@ -11,6 +11,7 @@ use crate::sqs::generated::{ListQueuesRequest, ListQueuesResult};
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: ListQueuesRequest<'_>,
+    allowed: Authorized<()>,
 ) -> Result<Response, ApiError> {
     let paging = Paging::new(request.max_results, request.next_token.as_deref())?;
     let prefix = request.queue_name_prefix.map(Text::into_string);
@@ -18,7 +19,7 @@ pub(super) async fn handle<S: Backend>(
         prefix: prefix.unwrap_or_default(),
         page: paging.page.clone(),
     };
-    let list = context.authorize_list(list)?;
+    let list = allowed.map(|()| list);
     let found = context.service.list_queues(context.caller, list).await?;
     let (queue_urls, next_token) = paging.answer(context, &found);
     Ok(Response::json(&ListQueuesResult {

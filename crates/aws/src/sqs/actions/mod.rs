@@ -26,62 +26,77 @@ mod start_message_move_task;
 mod tag_queue;
 mod untag_queue;
 
-use crate::backend::Backend;
+use squorum_types::service::{Authorized, Effect};
 
+pub(crate) use self::move_task::task_handle_of;
+pub(super) use self::move_task::{SOURCE_ARN, TaskHandle, parse_arn};
+pub(super) use self::start_message_move_task::check_start_move;
 use super::context::Context;
 use super::error::ApiError;
-use super::generated::BatchResultErrorEntry;
-use crate::protocol::{Response, parse};
+use super::generated::{BatchResultErrorEntry, Request};
+use super::target::Target;
+use crate::backend::Backend;
+use crate::protocol::Response;
 use crate::shape::Text;
-use crate::sqs::generated::Action;
 
-/// Runs an action on the request's body.
-pub(crate) async fn dispatch<S: Backend>(
-    action: Action,
-    context: &Context<'_, S>,
+/// Runs the handler of an authorized request.
+pub(super) async fn execute<S: Backend>(
+    cx: &Context<'_, S>,
+    request: Request<'_>,
+    target: Authorized<Target>,
 ) -> Result<Response, ApiError> {
-    let body = context.source;
-    match action {
-        Action::ChangeMessageVisibility => {
-            change_message_visibility::handle(context, parse(body)?).await
+    use Request as R;
+    let (request, queue) = match (request, &*target) {
+        (R::CreateQueue(it), _) => return create_queue::handle(cx, it, target.map(drop)).await,
+        (R::ListQueues(it), _) => return list_queues::handle(cx, it, target.map(drop)).await,
+        (request, Target::Replayed(replayed)) => return replay(&request, &replayed.2),
+        (request, _) => (request, &target.try_map(Target::into_queue)?),
+    };
+    match request {
+        R::AddPermission(it) => add_permission::handle(cx, it, queue).await,
+        R::CancelMessageMoveTask(it) => cancel_message_move_task::handle(cx, it, queue).await,
+        R::ChangeMessageVisibility(it) => change_message_visibility::handle(cx, it, queue).await,
+        R::ChangeMessageVisibilityBatch(it) => {
+            change_message_visibility_batch::handle(cx, it, queue).await
         }
-        Action::ChangeMessageVisibilityBatch => {
-            change_message_visibility_batch::handle(context, parse(body)?).await
+        R::DeleteMessage(it) => delete_message::handle(cx, it, queue).await,
+        R::DeleteMessageBatch(it) => delete_message_batch::handle(cx, it, queue).await,
+        R::DeleteQueue(_) => delete_queue::handle(cx, queue).await,
+        R::GetQueueAttributes(it) => get_queue_attributes::handle(cx, it, queue).await,
+        R::GetQueueUrl(_) => get_queue_url::handle(cx, queue).await,
+        R::ListDeadLetterSourceQueues(it) => {
+            list_dead_letter_source_queues::handle(cx, it, queue).await
         }
-        Action::CreateQueue => create_queue::handle(context, parse(body)?).await,
-        Action::DeleteMessage => delete_message::handle(context, parse(body)?).await,
-        Action::DeleteMessageBatch => delete_message_batch::handle(context, parse(body)?).await,
-        Action::DeleteQueue => delete_queue::handle(context, parse(body)?).await,
-        Action::GetQueueAttributes => get_queue_attributes::handle(context, parse(body)?).await,
-        Action::GetQueueUrl => get_queue_url::handle(context, parse(body)?).await,
-        Action::ListDeadLetterSourceQueues => {
-            list_dead_letter_source_queues::handle(context, parse(body)?).await
+        R::ListMessageMoveTasks(it) => list_message_move_tasks::handle(cx, it, queue).await,
+        R::ListQueueTags(_) => list_queue_tags::handle(cx, queue).await,
+        R::PurgeQueue(_) => purge_queue::handle(cx, queue).await,
+        R::ReceiveMessage(it) => receive_message::handle(cx, it, queue).await,
+        R::RemovePermission(it) => remove_permission::handle(cx, it, queue).await,
+        R::SendMessage(it) => send_message::handle(cx, it, queue).await,
+        R::SendMessageBatch(it) => send_message_batch::handle(cx, it, queue).await,
+        R::SetQueueAttributes(it) => set_queue_attributes::handle(cx, it, queue).await,
+        R::StartMessageMoveTask(it) => start_message_move_task::handle(cx, it, queue).await,
+        R::TagQueue(it) => tag_queue::handle(cx, it, queue).await,
+        R::UntagQueue(it) => untag_queue::handle(cx, it, queue).await,
+        R::CreateQueue(_) | R::ListQueues(_) => Err(ApiError::Internal),
+    }
+}
+
+/// Repeats the response of an earlier attempt of the call.
+fn replay(request: &Request<'_>, effect: &Effect) -> Result<Response, ApiError> {
+    let task = || effect.task.as_ref().ok_or(ApiError::Internal);
+    match request {
+        Request::CancelMessageMoveTask(_) => cancel_message_move_task::respond(task()?),
+        Request::StartMessageMoveTask(request) => {
+            let source = parse_arn(required(&request.source_arn, SOURCE_ARN)?, SOURCE_ARN)?;
+            start_message_move_task::respond(task()?, &source)
         }
-        Action::CancelMessageMoveTask => {
-            cancel_message_move_task::handle(context, parse(body)?).await
-        }
-        Action::ListMessageMoveTasks => {
-            list_message_move_tasks::handle(context, parse(body)?).await
-        }
-        Action::StartMessageMoveTask => {
-            start_message_move_task::handle(context, parse(body)?).await
-        }
-        Action::ListQueues => list_queues::handle(context, parse(body)?).await,
-        Action::PurgeQueue => purge_queue::handle(context, parse(body)?).await,
-        Action::ReceiveMessage => receive_message::handle(context, parse(body)?).await,
-        Action::SendMessage => send_message::handle(context, parse(body)?).await,
-        Action::SendMessageBatch => send_message_batch::handle(context, parse(body)?).await,
-        Action::SetQueueAttributes => set_queue_attributes::handle(context, parse(body)?).await,
-        Action::AddPermission => add_permission::handle(context, parse(body)?).await,
-        Action::ListQueueTags => list_queue_tags::handle(context, parse(body)?).await,
-        Action::RemovePermission => remove_permission::handle(context, parse(body)?).await,
-        Action::TagQueue => tag_queue::handle(context, parse(body)?).await,
-        Action::UntagQueue => untag_queue::handle(context, parse(body)?).await,
+        _ => Ok(Response::empty()),
     }
 }
 
 /// A text that must be there and not be empty.
-fn required<'a, 'b>(
+pub(super) fn required<'a, 'b>(
     value: &'b Option<Text<'a>>,
     parameter: &'static str,
 ) -> Result<&'b Text<'a>, ApiError> {

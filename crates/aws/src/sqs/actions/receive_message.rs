@@ -1,14 +1,14 @@
 use std::time::Duration;
 
-use crate::backend::Backend;
 use squorum_types::service::{QueueInfo, ReceiveRequest, ReceivedMessage, ServiceError};
 
 use crate::hex::{hex, uuid};
 use tokio::time::Instant;
 
+use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::{Blob, List, Map, Text};
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     Message, MessageAttributeValue, MessageSystemAttributeName, QueueAttributeName,
@@ -21,7 +21,7 @@ use crate::sqs::validation::{
 
 const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanumeric and \
                                punctuation characters. 1 to 128 in length.";
-/// Who has waited for so long is judged again: he may have been locked out meanwhile.
+/// A receive that has waited this long is authorized again.
 const WAITED: Duration = Duration::from_millis(100);
 /// JSON around a message, handle and digests included.
 const MESSAGE_OVERHEAD_BYTES: usize = 512;
@@ -29,8 +29,8 @@ const MESSAGE_OVERHEAD_BYTES: usize = 512;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: ReceiveMessageRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let messages_max = check_messages_max(request.max_number_of_messages)?;
     let wait_time_seconds = check_wait_time(request.wait_time_seconds)?;
     let visibility_timeout_seconds = check_visibility_timeout(request.visibility_timeout)?;
@@ -40,7 +40,7 @@ pub(super) async fn handle<S: Backend>(
         let parameter = "MessageAttributeNames";
         return Err(ApiError::TooManyElements { parameter });
     }
-    let attempt_id = attempt_id(request.receive_request_attempt_id, &queue)?;
+    let attempt_id = attempt_id(request.receive_request_attempt_id, queue)?;
     let receive = ReceiveRequest {
         messages_max,
         visibility_timeout_seconds,
@@ -50,7 +50,7 @@ pub(super) async fn handle<S: Backend>(
     let asked_at = Instant::now();
     let delivery = context
         .service
-        .receive(context.caller, &queue, receive)
+        .receive(context.caller, queue, receive)
         .await
         .map_err(|error| match error {
             ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(&attempt_id),
@@ -58,7 +58,7 @@ pub(super) async fn handle<S: Backend>(
         })?;
     // From here on every early return drops the delivery, which gives the messages back.
     if !delivery.messages.is_empty() && asked_at.elapsed() >= WAITED {
-        context.is_still_allowed(&queue).await?;
+        context.reauthorize_receive(queue).await?;
     }
     let view = View {
         system_attributes,

@@ -1,10 +1,10 @@
-use crate::backend::Backend;
 use squorum_types::PermissionRefusal;
 use squorum_types::service::ServiceError;
 
 use super::required;
+use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::RemovePermissionRequest;
 use crate::sqs::validation;
@@ -12,14 +12,11 @@ use crate::sqs::validation;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: RemovePermissionRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue_to_change(request.queue_url.as_ref());
-    let Some(queue) = queue.await? else {
-        return Ok(Response::empty());
-    };
     let label = validation::check_label(required(&request.label, "Label")?)?;
     let service = context.service;
-    let removed = service.remove_permission(context.caller, &queue, label);
+    let removed = service.remove_permission(context.caller, queue, label);
     match removed.await {
         Err(ServiceError::PermissionRefused {
             label,

@@ -1,9 +1,8 @@
-use crate::backend::Backend;
-
 use super::{required, single};
+use crate::backend::Backend;
 use crate::hex::{hex, uuid};
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{SendMessageRequest, SendMessageResult};
 use crate::sqs::validation::OutgoingMessage;
@@ -11,24 +10,24 @@ use crate::sqs::validation::OutgoingMessage;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: SendMessageRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     required(&request.message_body, "MessageBody")?;
     let message = OutgoingMessage::from(request);
-    if message.lacks_group_id(&queue) {
+    if message.lacks_group_id(queue) {
         return Err(ApiError::missing("MessageGroupId"));
     }
-    if message.lacks_deduplication_id(&queue) {
+    if message.lacks_deduplication_id(queue) {
         return Err(ApiError::NoDeduplicationId);
     }
-    if message.is_too_long(&queue) {
+    if message.is_too_long(queue) {
         let bytes_max = queue.attributes.maximum_message_bytes;
         return Err(ApiError::MessageTooLong { bytes_max });
     }
-    let (entry, digests) = message.prepare(&queue, context.source, context.trace_header())?;
+    let (entry, digests) = message.prepare(queue, context.source, context.trace_header())?;
     let sent = context
         .service
-        .send(context.caller, &queue, vec![entry])
+        .send(context.caller, queue, vec![entry])
         .await?;
     let sent = single(sent)?.map_err(ApiError::of_send)?;
     let text = |digest: [u8; 16]| hex(&digest).into();

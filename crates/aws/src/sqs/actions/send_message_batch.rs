@@ -1,12 +1,12 @@
-use crate::backend::Backend;
 use squorum_types::limits::BATCH_BYTES_MAX;
 use squorum_types::service::{QueueInfo, SendEntry, SentMessage};
 
 use super::{counted, failed};
+use crate::backend::Backend;
 use crate::hex::{hex, uuid};
 use crate::protocol::Response;
 use crate::shape::Text;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     SendMessageBatchRequest, SendMessageBatchRequestEntry, SendMessageBatchResult,
@@ -29,19 +29,19 @@ impl Batch for SendMessageBatchRequestEntry<'_> {
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: SendMessageBatchRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue(request.queue_url.as_ref()).await?;
     let entries = check_batch(request.entries)?;
     let messages: Vec<_> = entries
         .into_iter()
         .map(|mut entry| (entry.id.take(), OutgoingMessage::from(entry)))
         .collect();
-    check_whole(&messages, &queue)?;
+    check_whole(&messages, queue)?;
     let mut result = SendMessageBatchResult::default();
     let mut prepared = Vec::with_capacity(messages.len());
     let mut to_send = Vec::with_capacity(messages.len());
     for (position, (id, message)) in (1..).zip(messages) {
-        match prepare(context, &queue, position, message) {
+        match prepare(context, queue, position, message) {
             Ok((entry, digests)) => {
                 prepared.push((id, digests));
                 to_send.push(entry);
@@ -54,10 +54,7 @@ pub(super) async fn handle<S: Backend>(
     if to_send.is_empty() {
         return Ok(Response::json(&result)?);
     }
-    let sent = context
-        .service
-        .send(context.caller, &queue, to_send)
-        .await?;
+    let sent = context.service.send(context.caller, queue, to_send).await?;
     let sent = counted(sent, prepared.len())?;
     for ((id, digests), sent) in prepared.into_iter().zip(sent) {
         match sent {

@@ -2,7 +2,7 @@ use squorum_types::QueueAttributes;
 
 use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::SetQueueAttributesRequest;
 use crate::sqs::validation;
@@ -10,15 +10,12 @@ use crate::sqs::validation;
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: SetQueueAttributesRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let queue = context.queue_to_change(request.queue_url.as_ref());
-    let Some(queue) = queue.await? else {
-        return Ok(Response::empty());
-    };
     // Without attributes, AWS reports the Query protocol's name of the first one as missing.
     let given = request.attributes.filter(|given| !given.is_empty());
     let attributes = given.ok_or_else(|| ApiError::missing("Attribute.Name"))?;
-    let mut changes = validation::changes_of_queue(&queue, &attributes)?;
+    let mut changes = validation::changes_of_queue(queue, &attributes)?;
     // Switching to SQS-managed encryption removes the queue's KMS settings.
     if changes.sqs_managed_sse_enabled == Some(true) && queue.attributes.kms_master_key_id.is_some()
     {
@@ -26,15 +23,16 @@ pub(super) async fn handle<S: Backend>(
         let reuse_period = &mut changes.kms_data_key_reuse_period_seconds;
         reuse_period.get_or_insert(QueueAttributes::KMS_REUSE_SECONDS_DEFAULT);
     }
-    let redrive = changes.redrive_policy.as_ref().and_then(Option::as_ref);
-    context.authorize_redrive(redrive).await?;
+    if let Some(Some(redrive)) = &changes.redrive_policy {
+        context.authorize_destination(&redrive.target).await?;
+    }
     let policy = changes.policy.as_ref().and_then(Option::as_deref);
     context
         .note_principals(&queue.arn().to_string(), policy)
         .await?;
     let set = context
         .service
-        .set_queue_attributes(context.caller, &queue, changes);
+        .set_queue_attributes(context.caller, queue, changes);
     set.await?;
     Ok(Response::empty())
 }

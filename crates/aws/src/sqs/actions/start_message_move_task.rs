@@ -1,11 +1,10 @@
-use crate::backend::Backend;
 use squorum_types::QueueArn;
-use squorum_types::service::StartMove;
+use squorum_types::service::{MoveTask, StartMove};
 
-use super::move_task::{SOURCE_ARN, TaskHandle, parse_arn, source_queue, task_of_attempts};
-use super::required;
+use super::move_task::{TaskHandle, parse_arn};
+use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::sqs::context::Context;
+use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{StartMessageMoveTaskRequest, StartMessageMoveTaskResult};
 use crate::sqs::validation::check_moves_per_second;
@@ -15,32 +14,35 @@ const DESTINATION_ARN: &str = "DestinationArn";
 pub(super) async fn handle<S: Backend>(
     context: &Context<'_, S>,
     request: StartMessageMoveTaskRequest<'_>,
+    queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let source = required(&request.source_arn, SOURCE_ARN)?;
+    let start = check_start_move(&request)?;
+    match &start.destination {
+        Some(destination) => {
+            check_destination(destination, &queue.arn())?;
+            context.authorize_destination(destination).await?;
+        }
+        None => context.authorize_sources(queue).await?,
+    }
+    let task = context.service.start_move(context.caller, queue, start);
+    respond(&task.await?, &queue.arn())
+}
+
+pub(super) fn respond(task: &MoveTask, source: &QueueArn) -> Result<Response, ApiError> {
+    let task_handle = Some(TaskHandle::new(task.id, source).encode()?.into());
+    Ok(Response::json(&StartMessageMoveTaskResult { task_handle })?)
+}
+
+pub(in crate::sqs) fn check_start_move(
+    request: &StartMessageMoveTaskRequest<'_>,
+) -> Result<StartMove, ApiError> {
     let destination = request.destination_arn.as_deref();
     let destination = destination.filter(|text| !text.is_empty());
     let destination = destination.map(|text| parse_arn(text, DESTINATION_ARN));
-    let start = StartMove {
+    Ok(StartMove {
         destination: destination.transpose()?,
         messages_per_second_max: check_moves_per_second(request.max_number_of_messages_per_second)?,
-    };
-    let task = match source_queue(context, source).await {
-        Ok(queue) => {
-            if let Some(destination) = &start.destination {
-                check_destination(destination, &queue.arn())?;
-            }
-            context
-                .authorize_move(&queue, start.destination.as_ref())
-                .await?;
-            let started = context.service.start_move(context.caller, &queue, start);
-            started.await?
-        }
-        Err(error) => task_of_attempts(context, error).await?,
-    };
-    let handle = TaskHandle::new(task.id, &parse_arn(source, SOURCE_ARN)?).encode()?;
-    Ok(Response::json(&StartMessageMoveTaskResult {
-        task_handle: Some(handle.into()),
-    })?)
+    })
 }
 
 fn check_destination(destination: &QueueArn, source: &QueueArn) -> Result<(), ApiError> {

@@ -3,17 +3,84 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::shape::{Blob, Integer, List, Map, Text};
+use super::Action;
+use crate::protocol::{Unreadable, parse};
+use crate::shape::{Blob, Integer, List, Map, Text, hidden};
 
-#[derive(Clone, Debug, Default, Deserialize)]
+/// The decoded parameters of any action.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Request<'a> {
+    AddPermission(AddPermissionRequest<'a>),
+    CancelMessageMoveTask(CancelMessageMoveTaskRequest<'a>),
+    ChangeMessageVisibility(ChangeMessageVisibilityRequest<'a>),
+    ChangeMessageVisibilityBatch(ChangeMessageVisibilityBatchRequest<'a>),
+    CreateQueue(CreateQueueRequest<'a>),
+    DeleteMessage(DeleteMessageRequest<'a>),
+    DeleteMessageBatch(DeleteMessageBatchRequest<'a>),
+    DeleteQueue(DeleteQueueRequest<'a>),
+    GetQueueAttributes(GetQueueAttributesRequest<'a>),
+    GetQueueUrl(GetQueueUrlRequest<'a>),
+    ListDeadLetterSourceQueues(ListDeadLetterSourceQueuesRequest<'a>),
+    ListMessageMoveTasks(ListMessageMoveTasksRequest<'a>),
+    ListQueueTags(ListQueueTagsRequest<'a>),
+    ListQueues(ListQueuesRequest<'a>),
+    PurgeQueue(PurgeQueueRequest<'a>),
+    ReceiveMessage(ReceiveMessageRequest<'a>),
+    RemovePermission(RemovePermissionRequest<'a>),
+    SendMessage(SendMessageRequest<'a>),
+    SendMessageBatch(SendMessageBatchRequest<'a>),
+    SetQueueAttributes(SetQueueAttributesRequest<'a>),
+    StartMessageMoveTask(StartMessageMoveTaskRequest<'a>),
+    TagQueue(TagQueueRequest<'a>),
+    UntagQueue(UntagQueueRequest<'a>),
+}
+
+impl<'a> Request<'a> {
+    pub(crate) fn decode(action: Action, body: &'a [u8]) -> Result<Self, Unreadable> {
+        Ok(match action {
+            Action::AddPermission => Request::AddPermission(parse(body)?),
+            Action::CancelMessageMoveTask => Request::CancelMessageMoveTask(parse(body)?),
+            Action::ChangeMessageVisibility => Request::ChangeMessageVisibility(parse(body)?),
+            Action::ChangeMessageVisibilityBatch => {
+                Request::ChangeMessageVisibilityBatch(parse(body)?)
+            }
+            Action::CreateQueue => Request::CreateQueue(parse(body)?),
+            Action::DeleteMessage => Request::DeleteMessage(parse(body)?),
+            Action::DeleteMessageBatch => Request::DeleteMessageBatch(parse(body)?),
+            Action::DeleteQueue => Request::DeleteQueue(parse(body)?),
+            Action::GetQueueAttributes => Request::GetQueueAttributes(parse(body)?),
+            Action::GetQueueUrl => Request::GetQueueUrl(parse(body)?),
+            Action::ListDeadLetterSourceQueues => Request::ListDeadLetterSourceQueues(parse(body)?),
+            Action::ListMessageMoveTasks => Request::ListMessageMoveTasks(parse(body)?),
+            Action::ListQueueTags => Request::ListQueueTags(parse(body)?),
+            Action::ListQueues => Request::ListQueues(parse(body)?),
+            Action::PurgeQueue => Request::PurgeQueue(parse(body)?),
+            Action::ReceiveMessage => Request::ReceiveMessage(parse(body)?),
+            Action::RemovePermission => Request::RemovePermission(parse(body)?),
+            Action::SendMessage => Request::SendMessage(parse(body)?),
+            Action::SendMessageBatch => Request::SendMessageBatch(parse(body)?),
+            Action::SetQueueAttributes => Request::SetQueueAttributes(parse(body)?),
+            Action::StartMessageMoveTask => Request::StartMessageMoveTask(parse(body)?),
+            Action::TagQueue => Request::TagQueue(parse(body)?),
+            Action::UntagQueue => Request::UntagQueue(parse(body)?),
+        })
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct AddPermissionRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Label")]
+    #[serde(borrow, rename = "Label", skip_serializing_if = "Option::is_none")]
     pub(crate) label: Option<Text<'a>>,
-    #[serde(borrow, rename = "AWSAccountIds")]
+    #[serde(
+        borrow,
+        rename = "AWSAccountIds",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) aws_account_ids: Option<List<Text<'a>>>,
-    #[serde(borrow, rename = "Actions")]
+    #[serde(borrow, rename = "Actions", skip_serializing_if = "Option::is_none")]
     pub(crate) actions: Option<List<Text<'a>>>,
 }
 
@@ -29,9 +96,9 @@ pub(crate) struct BatchResultErrorEntry<'a> {
     pub(crate) message: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct CancelMessageMoveTaskRequest<'a> {
-    #[serde(borrow, rename = "TaskHandle")]
+    #[serde(borrow, rename = "TaskHandle", skip_serializing_if = "Option::is_none")]
     pub(crate) task_handle: Option<Text<'a>>,
 }
 
@@ -44,21 +111,26 @@ pub(crate) struct CancelMessageMoveTaskResult {
     pub(crate) approximate_number_of_messages_moved: Option<Integer>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ChangeMessageVisibilityBatchRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Entries")]
+    #[serde(borrow, rename = "Entries", skip_serializing_if = "Option::is_none")]
     pub(crate) entries: Option<List<ChangeMessageVisibilityBatchRequestEntry<'a>>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ChangeMessageVisibilityBatchRequestEntry<'a> {
-    #[serde(borrow, rename = "Id")]
+    #[serde(borrow, rename = "Id", skip_serializing_if = "Option::is_none")]
     pub(crate) id: Option<Text<'a>>,
-    #[serde(borrow, rename = "ReceiptHandle")]
+    #[serde(
+        borrow,
+        rename = "ReceiptHandle",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) receipt_handle: Option<Text<'a>>,
-    #[serde(rename = "VisibilityTimeout")]
+    #[serde(rename = "VisibilityTimeout", skip_serializing_if = "Option::is_none")]
     pub(crate) visibility_timeout: Option<Integer>,
 }
 
@@ -76,23 +148,28 @@ pub(crate) struct ChangeMessageVisibilityBatchResultEntry<'a> {
     pub(crate) id: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ChangeMessageVisibilityRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "ReceiptHandle")]
+    #[serde(
+        borrow,
+        rename = "ReceiptHandle",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) receipt_handle: Option<Text<'a>>,
-    #[serde(rename = "VisibilityTimeout")]
+    #[serde(rename = "VisibilityTimeout", skip_serializing_if = "Option::is_none")]
     pub(crate) visibility_timeout: Option<Integer>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct CreateQueueRequest<'a> {
-    #[serde(borrow, rename = "QueueName")]
+    #[serde(borrow, rename = "QueueName", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_name: Option<Text<'a>>,
-    #[serde(borrow, rename = "Attributes")]
+    #[serde(borrow, rename = "Attributes", skip_serializing_if = "Option::is_none")]
     pub(crate) attributes: Option<Map<'a, Text<'a>>>,
-    #[serde(borrow, rename = "tags")]
+    #[serde(borrow, rename = "tags", skip_serializing_if = "Option::is_none")]
     pub(crate) tags: Option<Map<'a, Text<'a>>>,
 }
 
@@ -102,19 +179,24 @@ pub(crate) struct CreateQueueResult<'a> {
     pub(crate) queue_url: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct DeleteMessageBatchRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Entries")]
+    #[serde(borrow, rename = "Entries", skip_serializing_if = "Option::is_none")]
     pub(crate) entries: Option<List<DeleteMessageBatchRequestEntry<'a>>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct DeleteMessageBatchRequestEntry<'a> {
-    #[serde(borrow, rename = "Id")]
+    #[serde(borrow, rename = "Id", skip_serializing_if = "Option::is_none")]
     pub(crate) id: Option<Text<'a>>,
-    #[serde(borrow, rename = "ReceiptHandle")]
+    #[serde(
+        borrow,
+        rename = "ReceiptHandle",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) receipt_handle: Option<Text<'a>>,
 }
 
@@ -132,25 +214,34 @@ pub(crate) struct DeleteMessageBatchResultEntry<'a> {
     pub(crate) id: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct DeleteMessageRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "ReceiptHandle")]
+    #[serde(
+        borrow,
+        rename = "ReceiptHandle",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) receipt_handle: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct DeleteQueueRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct GetQueueAttributesRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "AttributeNames")]
+    #[serde(
+        borrow,
+        rename = "AttributeNames",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) attribute_names: Option<List<Text<'a>>>,
 }
 
@@ -160,11 +251,15 @@ pub(crate) struct GetQueueAttributesResult<'a> {
     pub(crate) attributes: Map<'a, Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct GetQueueUrlRequest<'a> {
-    #[serde(borrow, rename = "QueueName")]
+    #[serde(borrow, rename = "QueueName", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_name: Option<Text<'a>>,
-    #[serde(borrow, rename = "QueueOwnerAWSAccountId")]
+    #[serde(
+        borrow,
+        rename = "QueueOwnerAWSAccountId",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) queue_owner_aws_account_id: Option<Text<'a>>,
 }
 
@@ -174,13 +269,13 @@ pub(crate) struct GetQueueUrlResult<'a> {
     pub(crate) queue_url: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ListDeadLetterSourceQueuesRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "NextToken")]
+    #[serde(borrow, rename = "NextToken", skip_serializing_if = "Option::is_none")]
     pub(crate) next_token: Option<Text<'a>>,
-    #[serde(rename = "MaxResults")]
+    #[serde(rename = "MaxResults", skip_serializing_if = "Option::is_none")]
     pub(crate) max_results: Option<Integer>,
 }
 
@@ -192,11 +287,11 @@ pub(crate) struct ListDeadLetterSourceQueuesResult<'a> {
     pub(crate) next_token: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ListMessageMoveTasksRequest<'a> {
-    #[serde(borrow, rename = "SourceArn")]
+    #[serde(borrow, rename = "SourceArn", skip_serializing_if = "Option::is_none")]
     pub(crate) source_arn: Option<Text<'a>>,
-    #[serde(rename = "MaxResults")]
+    #[serde(rename = "MaxResults", skip_serializing_if = "Option::is_none")]
     pub(crate) max_results: Option<Integer>,
 }
 
@@ -237,9 +332,9 @@ pub(crate) struct ListMessageMoveTasksResultEntry<'a> {
     pub(crate) started_timestamp: Option<Integer>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ListQueueTagsRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
 }
 
@@ -249,13 +344,17 @@ pub(crate) struct ListQueueTagsResult<'a> {
     pub(crate) tags: Map<'a, Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ListQueuesRequest<'a> {
-    #[serde(borrow, rename = "QueueNamePrefix")]
+    #[serde(
+        borrow,
+        rename = "QueueNamePrefix",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) queue_name_prefix: Option<Text<'a>>,
-    #[serde(borrow, rename = "NextToken")]
+    #[serde(borrow, rename = "NextToken", skip_serializing_if = "Option::is_none")]
     pub(crate) next_token: Option<Text<'a>>,
-    #[serde(rename = "MaxResults")]
+    #[serde(rename = "MaxResults", skip_serializing_if = "Option::is_none")]
     pub(crate) max_results: Option<Integer>,
 }
 
@@ -318,43 +417,78 @@ pub(crate) struct MessageAttributeValue<'a> {
     pub(crate) data_type: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct MessageSystemAttributeValue<'a> {
-    #[serde(borrow, rename = "StringValue")]
+    #[serde(
+        borrow,
+        rename = "StringValue",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) string_value: Option<Text<'a>>,
-    #[serde(borrow, rename = "BinaryValue")]
+    #[serde(
+        borrow,
+        rename = "BinaryValue",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) binary_value: Option<Blob<'a>>,
-    #[serde(borrow, rename = "StringListValues")]
+    #[serde(
+        borrow,
+        rename = "StringListValues",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) string_list_values: Option<List<Text<'a>>>,
-    #[serde(borrow, rename = "BinaryListValues")]
+    #[serde(
+        borrow,
+        rename = "BinaryListValues",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) binary_list_values: Option<List<Blob<'a>>>,
-    #[serde(borrow, rename = "DataType")]
+    #[serde(borrow, rename = "DataType", skip_serializing_if = "Option::is_none")]
     pub(crate) data_type: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct PurgeQueueRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ReceiveMessageRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "AttributeNames")]
+    #[serde(
+        borrow,
+        rename = "AttributeNames",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) attribute_names: Option<List<Text<'a>>>,
-    #[serde(borrow, rename = "MessageSystemAttributeNames")]
+    #[serde(
+        borrow,
+        rename = "MessageSystemAttributeNames",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) message_system_attribute_names: Option<List<Text<'a>>>,
-    #[serde(borrow, rename = "MessageAttributeNames")]
+    #[serde(
+        borrow,
+        rename = "MessageAttributeNames",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) message_attribute_names: Option<List<Text<'a>>>,
-    #[serde(rename = "MaxNumberOfMessages")]
+    #[serde(
+        rename = "MaxNumberOfMessages",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) max_number_of_messages: Option<Integer>,
-    #[serde(rename = "VisibilityTimeout")]
+    #[serde(rename = "VisibilityTimeout", skip_serializing_if = "Option::is_none")]
     pub(crate) visibility_timeout: Option<Integer>,
-    #[serde(rename = "WaitTimeSeconds")]
+    #[serde(rename = "WaitTimeSeconds", skip_serializing_if = "Option::is_none")]
     pub(crate) wait_time_seconds: Option<Integer>,
-    #[serde(borrow, rename = "ReceiveRequestAttemptId")]
+    #[serde(
+        borrow,
+        rename = "ReceiveRequestAttemptId",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) receive_request_attempt_id: Option<Text<'a>>,
 }
 
@@ -364,37 +498,60 @@ pub(crate) struct ReceiveMessageResult<'a> {
     pub(crate) messages: List<Message<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct RemovePermissionRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Label")]
+    #[serde(borrow, rename = "Label", skip_serializing_if = "Option::is_none")]
     pub(crate) label: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct SendMessageBatchRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Entries")]
+    #[serde(borrow, rename = "Entries", skip_serializing_if = "Option::is_none")]
     pub(crate) entries: Option<List<SendMessageBatchRequestEntry<'a>>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct SendMessageBatchRequestEntry<'a> {
-    #[serde(borrow, rename = "Id")]
+    #[serde(borrow, rename = "Id", skip_serializing_if = "Option::is_none")]
     pub(crate) id: Option<Text<'a>>,
-    #[serde(borrow, rename = "MessageBody")]
+    #[serde(
+        borrow,
+        rename = "MessageBody",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) message_body: Option<Text<'a>>,
-    #[serde(rename = "DelaySeconds")]
+    #[serde(rename = "DelaySeconds", skip_serializing_if = "Option::is_none")]
     pub(crate) delay_seconds: Option<Integer>,
-    #[serde(borrow, rename = "MessageAttributes")]
+    #[serde(
+        borrow,
+        rename = "MessageAttributes",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) message_attributes: Option<Map<'a, MessageAttributeValue<'a>>>,
-    #[serde(borrow, rename = "MessageSystemAttributes")]
+    #[serde(
+        borrow,
+        rename = "MessageSystemAttributes",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) message_system_attributes: Option<Map<'a, MessageSystemAttributeValue<'a>>>,
-    #[serde(borrow, rename = "MessageDeduplicationId")]
+    #[serde(
+        borrow,
+        rename = "MessageDeduplicationId",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) message_deduplication_id: Option<Text<'a>>,
-    #[serde(borrow, rename = "MessageGroupId")]
+    #[serde(
+        borrow,
+        rename = "MessageGroupId",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) message_group_id: Option<Text<'a>>,
 }
 
@@ -428,21 +585,44 @@ pub(crate) struct SendMessageBatchResultEntry<'a> {
     pub(crate) sequence_number: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct SendMessageRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "MessageBody")]
+    #[serde(
+        borrow,
+        rename = "MessageBody",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) message_body: Option<Text<'a>>,
-    #[serde(rename = "DelaySeconds")]
+    #[serde(rename = "DelaySeconds", skip_serializing_if = "Option::is_none")]
     pub(crate) delay_seconds: Option<Integer>,
-    #[serde(borrow, rename = "MessageAttributes")]
+    #[serde(
+        borrow,
+        rename = "MessageAttributes",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) message_attributes: Option<Map<'a, MessageAttributeValue<'a>>>,
-    #[serde(borrow, rename = "MessageSystemAttributes")]
+    #[serde(
+        borrow,
+        rename = "MessageSystemAttributes",
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "hidden"
+    )]
     pub(crate) message_system_attributes: Option<Map<'a, MessageSystemAttributeValue<'a>>>,
-    #[serde(borrow, rename = "MessageDeduplicationId")]
+    #[serde(
+        borrow,
+        rename = "MessageDeduplicationId",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) message_deduplication_id: Option<Text<'a>>,
-    #[serde(borrow, rename = "MessageGroupId")]
+    #[serde(
+        borrow,
+        rename = "MessageGroupId",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) message_group_id: Option<Text<'a>>,
 }
 
@@ -466,21 +646,28 @@ pub(crate) struct SendMessageResult<'a> {
     pub(crate) sequence_number: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct SetQueueAttributesRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Attributes")]
+    #[serde(borrow, rename = "Attributes", skip_serializing_if = "Option::is_none")]
     pub(crate) attributes: Option<Map<'a, Text<'a>>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct StartMessageMoveTaskRequest<'a> {
-    #[serde(borrow, rename = "SourceArn")]
+    #[serde(borrow, rename = "SourceArn", skip_serializing_if = "Option::is_none")]
     pub(crate) source_arn: Option<Text<'a>>,
-    #[serde(borrow, rename = "DestinationArn")]
+    #[serde(
+        borrow,
+        rename = "DestinationArn",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) destination_arn: Option<Text<'a>>,
-    #[serde(rename = "MaxNumberOfMessagesPerSecond")]
+    #[serde(
+        rename = "MaxNumberOfMessagesPerSecond",
+        skip_serializing_if = "Option::is_none"
+    )]
     pub(crate) max_number_of_messages_per_second: Option<Integer>,
 }
 
@@ -490,18 +677,18 @@ pub(crate) struct StartMessageMoveTaskResult<'a> {
     pub(crate) task_handle: Option<Text<'a>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct TagQueueRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "Tags")]
+    #[serde(borrow, rename = "Tags", skip_serializing_if = "Option::is_none")]
     pub(crate) tags: Option<Map<'a, Text<'a>>>,
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct UntagQueueRequest<'a> {
-    #[serde(borrow, rename = "QueueUrl")]
+    #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
-    #[serde(borrow, rename = "TagKeys")]
+    #[serde(borrow, rename = "TagKeys", skip_serializing_if = "Option::is_none")]
     pub(crate) tag_keys: Option<List<Text<'a>>>,
 }

@@ -3,11 +3,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_identities::{
-    Change, ChangeError, Identities, IdentityError, Record, RecordKey, RecordKind,
-};
 use squorum_meta::{ClusterId, read};
 use squorum_proto::identity::{AccountKey as KeyRecord, Sealing, ServiceKeys};
+use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, RecordKind, Records};
 use squorum_sealing::{AccountKey, DataKey, Key, MasterKeyRing, MasterKeys};
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
@@ -24,8 +22,6 @@ use crate::operations::{Gateway, read_error, service_error};
 const CACHED_MAX: usize = 4096;
 /// Versions of an account's key, at most.
 const VERSIONS_MAX: usize = 1024;
-/// Somebody else may make an account's first key at the same time; not so often.
-const TRIES_MAX: usize = 8;
 /// Secrets that are in memory at once while they are counted.
 const PAGE_ROWS: usize = 256;
 
@@ -125,7 +121,7 @@ impl<S: Store> Gateway<S> {
         &self,
         account: &AccountId,
         age_max: Duration,
-    ) -> Result<Option<Arc<SealingKey>>, IdentityError> {
+    ) -> Result<Option<Arc<SealingKey>>, RecordError> {
         let revision = self.meta.identities.revision();
         let known = self.sealer.known.lock().sealing.get(account).cloned();
         let old = match known {
@@ -157,11 +153,7 @@ impl<S: Store> Gateway<S> {
         Ok(key)
     }
 
-    fn new_sealing_key(
-        &self,
-        name: String,
-        record: &KeyRecord,
-    ) -> Result<SealingKey, IdentityError> {
+    fn new_sealing_key(&self, name: String, record: &KeyRecord) -> Result<SealingKey, RecordError> {
         let mut salt = [0; 16];
         self.entropy.fill(&mut salt);
         let key = AccountKey::new(key_of(record)?);
@@ -172,26 +164,25 @@ impl<S: Store> Gateway<S> {
         })
     }
 
-    /// Makes the first one.
-    async fn newest_account_key(&self, account: &AccountId) -> Result<KeyRecord, IdentityError> {
-        for _ in 0..TRIES_MAX {
+    /// Creates the account's first key if it has none.
+    async fn newest_account_key(&self, account: &AccountId) -> Result<KeyRecord, RecordError> {
+        let newest = self.update(|| {
             let all = RecordKey::account_keys(account);
-            let keys = self.list_of::<KeyRecord>(&all, None, VERSIONS_MAX)?;
-            if let Some(newest) = keys.into_iter().next_back() {
-                return Ok(newest.value);
-            }
-            match self.add_account_key(account, 1).await {
-                Ok(()) | Err(ChangeError::Stale) => {}
-                Err(ChangeError::Identity(error)) => return Err(error),
-                Err(ChangeError::NotYet) => break,
-            }
-        }
-        Err(IdentityError::Unavailable {
-            reason: "the account has no key to seal messages with yet",
+            let mut keys = self.list::<KeyRecord>(&all, None, VERSIONS_MAX)?;
+            Ok(match keys.pop() {
+                Some(newest) => (Change::default(), newest.value),
+                None => self.new_account_key(account, 1),
+            })
+        });
+        newest.await.map_err(|error| match error {
+            ChangeError::Store(error) => error,
+            ChangeError::Conflict | ChangeError::NotYet => RecordError::Unavailable {
+                reason: "the account has no key to seal messages with yet",
+            },
         })
     }
 
-    async fn add_account_key(&self, account: &AccountId, number: u32) -> Result<(), ChangeError> {
+    fn new_account_key(&self, account: &AccountId, number: u32) -> (Change, KeyRecord) {
         let mut key = [0; 32];
         self.entropy.fill(&mut key);
         let record = Record::new(KeyRecord {
@@ -201,7 +192,7 @@ impl<S: Store> Gateway<S> {
             created_at_ms: self.meta.wall().0,
         });
         let key = RecordKey::account_key(account, number);
-        self.change(Change::default().put(&key, &record)).await
+        (Change::default().put(&key, &record), record.value)
     }
 
     /// Has messages sealed by a new key from now on. Answers its name.
@@ -215,16 +206,16 @@ impl<S: Store> Gateway<S> {
         let newest = self.newest_account_key(account).await?;
         let number = newest.number + 1;
         if number as usize > VERSIONS_MAX {
-            return Err(ChangeError::from(IdentityError::Unavailable {
+            return Err(ChangeError::from(RecordError::Unavailable {
                 reason: "the account has had too many keys",
             }));
         }
-        self.add_account_key(account, number).await?;
+        self.commit(self.new_account_key(account, number).0).await?;
         Ok(format!("{account}/{number}"))
     }
 
     /// How many records with secrets each master key has sealed.
-    pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, IdentityError> {
+    pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, RecordError> {
         let mut counts = BTreeMap::<String, usize>::new();
         for kind in RecordKind::SECRET {
             let all = RecordKey::all_of(kind);
@@ -256,7 +247,7 @@ impl<S: Store> Gateway<S> {
         self.account_opening_key(name).map_err(key_failed)
     }
 
-    fn account_opening_key(&self, name: &str) -> Result<Option<Arc<AccountKey>>, IdentityError> {
+    fn account_opening_key(&self, name: &str) -> Result<Option<Arc<AccountKey>>, RecordError> {
         if let Some(known) = self.sealer.known.lock().opening.get(name) {
             return Ok(Some(Arc::clone(known)));
         }
@@ -285,15 +276,15 @@ fn record_of(name: &str) -> Option<RecordKey> {
     Some(RecordKey::account_key(&account, number.parse().ok()?))
 }
 
-fn key_failed(error: IdentityError) -> ServiceError {
+fn key_failed(error: RecordError) -> ServiceError {
     match error {
-        IdentityError::Unavailable { reason } => ServiceError::KeyUnavailable { reason },
+        RecordError::Unavailable { reason } => ServiceError::KeyUnavailable { reason },
         error => service_error(error),
     }
 }
 
-fn key_of(record: &KeyRecord) -> Result<Key, IdentityError> {
-    Key::from_slice(&record.key).ok_or_else(|| IdentityError::Internal {
+fn key_of(record: &KeyRecord) -> Result<Key, RecordError> {
+    Key::from_slice(&record.key).ok_or_else(|| RecordError::Internal {
         reason: "the key of an account has not 32 bytes".to_owned(),
     })
 }

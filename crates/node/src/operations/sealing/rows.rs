@@ -2,7 +2,7 @@
 //! come the length and the name of the master key, and what it has sealed. Persisted: never change.
 
 use bytes::Bytes;
-use squorum_identities::{IdentityError, RecordKind};
+use squorum_records::{RecordError, RecordKind};
 use squorum_sealing::MasterKeys;
 use squorum_types::Entropy;
 
@@ -38,7 +38,7 @@ pub(crate) fn seal_row(
     entropy: &dyn Entropy,
     key: &[u8],
     value: &[u8],
-) -> Result<Bytes, IdentityError> {
+) -> Result<Bytes, RecordError> {
     let mut nonce = [0; 12];
     entropy.fill(&mut nonce);
     let sealed = keys.seal(master_key, nonce, key, value).ok_or(LACKS_KEY)?;
@@ -56,25 +56,25 @@ impl Sealer {
         entropy: &dyn Entropy,
         key: &[u8],
         value: &[u8],
-    ) -> Result<Bytes, IdentityError> {
+    ) -> Result<Bytes, RecordError> {
         let keys = self.master_keys().ok_or(LACKS_KEY)?;
         seal_row(&keys, master_key, entropy, key, value)
     }
 
     /// A record's value, readable.
-    pub(crate) fn open_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, IdentityError> {
+    pub(crate) fn open_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, RecordError> {
         let Some((name, sealed)) = parts(&value) else {
             return Ok(value);
         };
         let keys = self.master_keys().ok_or(LACKS_KEY)?;
         let opened = keys.open(name, key, sealed).ok_or(LACKS_KEY)?;
-        let opened = opened.map_err(|error| IdentityError::Internal {
+        let opened = opened.map_err(|error| RecordError::Internal {
             reason: format!("a record does not open: {error}"),
         })?;
         Ok(opened.into())
     }
 }
 
-const LACKS_KEY: IdentityError = IdentityError::Unavailable {
+const LACKS_KEY: RecordError = RecordError::Unavailable {
     reason: "this node lacks the master key that is in use",
 };

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use squorum_identities::{Identities, RecordKey};
 use squorum_proto::cluster::EncryptionReport;
 use squorum_proto::identity::Sealing;
+use squorum_records::{RecordKey, Records};
 use squorum_store::Store;
 
 use crate::operations::Gateway;

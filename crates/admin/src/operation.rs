@@ -1,0 +1,245 @@
+//! An admin route as an operation of the pipeline.
+
+use axum::body::Body;
+use axum::extract::Query;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use http::header::AUTHORIZATION;
+use http::request::Parts;
+use http::{HeaderMap, Method, StatusCode};
+use serde_json::Value;
+use squorum_iam::Authorized;
+use squorum_identities::{AccessState, Identities};
+use squorum_node::Gateway;
+use squorum_pipeline::{
+    AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Resource, Served,
+};
+use squorum_store::Store;
+use squorum_topics::Topics;
+use squorum_types::service::ServiceError;
+use squorum_types::{AccountId, QueueArn, QueueName, Region};
+
+use crate::SERVICE;
+use crate::reply::Reply;
+use crate::router::Matched;
+use crate::routes::{Rule, Target};
+use crate::state::AdminState;
+
+/// One request of the admin port.
+pub(crate) struct RouteCall<'a, S> {
+    pub(crate) state: &'a AdminState<S>,
+    pub(crate) matched: Matched<'a, S>,
+    pub(crate) head: &'a Parts,
+    pub(crate) body: &'a Bytes,
+    /// True if the request came over plain HTTP to a node that requires TLS.
+    pub(crate) lacks_tls: bool,
+    /// The method and path, which the audit log uses as the event name.
+    pub(crate) name: String,
+}
+
+pub(crate) enum RouteError {
+    Access(AccessError),
+    Service(ServiceError),
+}
+
+impl From<AccessError> for RouteError {
+    fn from(error: AccessError) -> RouteError {
+        RouteError::Access(error)
+    }
+}
+
+/// The target, with the account and region on which it is authorized.
+pub(crate) struct Loaded {
+    target: Target,
+    account: AccountId,
+    region: Region,
+}
+
+impl<S: Store> RouteCall<'_, S> {
+    /// Responds while the node is starting, when there is no pipeline and no key can be verified.
+    pub(crate) async fn respond_early(&self) -> Reply {
+        match self.matched.route.rule {
+            Rule::Public => self.handle(Authorized::new(Target::default())).await,
+            _ if self.lacks_tls => Reply::rejection(AccessError::PlainHttp),
+            Rule::Status(_) | Rule::Metrics(_) => {
+                self.handle(Authorized::new(Target::default())).await
+            }
+            Rule::Owner if !self.state.owner.is_in(&self.head.headers) => {
+                Reply::rejection(AccessError::NotTheOwner)
+            }
+            _ => Reply::text(StatusCode::SERVICE_UNAVAILABLE, &self.state.waits_for()),
+        }
+    }
+
+    async fn handle(&self, target: Authorized<Target>) -> Reply {
+        let mut request =
+            http::Request::from_parts(self.head.clone(), Body::from(self.body.clone()));
+        request.extensions_mut().insert(target);
+        request
+            .extensions_mut()
+            .insert(self.matched.allowed.clone());
+        Reply::collect((self.matched.route.handler)(request, self.state.clone()).await).await
+    }
+
+    /// Returns the `region` parameter, or `None` if it is invalid.
+    fn region(&self) -> Option<Region> {
+        let Query(parameters) =
+            Query::<Vec<(String, String)>>::try_from_uri(&self.head.uri).ok()?;
+        let region = parameters.iter().rfind(|(name, _)| name == "region");
+        Region::parse(region.map_or(Region::DEFAULT, |(_, region)| region))
+    }
+}
+
+impl<S: Store> Port for RouteCall<'_, S> {
+    type Backend = Gateway<S>;
+    type Response = Reply;
+
+    fn action(&self) -> Action<'_> {
+        self.matched.route.action(&self.name)
+    }
+
+    async fn authentication(&self, gateway: &Gateway<S>) -> Result<Authentication, AccessError> {
+        let route = self.matched.route;
+        let is_closed = |access: squorum_identities::Access| access.state == AccessState::Closed;
+        let is_checked = match route.rule {
+            Rule::Public => false,
+            _ if self.lacks_tls => return Err(AccessError::PlainHttp),
+            _ if self.state.owner.is_in(&self.head.headers) => return Ok(Authentication::Owner),
+            Rule::Owner => false,
+            // This does not wait for a quorum, so that monitoring continues without one.
+            Rule::Status(_) | Rule::Metrics(_)
+                if gateway.access_now().is_ok_and(|it| !is_closed(it)) =>
+            {
+                false
+            }
+            _ => route.method != Method::GET || is_closed(gateway.access().await?),
+        };
+        Ok(match (route.rule, basic_credentials(&self.head.headers)) {
+            _ if !is_checked => Authentication::None,
+            (Rule::Metrics(_), Some(pair)) => Authentication::Secret(Box::new(pair)),
+            _ => Authentication::Signature(&[SERVICE]),
+        })
+    }
+
+    async fn route(self, call: Call<'_, Gateway<S>>) -> Served<Reply> {
+        call.run(self).await
+    }
+
+    fn reject(&self, error: AccessError) -> Reply {
+        Reply::rejection(error)
+    }
+}
+
+impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
+    /// Handlers decode their own parameters.
+    type Input = ();
+    type Target = Loaded;
+    type Output = Reply;
+    type Error = RouteError;
+    type Response = Reply;
+
+    fn action(&self) -> Action<'_> {
+        Port::action(self)
+    }
+
+    fn decode(&mut self) -> Result<(), RouteError> {
+        Ok(())
+    }
+
+    fn parameters(&self, (): &()) -> Option<Value> {
+        (self.matched.route.parameters)(self.body)
+    }
+
+    async fn load(&self, call: &Call<'_, Gateway<S>>, (): &()) -> Result<Loaded, RouteError> {
+        let mut loaded = Loaded {
+            target: self.matched.target.clone(),
+            account: AccountId::default(),
+            region: call.caller.region.clone(),
+        };
+        let rule @ (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
+            return Ok(loaded);
+        };
+        let account = AccountId::parse(&loaded.target.account);
+        loaded.account = account.clone().unwrap_or_default();
+        loaded.region = self.region().unwrap_or_default();
+        let name = QueueName::parse(&loaded.target.name).ok();
+        // The handler reports an invalid name once the caller is authorized.
+        let (Some(account), Some(region), Some(name)) = (account, self.region(), name) else {
+            return Ok(loaded);
+        };
+        let found = match rule {
+            Rule::Messages(_) => call.backend.confirmed_queue(account, region, name).await,
+            // This reads the local replica, so it works without a quorum.
+            _ => {
+                call.backend
+                    .recipient(&QueueArn {
+                        region,
+                        account,
+                        name,
+                    })
+                    .await
+            }
+        };
+        loaded.target.queue = match found {
+            Err(ServiceError::QueueDoesNotExist) => None,
+            found => Some(found.map_err(RouteError::Service)?),
+        };
+        Ok(loaded)
+    }
+
+    fn describe<'a>(
+        &'a self,
+        _: &'a Call<'_, Gateway<S>>,
+        (): &'a (),
+        loaded: &'a Loaded,
+    ) -> Result<AccessRequest<'a>, RouteError> {
+        let Loaded {
+            target,
+            account,
+            region,
+        } = loaded;
+        let (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
+            let arn = format!("arn:aws:squorum:{}:{account}:cluster", Region::DEFAULT);
+            return Ok(Resource::new("Squorum::Cluster", arn, account.as_str(), region).into());
+        };
+        Ok(Resource::queue_name(account, region, &target.name).into())
+    }
+
+    async fn execute(
+        &self,
+        _: &Call<'_, Gateway<S>>,
+        (): (),
+        loaded: Authorized<Loaded>,
+    ) -> Result<Reply, RouteError> {
+        Ok(self.handle(loaded.map(|loaded| loaded.target)).await)
+    }
+
+    fn response_elements(&self, reply: &Reply) -> Option<Value> {
+        serde_json::from_slice(reply.response.body()).ok()
+    }
+
+    fn encode(&self, _: &str, result: Result<Reply, RouteError>) -> Reply {
+        result.unwrap_or_else(|error| match error {
+            RouteError::Access(error) => Reply::rejection(error),
+            RouteError::Service(error @ ServiceError::Internal { .. }) => {
+                tracing::error!(%error, "cannot look up a queue");
+                Reply::text(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
+            }
+            RouteError::Service(error) => {
+                Reply::text(StatusCode::SERVICE_UNAVAILABLE, &error.to_string())
+            }
+        })
+    }
+}
+
+fn basic_credentials(headers: &HeaderMap) -> Option<(String, String)> {
+    let value = headers.get(AUTHORIZATION)?.to_str().ok()?;
+    let (scheme, encoded) = value.split_once(' ')?;
+    if !scheme.eq_ignore_ascii_case("basic") {
+        return None;
+    }
+    let text = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
+    let (id, secret) = text.split_once(':')?;
+    Some((id.to_owned(), secret.to_owned()))
+}

@@ -1,0 +1,69 @@
+//! A complete response of the admin port.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
+use http::{HeaderValue, Response, StatusCode};
+use http_body_util::BodyExt;
+use squorum_pipeline::{AccessError, Outcome};
+
+pub(crate) struct Reply {
+    pub(crate) response: Response<Bytes>,
+    rejection: Option<AccessError>,
+}
+
+impl Reply {
+    /// Every handler builds its whole response in memory, so this does not wait.
+    pub(crate) async fn collect(response: axum::response::Response) -> Reply {
+        let (head, body) = response.into_parts();
+        let body = body.collect().await.unwrap_or_default().to_bytes();
+        Reply {
+            response: Response::from_parts(head, body),
+            rejection: None,
+        }
+    }
+
+    /// Returns a response with one line of text.
+    pub(crate) fn text(status: StatusCode, line: &str) -> Reply {
+        let mut response = Response::new(format!("{line}\n").into());
+        *response.status_mut() = status;
+        let text = HeaderValue::from_static("text/plain; charset=utf-8");
+        response.headers_mut().insert(CONTENT_TYPE, text);
+        let rejection = None;
+        Reply {
+            response,
+            rejection,
+        }
+    }
+
+    /// A browser or a scraper that sent no credentials is asked for a name and a password.
+    pub(crate) fn rejection(error: AccessError) -> Reply {
+        let status = StatusCode::from_u16(error.status()).unwrap_or(StatusCode::FORBIDDEN);
+        let mut response = Reply::text(status, &error.client_message()).response;
+        if error == AccessError::MissingToken {
+            *response.status_mut() = StatusCode::UNAUTHORIZED;
+            let challenge = HeaderValue::from_static("Basic realm=\"squorum\"");
+            response.headers_mut().insert(WWW_AUTHENTICATE, challenge);
+        }
+        let rejection = Some(error);
+        Reply {
+            response,
+            rejection,
+        }
+    }
+}
+
+impl Outcome for Reply {
+    fn status(&self) -> u16 {
+        self.response.status().as_u16()
+    }
+
+    fn error(&self) -> Option<(&'static str, Cow<'_, str>)> {
+        match (&self.rejection, self.response.status()) {
+            (Some(error), _) => Some((error.code(), error.to_string().into())),
+            (None, status) if status.is_success() => None,
+            (None, status) => Some(("RequestFailed", status.to_string().into())),
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! Finds the route of a request.
+
+use std::collections::BTreeMap;
+
+use axum::Extension;
+use axum::response::{IntoResponse, Response};
+use http::header::ALLOW;
+use http::{Method, StatusCode};
+use percent_encoding::percent_decode_str;
+use squorum_store::Store;
+
+use crate::routes::{self, CHANGE_MEMBERS, GET_STATUS, Route, Rule, Target};
+
+pub(crate) struct Router<S> {
+    paths: matchit::Router<Vec<Route<S>>>,
+    /// Only a caller that is authorized for some reads or some writes learns which routes exist.
+    unknown_read: Route<S>,
+    unknown_write: Route<S>,
+}
+
+/// The methods that a path supports, when a request uses another one.
+#[derive(Clone, Debug)]
+pub(crate) struct Allowed(String);
+
+pub(crate) struct Matched<'a, S> {
+    pub(crate) route: &'a Route<S>,
+    pub(crate) target: Target,
+    pub(crate) allowed: Option<Allowed>,
+}
+
+impl<S: Store> Router<S> {
+    pub(crate) fn new() -> Router<S> {
+        let mut by_path = BTreeMap::<_, Vec<_>>::new();
+        for route in routes::all() {
+            by_path.entry(route.path).or_default().push(route);
+        }
+        let mut paths = matchit::Router::new();
+        for (path, routes) in by_path {
+            paths
+                .insert(path, routes)
+                .expect("the paths of the routes do not conflict");
+        }
+        Router {
+            paths,
+            unknown_read: Route::get("", Rule::Cluster(GET_STATUS), unknown),
+            unknown_write: Route::post::<(), _>("", Rule::Cluster(CHANGE_MEMBERS), unknown),
+        }
+    }
+
+    pub(crate) fn find(&self, method: &Method, path: &str) -> Matched<'_, S> {
+        let method = if method == Method::HEAD {
+            &Method::GET
+        } else {
+            method
+        };
+        let mut matched = Matched {
+            route: if method == Method::GET {
+                &self.unknown_read
+            } else {
+                &self.unknown_write
+            },
+            target: Target::default(),
+            allowed: None,
+        };
+        let Ok(found) = self.paths.at(path) else {
+            return matched;
+        };
+        let Some(route) = found.value.iter().find(|route| route.method == method) else {
+            let names = found.value.iter().map(|route| match route.method {
+                Method::GET => "GET,HEAD",
+                ref other => other.as_str(),
+            });
+            matched.allowed = Some(Allowed(names.collect::<Vec<_>>().join(",")));
+            return matched;
+        };
+        let segment = |name| {
+            let encoded = found.params.get(name).unwrap_or_default();
+            percent_decode_str(encoded).decode_utf8_lossy().into_owned()
+        };
+        (matched.target.account, matched.target.name) = (segment("account"), segment("name"));
+        matched.route = route;
+        matched
+    }
+}
+
+async fn unknown(Extension(allowed): Extension<Option<Allowed>>) -> Response {
+    match allowed {
+        Some(Allowed(methods)) => {
+            (StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, methods)]).into_response()
+        }
+        None => StatusCode::NOT_FOUND.into_response(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_store::memory::MemoryStore;
+
+    use super::*;
+
+    #[test]
+    fn only_the_health_routes_are_public() {
+        let router = Router::<MemoryStore>::new();
+        for (method, path, rule) in [
+            (Method::GET, "/health/live", Rule::Public),
+            (Method::HEAD, "/health/ready", Rule::Public),
+            (Method::GET, "/healthy", Rule::Cluster(GET_STATUS)),
+            (Method::GET, "/health/../status", Rule::Cluster(GET_STATUS)),
+            (Method::HEAD, "/status", Rule::Status(GET_STATUS)),
+            (Method::POST, "/access", Rule::Owner),
+            (Method::POST, "/anything", Rule::Cluster(CHANGE_MEMBERS)),
+            (Method::DELETE, "/status", Rule::Cluster(CHANGE_MEMBERS)),
+        ] {
+            assert_eq!(
+                router.find(&method, path).route.rule,
+                rule,
+                "{method} {path}"
+            );
+        }
+    }
+
+    #[test]
+    fn path_segments_are_decoded() {
+        let router = Router::<MemoryStore>::new();
+        let matched = router.find(&Method::GET, "/queues/%3111122223333/ord%65rs/messages");
+        assert_eq!(matched.route.rule, Rule::Messages("squorum:PeekMessages"));
+        let Target { account, name, .. } = matched.target;
+        assert_eq!((&*account, &*name), ("111122223333", "orders"));
+    }
+}

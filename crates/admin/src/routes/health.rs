@@ -1,0 +1,23 @@
+//! `GET /health/live` and `GET /health/ready`, for load balancers and orchestrators.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use squorum_store::Store;
+
+use crate::state::AdminState;
+
+pub(super) async fn live() -> &'static str {
+    "live\n"
+}
+
+pub(super) async fn ready<S: Store>(State(state): State<AdminState<S>>) -> (StatusCode, String) {
+    let health = state.health();
+    if health.ready {
+        return (StatusCode::OK, "ready\n".to_owned());
+    }
+    let reason = health.reason.unwrap_or_default();
+    (
+        StatusCode::SERVICE_UNAVAILABLE,
+        format!("not ready: {reason}\n"),
+    )
+}

@@ -1,0 +1,114 @@
+//! Builds the operation that `squorum policy explain` asks about, and runs it up to its authorization.
+
+use serde_json::json;
+use squorum_pipeline::{Explanation, Pipeline, Simulation};
+use squorum_topics::{TopicArn, records};
+use squorum_types::MessageId;
+use thiserror::Error;
+
+use crate::backend::Backend;
+use crate::protocol::{Fault, Protocol};
+use crate::sqs::ApiError;
+use crate::{sns, sqs};
+
+/// An action of SQS or SNS.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ExplainedAction(Service);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Service {
+    Sqs(sqs::Action),
+    Sns(sns::Action),
+}
+
+/// The error that the real request would get before it is authorized.
+#[derive(Debug, Error)]
+#[error("{message}")]
+pub struct ExplainError {
+    pub status: u16,
+    pub message: String,
+}
+
+impl ExplainedAction {
+    /// Parses an action on queues in any case, with or without `sqs:`.
+    pub fn of_queues(name: &str) -> Option<ExplainedAction> {
+        sqs::Action::named(name).map(|action| ExplainedAction(Service::Sqs(action)))
+    }
+
+    /// Parses an action on topics in any case, with or without `sns:`.
+    pub fn of_topics(name: &str) -> Option<ExplainedAction> {
+        sns::Action::named(name).map(|action| ExplainedAction(Service::Sns(action)))
+    }
+
+    /// Returns false if the action applies to a whole account.
+    pub fn needs_name(self) -> bool {
+        match self.0 {
+            Service::Sqs(action) => action != sqs::Action::ListQueues,
+            Service::Sns(action) => action.needs_topic(),
+        }
+    }
+
+    /// Explains the action on the queue or topic called `name`.
+    pub async fn explain(
+        self,
+        pipeline: &Pipeline,
+        backend: &impl Backend,
+        name: &str,
+        simulation: Simulation,
+    ) -> Result<Explanation, ExplainError> {
+        let (account, region) = (&simulation.account, &simulation.region);
+        match self.0 {
+            Service::Sqs(action) => {
+                let arn = format!("arn:{}:sqs:{region}:{account}:{name}", region.partition());
+                let body = json!({
+                    "QueueUrl": name,
+                    "QueueName": name,
+                    "SourceArn": arn,
+                    "TaskHandle": sqs::task_handle_of(&arn),
+                });
+                let body = body.to_string().into();
+                let operation = sqs::Operation::new(action, Protocol::Json, &body, "");
+                let explained = pipeline.explain(backend, operation, simulation).await;
+                explained.map_err(|error| match error {
+                    ApiError::QueueDoesNotExist | ApiError::ResourceDoesNotExist { .. } => {
+                        ExplainError::missing("queue", &arn)
+                    }
+                    error => ExplainError::new(error.fault()),
+                })
+            }
+            Service::Sns(action) => {
+                let arn = TopicArn::prefix(region, account) + name;
+                let parameters = json!({
+                    "Name": name,
+                    "TopicArn": arn,
+                    "ResourceArn": arn,
+                    "SubscriptionArn": format!("{arn}:{}", MessageId([0; 16])),
+                    "Attributes": {"FifoTopic": name.ends_with(".fifo").to_string()},
+                });
+                let is_missing = |record: Option<_>| record.is_none() && action.needs_topic();
+                if action != sns::Action::CreateTopic
+                    && backend.catch_up().await.is_ok()
+                    && backend.read(&records::topic(&arn)).is_ok_and(is_missing)
+                {
+                    return Err(ExplainError::missing("topic", &arn));
+                }
+                let sns = sns::Sns::default();
+                let operation = sns::Operation::decoded(action, parameters, &sns);
+                let explained = pipeline.explain(backend, operation, simulation).await;
+                explained.map_err(|error| ExplainError::new(error.fault()))
+            }
+        }
+    }
+}
+
+impl ExplainError {
+    fn missing(kind: &str, arn: &str) -> ExplainError {
+        let (status, message) = (404, format!("there is no {kind} {arn}"));
+        ExplainError { status, message }
+    }
+
+    fn new(fault: Fault) -> ExplainError {
+        let (status, message) = (fault.status, fault.message);
+        ExplainError { status, message }
+    }
+}

@@ -1,0 +1,158 @@
+//! IAM as an operation of the pipeline.
+
+use std::sync::LazyLock;
+
+use serde_json::Value;
+use squorum_iam::Authorized;
+use squorum_identities::Identities;
+use squorum_pipeline::{AccessRequest, Call, Category, Permission, Requirement, Signature};
+
+use super::{Action, Context, IamError, NAMESPACE, SERVICE, Subject, run};
+use crate::protocol::Response;
+use crate::protocol::query::{Layout, Namespace, Notation, Parameter, model};
+
+impl Action {
+    /// Every action of IAM needs the permission of its own name.
+    pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
+        let name = self.as_str();
+        let is_read = ["Get", "List", "Simulate"]
+            .iter()
+            .any(|it| name.starts_with(it));
+        squorum_pipeline::Action {
+            service: SERVICE,
+            name,
+            permission: Permission::Policy(self.permission()),
+            signature: Signature::AlwaysRequired,
+            category: if is_read {
+                Category::Read
+            } else {
+                Category::Write
+            },
+        }
+    }
+
+    fn permission(self) -> &'static str {
+        static NAMES: LazyLock<[String; Action::ALL.len()]> =
+            LazyLock::new(|| Action::ALL.map(|action| format!("{SERVICE}:{}", action.as_str())));
+        &NAMES[self as usize]
+    }
+
+    /// Returns the action that must also be allowed if a request to create something has tags.
+    fn tagging(self) -> Option<Action> {
+        match self {
+            Action::CreateUser => Some(Action::TagUser),
+            Action::CreateRole => Some(Action::TagRole),
+            Action::CreatePolicy => Some(Action::TagPolicy),
+            _ => None,
+        }
+    }
+}
+
+pub(crate) struct Operation {
+    action: Action,
+    notation: Notation,
+    parameters: Parameter,
+}
+
+impl Operation {
+    pub(crate) fn new(action: Action, notation: Notation, parameters: Parameter) -> Operation {
+        Operation {
+            action,
+            notation,
+            parameters,
+        }
+    }
+}
+
+impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
+    type Input = Value;
+    type Target = Subject;
+    /// Null if the action never has a result.
+    type Output = Value;
+    type Error = IamError;
+    type Response = Response;
+
+    fn action(&self) -> squorum_pipeline::Action<'_> {
+        self.action.declaration()
+    }
+
+    fn decode(&mut self) -> Result<Value, IamError> {
+        let parameters = std::mem::take(&mut self.parameters);
+        model::read_without_quoting(self.action.members(), &parameters)
+            .map_err(IamError::Validation)
+    }
+
+    fn parameters(&self, request: &Value) -> Option<Value> {
+        Some(request.clone())
+    }
+
+    async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Subject, IamError> {
+        let context = Context::of(call)?;
+        context.refuse_plain_session()?;
+        Subject::load(&context, self.action, request)
+    }
+
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, I>,
+        request: &'a Value,
+        subject: &'a Subject,
+    ) -> Result<AccessRequest<'a>, IamError> {
+        let mut access = subject.describe(&call.caller, request);
+        if let (Some(tagging), Some(_)) = (self.action.tagging(), request.get("Tags")) {
+            access
+                .further
+                .push((tagging.permission(), Requirement::Allowed));
+        }
+        Ok(access)
+    }
+
+    async fn execute(
+        &self,
+        call: &Call<'_, I>,
+        request: Value,
+        subject: Authorized<Subject>,
+    ) -> Result<Value, IamError> {
+        // Renaming a user needs the permission on both names.
+        if self.action == Action::UpdateUser {
+            let mut renamed = subject.describe(&call.caller, &request);
+            renamed.resource.arn = subject.renamed(&request);
+            call.authorize(self.action.permission(), &renamed)?;
+        }
+        run::run(&Context::of(call)?, self.action, request).await
+    }
+
+    fn response_elements(&self, result: &Value) -> Option<Value> {
+        Some(result.clone())
+    }
+
+    fn encode(&self, request_id: &str, result: Result<Value, IamError>) -> Response {
+        encode(
+            self.notation,
+            NAMESPACE,
+            self.action.as_str(),
+            request_id,
+            result,
+        )
+    }
+}
+
+/// Encodes a result of IAM or STS.
+pub(crate) fn encode(
+    notation: Notation,
+    namespace: Namespace,
+    action: &str,
+    request_id: &str,
+    result: Result<Value, IamError>,
+) -> Response {
+    match result {
+        Ok(Value::Null) => notation.respond(namespace, action, None, request_id),
+        Ok(result) => notation.respond(
+            namespace,
+            action,
+            Some((&Layout::Plain, &result)),
+            request_id,
+        ),
+        Err(error) => notation.refuse(namespace, &error.fault(), request_id),
+    }
+}

@@ -1,0 +1,164 @@
+//! Finds the user, role or policy that a request names, and describes the access to it.
+
+use serde_json::Value;
+use squorum_identities::policy_arn;
+use squorum_pipeline::{AccessRequest, Resource};
+use squorum_proto::identity::{Entity, KeyHolder, Role, Tag, User};
+use squorum_records::{RecordKey, Records};
+use squorum_types::Caller;
+
+use super::context::Context;
+use super::error::IamError;
+use super::generated::Action;
+use super::holder::Holder;
+use crate::protocol::query::model;
+
+/// A user, role or policy, which does not have to exist.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Subject {
+    pub(crate) arn: String,
+    pub(crate) tags: Vec<Tag>,
+    pub(crate) permissions_boundary: String,
+}
+
+impl Subject {
+    pub(super) fn load(
+        context: &Context<'_, impl Records>,
+        action: Action,
+        request: &Value,
+    ) -> Result<Subject, IamError> {
+        subject(context, action, request)
+    }
+
+    pub(crate) fn of_arn(arn: String) -> Subject {
+        Subject {
+            arn,
+            ..Subject::default()
+        }
+    }
+
+    pub(crate) fn describe<'a>(&'a self, caller: &'a Caller, request: &Value) -> AccessRequest<'a> {
+        let kind = match self.arn.split([':', '/']).nth(5) {
+            Some("role") => "AWS::IAM::Role",
+            Some("policy") => "AWS::IAM::ManagedPolicy",
+            _ => "AWS::IAM::User",
+        };
+        let account = caller.account.as_str();
+        let mut resource = Resource::new(kind, self.arn.clone(), account, &caller.region);
+        let pair = |tag: &Tag| (tag.key.clone(), tag.value.clone());
+        resource.tags = Some(Box::new(move || Ok(self.tags.iter().map(pair).collect())));
+        let mut access = AccessRequest::from(resource);
+        access.keys = model::tag_condition_keys(request);
+        // This is the boundary that the request sets, or else the current one.
+        let boundary = text(request, "PermissionsBoundary").unwrap_or(&self.permissions_boundary);
+        if !boundary.is_empty() {
+            access.keys.add("iam:permissionsboundary", boundary);
+        }
+        if let Some(arn) = text(request, "PolicyArn") {
+            access.keys.add("iam:policyarn", arn);
+        }
+        access
+    }
+
+    /// Returns the ARN that a user has after `UpdateUser`.
+    pub(super) fn renamed(&self, request: &Value) -> String {
+        let arn = &self.arn;
+        let name = arn.rfind('/').map_or(arn.len(), |slash| slash + 1);
+        let path = arn.find('/').unwrap_or(name);
+        let new_path = text(request, "NewPath").unwrap_or(&arn[path..name]);
+        let new_name = text(request, "NewUserName").unwrap_or(&arn[name..]);
+        [&arn[..path], new_path, new_name].concat()
+    }
+}
+
+fn subject(
+    context: &Context<'_, impl Records>,
+    action: Action,
+    request: &Value,
+) -> Result<Subject, IamError> {
+    let text = |name| text(request, name);
+    let has = |name: &str| action.members().iter().any(|member| member.name == name);
+    let account = context.account().as_str();
+    let below = |kind: &str| {
+        let path = text("PathPrefix").unwrap_or("/");
+        Subject::of_arn(format!("arn:aws:iam::{account}:{kind}{path}"))
+    };
+    Ok(match action {
+        Action::CreateUser => created::<User>(account, text("Path"), text("UserName")),
+        Action::CreateRole => created::<Role>(account, text("Path"), text("RoleName")),
+        Action::CreatePolicy => {
+            let path = text("Path").unwrap_or("/");
+            let name = text("PolicyName").unwrap_or_default();
+            Subject::of_arn(policy_arn(account, path, name))
+        }
+        Action::ListUsers => below("user"),
+        Action::ListRoles => below("role"),
+        Action::ListPolicies => below("policy"),
+        Action::GetAccessKeyLastUsed => {
+            let key = RecordKey::key_holder(text("AccessKeyId").unwrap_or_default());
+            match context
+                .get::<KeyHolder>(&key)?
+                .filter(|holder| holder.account == account)
+            {
+                Some(holder) if holder.user.is_empty() => {
+                    Subject::of_arn(format!("arn:aws:iam::{account}:root"))
+                }
+                Some(holder) => existing::<User>(context, &holder.user)?,
+                None => Subject::of_arn("*".to_owned()),
+            }
+        }
+        _ if has("RoleName") => existing::<Role>(context, text("RoleName").unwrap_or_default())?,
+        _ if has("UserName") => match context.user_name(text("UserName"))? {
+            Some(name) => existing::<User>(context, name)?,
+            None => Subject::of_arn(context.credential.principal.arn()),
+        },
+        _ if has("PolicyArn") => existing_policy(context, text("PolicyArn").unwrap_or_default())?,
+        _ => Subject::of_arn(text("PolicySourceArn").unwrap_or("*").to_owned()),
+    })
+}
+
+/// Describes a user or role that does not exist yet.
+fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> Subject {
+    Subject::of_arn(H::arn(&Entity {
+        account: account.to_owned(),
+        name: name.unwrap_or_default().to_owned(),
+        path: path.unwrap_or("/").to_owned(),
+        ..Entity::default()
+    }))
+}
+
+/// Describes a user or role. Only an authorized caller learns whether it exists.
+fn existing<H: Holder>(
+    context: &Context<'_, impl Records>,
+    name: &str,
+) -> Result<Subject, IamError> {
+    let mut found = match context.find::<H>(name) {
+        Ok((_, found)) => found.value,
+        Err(IamError::NoSuchEntity { .. }) => {
+            return Ok(created::<H>(context.account().as_str(), None, Some(name)));
+        }
+        Err(error) => return Err(error),
+    };
+    let entity = std::mem::take(found.entity());
+    Ok(Subject {
+        arn: H::arn(&entity),
+        tags: entity.tags,
+        permissions_boundary: entity.permissions_boundary,
+    })
+}
+
+fn existing_policy(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
+    let tags = match context.policy(arn) {
+        Ok(policy) => policy.tags,
+        Err(IamError::NoSuchPolicy { .. } | IamError::UnsupportedPolicy { .. }) => Vec::new(),
+        Err(error) => return Err(error),
+    };
+    Ok(Subject {
+        tags,
+        ..Subject::of_arn(arn.to_owned())
+    })
+}
+
+fn text<'a>(request: &'a Value, name: &str) -> Option<&'a str> {
+    request.get(name)?.as_str()
+}

@@ -1,0 +1,203 @@
+//! Passes the requests of the SQS port to the pipeline.
+
+use std::fmt;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use http::HeaderValue;
+use squorum_pipeline::{
+    AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
+    Served, Signature,
+};
+use squorum_types::{Entropy, MessageId, Timestamp};
+
+use super::metrics::OpenRequest;
+use super::route::Route;
+use crate::backend::Backend;
+use crate::hex::uuid;
+use crate::protocol::{Protocol, Response, protocol_of};
+use crate::sns::Sns;
+use crate::sqs::ApiError;
+use crate::{iam, sns, sqs, sts};
+
+/// The state of the SQS port that does not depend on a connection.
+pub(crate) struct FrontEnd<S> {
+    service: Arc<S>,
+    entropy: Arc<dyn Entropy>,
+    /// The scheme and host of queue URLs. `None` means the host that each client used.
+    public_url: Option<String>,
+    pipeline: Arc<Pipeline>,
+    pub(super) sns: Arc<Sns>,
+}
+
+/// What the connection knows about a request.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Arrival {
+    pub(super) local: SocketAddr,
+    /// True if the request came over plain HTTP to a node that requires TLS.
+    pub(super) lacks_tls: bool,
+}
+
+impl<S: Backend> FrontEnd<S> {
+    pub(crate) fn new(
+        service: Arc<S>,
+        pipeline: Arc<Pipeline>,
+        entropy: Arc<dyn Entropy>,
+        public_url: Option<String>,
+    ) -> FrontEnd<S> {
+        FrontEnd {
+            service,
+            entropy,
+            public_url: public_url.map(|url| url.trim_end_matches('/').to_owned()),
+            pipeline,
+            sns: Arc::default(),
+        }
+    }
+
+    /// Returns the time according to the clocks of all members.
+    pub(super) fn now(&self) -> Timestamp {
+        self.service.now()
+    }
+
+    pub(super) fn request_id(&self) -> String {
+        let mut random = [0; 16];
+        self.entropy.fill(&mut random);
+        uuid(&MessageId::from_random(random).0)
+    }
+
+    /// Responds to a request, and records its action in `open`.
+    pub(super) async fn respond(
+        &self,
+        request: Request<'_>,
+        arrival: Arrival,
+        open: Option<&mut OpenRequest>,
+    ) -> Served<Response> {
+        let exchange = Exchange {
+            front_end: self,
+            request,
+            protocol: protocol_of(request.head),
+            arrival,
+            open,
+        };
+        self.pipeline.serve(&*self.service, exchange, request).await
+    }
+
+    /// Responds to a request as if it had come from this machine.
+    #[cfg(any(test, fuzzing))]
+    pub(crate) async fn respond_locally(
+        &self,
+        head: &http::request::Parts,
+        body: &bytes::Bytes,
+    ) -> Response {
+        let local = SocketAddr::from(([127, 0, 0, 1], 9324));
+        let request = Request {
+            id: "id",
+            head,
+            body,
+            origin: &squorum_http::Origin::direct(local.ip()),
+        };
+        let lacks_tls = false;
+        let served = self.respond(request, Arrival { local, lacks_tls }, None);
+        served.await.response
+    }
+
+    fn base_url(&self, request: Request<'_>, local: SocketAddr) -> String {
+        let is_secure = request.origin.is_secure;
+        if let Some(url) = &self.public_url {
+            // A client that follows the URL must not leave TLS.
+            return match url.strip_prefix("http://") {
+                Some(host) if is_secure => format!("https://{host}"),
+                _ => url.clone(),
+            };
+        }
+        let scheme = if is_secure { "https://" } else { "http://" };
+        let host = request.head.headers.get(http::header::HOST);
+        match host.map(HeaderValue::to_str) {
+            Some(Ok(host)) if !host.is_empty() => [scheme, host].concat(),
+            _ => format!("{scheme}{local}"),
+        }
+    }
+}
+
+impl<S> fmt::Debug for FrontEnd<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("FrontEnd")
+            .field("public_url", &self.public_url)
+            .finish_non_exhaustive()
+    }
+}
+
+/// One request of the SQS port.
+struct Exchange<'a, S> {
+    front_end: &'a FrontEnd<S>,
+    request: Request<'a>,
+    protocol: Protocol,
+    arrival: Arrival,
+    open: Option<&'a mut OpenRequest>,
+}
+
+impl<S: Backend> Port for Exchange<'_, S> {
+    type Backend = S;
+    type Response = Response;
+
+    fn action(&self) -> Action<'_> {
+        Action {
+            service: sqs::SERVICE,
+            name: "",
+            permission: Permission::None,
+            signature: Signature::Optional,
+            category: Category::Write,
+        }
+    }
+
+    async fn authentication(&self, _: &S) -> Result<Authentication, AccessError> {
+        match self.protocol {
+            _ if self.arrival.lacks_tls => Err(AccessError::PlainHttp),
+            // Only SQS uses AWS JSON.
+            Protocol::Json => Ok(Authentication::Signature(&[sqs::SERVICE])),
+            Protocol::Query(_) | Protocol::None => Ok(Authentication::Signature(&[
+                sqs::SERVICE,
+                sns::SERVICE,
+                sts::SERVICE,
+                iam::SERVICE,
+            ])),
+        }
+    }
+
+    async fn route(self, mut call: Call<'_, S>) -> Served<Response> {
+        let Request { head, body, id, .. } = self.request;
+        let route = match Route::of(self.protocol, head, body, id) {
+            Ok(route) => route,
+            Err(response) => return call.respond(*response),
+        };
+        if let Some(open) = self.open {
+            open.set_route(&route);
+        }
+        let sns = &*self.front_end.sns;
+        let base_url = &self.front_end.base_url(self.request, self.arrival.local);
+        match route {
+            Route::Sqs(action, body) => {
+                call.caller.attempt = sqs::attempt::of_request(action, head, &body, &call.caller);
+                let operation = sqs::Operation::new(action, self.protocol, &body, base_url);
+                call.run(operation).await
+            }
+            Route::Sns(action, parameters) => {
+                let operation = sns::Operation::new(action, parameters, sns, base_url);
+                call.run(operation).await
+            }
+            Route::Iam(action, notation, parameters) => {
+                call.run(iam::Operation::new(action, notation, parameters))
+                    .await
+            }
+            Route::Sts(action, notation, parameters) => {
+                call.run(sts::Operation::new(action, notation, parameters))
+                    .await
+            }
+            Route::SigningCertificate => call.run(sns::GetCertificate(sns)).await,
+        }
+    }
+
+    fn reject(&self, error: AccessError) -> Response {
+        ApiError::from(error).response(self.protocol, self.request.id)
+    }
+}

@@ -1,0 +1,138 @@
+//! Calls and what AWS answers them.
+
+#![allow(clippy::unwrap_used)]
+#![allow(clippy::too_many_lines, reason = "tables of what is answered")]
+
+mod policies;
+mod rights;
+mod roles;
+mod sessions;
+mod users;
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use squorum_audit::AuditLog;
+use squorum_identities::{Identities, close, prepare};
+use squorum_pipeline::Pipeline;
+use squorum_sigv4::{Credentials, sign};
+use squorum_types::AccountId;
+
+use super::FrontEnd;
+use crate::fuzzing::fake::{Counting, Fake};
+use crate::{iam, sts};
+
+const NOW_MS: u64 = 1_767_323_045_000;
+
+/// An account whose root is the caller unless a test says otherwise.
+struct Account {
+    identities: Arc<Fake>,
+    front_end: FrontEnd<Fake>,
+    root: Credentials,
+}
+
+impl Account {
+    async fn new() -> Account {
+        let identities = Arc::new(Fake::default());
+        identities.identities.now.store(NOW_MS, Ordering::Relaxed);
+        let account = AccountId::parse("111122223333").unwrap();
+        let key = prepare(&*identities, [account].into())
+            .await
+            .unwrap()
+            .remove(0);
+        close(&*identities).await.unwrap();
+        let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
+        let entropy = Arc::new(Counting::default());
+        Account {
+            front_end: FrontEnd::new(Arc::clone(&identities), pipeline, entropy, None),
+            identities,
+            root: Credentials {
+                access_key_id: key.access_key_id,
+                secret: key.secret,
+                token: None,
+            },
+        }
+    }
+
+    /// Returns the body of a successful response, or the code and message of an error.
+    async fn call_as(&self, credentials: &Credentials, form: &str) -> String {
+        let response = self.respond(credentials, form).await;
+        match response.error {
+            Some((code, message)) => format!("{code}: {message}"),
+            None => String::from_utf8(response.body.to_vec()).unwrap(),
+        }
+    }
+
+    async fn respond(&self, credentials: &Credentials, form: &str) -> crate::protocol::Response {
+        let (service, body) = match form.contains(sts::VERSION) {
+            true => (sts::SERVICE, form.to_owned()),
+            false => (iam::SERVICE, format!("Version={}&{form}", iam::VERSION)),
+        };
+        let request = http::Request::post("/")
+            .header("Host", "localhost")
+            .header("Content-Type", "application/x-www-form-urlencoded");
+        let (mut head, ()) = request.body(()).unwrap().into_parts();
+        sign(
+            &mut head,
+            body.as_bytes(),
+            credentials,
+            "us-east-1",
+            service,
+            NOW_MS,
+        );
+        self.front_end.respond_locally(&head, &body.into()).await
+    }
+
+    async fn call(&self, form: &str) -> String {
+        self.call_as(&self.root, form).await
+    }
+
+    /// Creates an access key for a user.
+    async fn credential_of(&self, user: &str) -> Credentials {
+        let form = format!("Action=CreateAccessKey&UserName={user}");
+        credentials_in(&self.call(&form).await)
+    }
+
+    async fn allow(&self, subject: &str, action: &str) {
+        let policy =
+            format!(r#"{{"Statement":{{"Effect":"Allow","Action":"{action}","Resource":"*"}}}}"#);
+        let form = format!(
+            "Action={subject}&PolicyName=p&PolicyDocument={}",
+            encoded(&policy)
+        );
+        let put = self.call(&form).await;
+        assert!(put.contains("PolicyResponse"), "{put}");
+    }
+
+    /// Makes calls one after the other. An answer has to contain what stands beside its call.
+    async fn follow(&self, calls: &[(&str, &str)]) {
+        for (form, expected) in calls {
+            let answer = self.call(form).await;
+            assert!(answer.contains(expected), "{form}\n{answer}\n{expected}");
+        }
+    }
+}
+
+/// Returns the credentials in a response.
+fn credentials_in(response: &str) -> Credentials {
+    let element = |name| between(response, name, "<").to_owned();
+    Credentials {
+        access_key_id: element("<AccessKeyId>"),
+        secret: element("<SecretAccessKey>"),
+        token: response
+            .contains("<SessionToken>")
+            .then(|| element("<SessionToken>")),
+    }
+}
+
+fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+    let (_, rest) = text
+        .split_once(start)
+        .unwrap_or_else(|| panic!("no {start} in {text}"));
+    rest.split_once(end).unwrap().0
+}
+
+/// As a form has it.
+fn encoded(text: &str) -> String {
+    percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
+}

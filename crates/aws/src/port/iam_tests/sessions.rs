@@ -1,0 +1,122 @@
+use super::*;
+
+const STS: &str = "Version=2011-06-15&Action=";
+const ROLE: &str = "arn:aws:iam::111122223333:role/reader";
+
+/// With the user ana, and a role that trusts the account.
+async fn secured() -> (Account, Credentials) {
+    let account = Account::new().await;
+    account.call("Action=CreateUser&UserName=ana").await;
+    let trust = r#"{"Statement":{"Effect":"Allow","Principal":{"AWS":"111122223333"},"Action":"sts:AssumeRole"}}"#;
+    let form = "Action=CreateRole&RoleName=reader&AssumeRolePolicyDocument=";
+    account.call(&(form.to_owned() + &encoded(trust))).await;
+    let ana = account.credential_of("ana").await;
+    (account, ana)
+}
+
+impl Account {
+    /// Begins a session by a call.
+    async fn session(&self, credential: &Credentials, form: &str) -> Credentials {
+        let begun = self.call_as(credential, &(STS.to_owned() + form)).await;
+        credentials_in(&begun)
+    }
+}
+
+#[tokio::test]
+async fn a_role_is_assumed_by_whom_it_trusts_and_whose_account_lets_him() {
+    let (account, ana) = secured().await;
+    let assume = format!("AssumeRole&RoleArn={ROLE}&RoleSessionName=work");
+    let refusal = format!(
+        "AccessDenied: User: arn:aws:iam::111122223333:user/ana is not authorized to perform: sts:AssumeRole on \
+         resource: {ROLE}"
+    );
+    assert_eq!(
+        account.call_as(&ana, &(STS.to_owned() + &assume)).await,
+        refusal
+    );
+    account
+        .allow("PutUserPolicy&UserName=ana", "sts:AssumeRole")
+        .await;
+    let work = account.session(&ana, &assume).await;
+    let who = account
+        .call_as(&work, &format!("{STS}GetCallerIdentity"))
+        .await;
+    let arn = "<Arn>arn:aws:sts::111122223333:assumed-role/reader/work</Arn>";
+    assert!(who.contains(arn) && who.contains(":work</UserId>"), "{who}");
+    for (more, expected) in [
+        (
+            "&DurationSeconds=7200",
+            "ValidationError: The requested DurationSeconds exceeds the MaxSession",
+        ),
+        (
+            "&DurationSeconds=1",
+            "ValidationError: 1 validation error detected: Value '1' at 'durationSeconds'",
+        ),
+        ("&Tags.member.1.Key=a&Tags.member.1.Value=b", "AccessDenied"),
+        (
+            "&SerialNumber=123456789&TokenCode=123456",
+            "AccessDenied: MultiFactorAuthentication failed",
+        ),
+        (
+            "&PolicyArns.member.1.arn=arn:aws:iam::111122223333:policy/none",
+            "NoSuchEntity",
+        ),
+    ] {
+        let answer = account.call_as(&ana, &format!("{STS}{assume}{more}")).await;
+        assert!(answer.starts_with(expected), "{more}: {answer}");
+    }
+    let root = account.call(&format!("{STS}{assume}")).await;
+    assert_eq!(
+        root,
+        "AccessDenied: Roles may not be assumed by root accounts."
+    );
+}
+
+#[tokio::test]
+async fn plain_sessions_may_not_use_iam() {
+    let (account, ana) = secured().await;
+    account.allow("PutUserPolicy&UserName=ana", "*").await;
+    let session = account.session(&ana, "GetSessionToken").await;
+    let category = sts::Action::GetSessionToken.declaration().category;
+    assert!(!category.is_read_only());
+    for (form, expected) in [
+        (
+            "Action=GetUser",
+            "InvalidClientTokenId: The security token included in the request is invalid.",
+        ),
+        (
+            "Version=2011-06-15&Action=GetSessionToken",
+            "AccessDenied: Cannot call GetSessionToken with session credentials",
+        ),
+        ("Version=2011-06-15&Action=GetCallerIdentity", "<?xml"),
+    ] {
+        let answer = account.call_as(&session, form).await;
+        assert!(answer.starts_with(expected), "{answer}");
+    }
+}
+
+#[tokio::test]
+async fn a_session_is_limited_by_policies_that_are_gone() {
+    let (account, ana) = secured().await;
+    account
+        .allow("PutUserPolicy&UserName=ana", "sts:AssumeRole")
+        .await;
+    account.allow("CreatePolicy", "sqs:*").await;
+    let policy = "arn:aws:iam::111122223333:policy/p";
+    let form =
+        format!("AssumeRole&RoleArn={ROLE}&RoleSessionName=work&PolicyArns.member.1.arn={policy}");
+    let begun = account.call_as(&ana, &(STS.to_owned() + &form)).await;
+    let (id, token) = (
+        between(&begun, "<AccessKeyId>", "<"),
+        between(&begun, "<SessionToken>", "<"),
+    );
+    for (count, form) in [
+        (1, format!("Action=DeletePolicy&PolicyArn={policy}")),
+        (0, String::new()),
+    ] {
+        let session = account.identities.credential(id, Some(token)).unwrap();
+        let policies = session.principal.session_policies.as_ref();
+        assert_eq!(policies.map(Vec::len), Some(count));
+        account.call(&form).await;
+    }
+}

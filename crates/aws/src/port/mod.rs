@@ -1,0 +1,25 @@
+//! The SQS port.
+//!
+//! ```text
+//! server      reads the body and writes the response; `squorum-http` handles the sockets
+//!    │
+//! front_end   passes the request to the pipeline
+//! route       determines the service and the action
+//! metrics     counts requests by action
+//! ```
+
+#[cfg(test)]
+mod cost;
+mod date_header;
+mod front_end;
+#[cfg(test)]
+mod iam_tests;
+mod metrics;
+mod route;
+mod server;
+
+#[cfg(any(test, fuzzing))]
+pub(crate) use self::front_end::FrontEnd;
+pub use self::metrics::ActionCounts;
+pub use self::route::actions;
+pub use self::server::{LIMITS, Server, ServerHandle};

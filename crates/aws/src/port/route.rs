@@ -1,0 +1,90 @@
+//! Determines which action of which service a request asks for.
+
+use bytes::Bytes;
+use http::request::Parts;
+
+use crate::iam::IamError;
+use crate::protocol::query::{Notation, Parameter};
+use crate::protocol::{Protocol, Response};
+use crate::sqs::ApiError;
+use crate::{iam, sns, sqs, sts};
+
+#[derive(Debug)]
+pub(super) enum Route {
+    /// Contains the parameters as AWS JSON, whichever protocol the client used.
+    Sqs(sqs::Action, Bytes),
+    Sns(sns::Action, Parameter),
+    Iam(iam::Action, Notation, Parameter),
+    Sts(sts::Action, Notation, Parameter),
+    SigningCertificate,
+}
+
+/// Returns the declarations of all actions that the SQS port serves.
+pub fn actions() -> impl Iterator<Item = squorum_pipeline::Action<'static>> {
+    let sqs = sqs::Action::ALL.map(sqs::Action::declaration).into_iter();
+    sqs.chain(sns::Action::ALL.map(sns::Action::declaration))
+        .chain(iam::Action::ALL.map(iam::Action::declaration))
+        .chain(sts::Action::ALL.map(sts::Action::declaration))
+}
+
+impl Route {
+    /// Returns the error response if the request names no known action.
+    pub(super) fn of(
+        protocol: Protocol,
+        head: &Parts,
+        body: &Bytes,
+        request_id: &str,
+    ) -> Result<Route, Box<Response>> {
+        let sqs_error = |error: ApiError| Box::new(error.response(protocol, request_id));
+        let notation = match protocol {
+            Protocol::Json => {
+                let action = sqs::action_of(head).map_err(sqs_error)?;
+                return Ok(Route::Sqs(action, body.clone()));
+            }
+            Protocol::Query(notation) => notation,
+            Protocol::None => return Route::without_action(head),
+        };
+        // Parameters in the body take precedence over those in the URL.
+        let query = head.uri.query().unwrap_or("");
+        let parameters = Parameter::read(&[query.as_bytes(), body]);
+        let parameters = parameters.map_err(|error| sqs_error(error.into()))?;
+        let Some(name) = parameters.text("Action").filter(|name| !name.is_empty()) else {
+            return Route::without_action(head);
+        };
+        let version = match parameters.text("Version").unwrap_or("") {
+            "" if name == sts::Action::GetCallerIdentity.as_str() => sts::VERSION,
+            "" if sns::is_link(name) => sns::VERSION,
+            version => version,
+        };
+        let unknown = |version, namespace| {
+            let fault = IamError::unknown_action(name, version).fault();
+            Box::new(notation.refuse(namespace, &fault, request_id))
+        };
+        match version {
+            sns::VERSION => match sns::Action::parse(name) {
+                Some(action) => Ok(Route::Sns(action, parameters)),
+                None => Err(Box::new(sns::unknown_action(name, request_id))),
+            },
+            iam::VERSION => match iam::Action::parse(name) {
+                Some(action) => Ok(Route::Iam(action, notation, parameters)),
+                None => Err(unknown(iam::VERSION, iam::NAMESPACE)),
+            },
+            sts::VERSION => match sts::Action::parse(name) {
+                Some(action) => Ok(Route::Sts(action, notation, parameters)),
+                None => Err(unknown(sts::VERSION, sts::NAMESPACE)),
+            },
+            _ => {
+                let translated = sqs::of_query(name, &parameters, head.uri.path());
+                let (action, body) = translated.map_err(sqs_error)?;
+                Ok(Route::Sqs(action, body))
+            }
+        }
+    }
+
+    fn without_action(head: &Parts) -> Result<Route, Box<Response>> {
+        match sns::GetCertificate::matches(head) {
+            true => Ok(Route::SigningCertificate),
+            false => Err(Box::new(Response::unknown_operation())),
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! The SQS port.
+
+use std::future::Future;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::backend::Backend;
+use bytes::Bytes;
+use http::request::Parts;
+use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
+use hyper::body::Incoming;
+use squorum_http::{
+    BindError, Connection, Handler, Ingress, Limits, RequestBodyError, ResponseBody,
+};
+use squorum_pipeline::Pipeline;
+use squorum_types::Entropy;
+use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
+
+use super::date_header::DateHeader;
+use super::front_end::{Arrival, FrontEnd};
+use super::metrics::{ActionCounts, OpenRequest, RequestMetrics};
+use crate::protocol::{self, protocol_of};
+use crate::sns::{Sns, TopicCounters};
+use crate::sqs::{Action, ApiError, action_of};
+
+const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
+const QUERY_ERROR: HeaderName = HeaderName::from_static("x-amzn-query-error");
+
+/// Longest request body. A message of one mebibyte may take six in JSON, where an escape makes six
+/// characters of one; the seventh is for the rest of the request. No valid request is longer.
+pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
+
+/// Limits that unmodified SDKs can live with.
+pub const LIMITS: Limits = Limits {
+    connections_max: 10_000,
+    body_bytes_max: BODY_BYTES_MAX,
+    discarded_bytes_max: 64 * 1024 * 1024,
+    request_bytes_max: 256 * 1024 * 1024,
+    response_bytes_max: 256 * 1024 * 1024,
+    idle_timeout: Duration::from_secs(75),
+    head_timeout: Duration::from_secs(5),
+    body_timeout: Duration::from_secs(10),
+    body_bytes_per_second_min: 64 * 1024,
+    write_timeout: Duration::from_secs(30),
+    connection_time_max: None,
+    shutdown_grace: Duration::from_secs(10),
+};
+
+/// A server that has its port and serves once it [runs](Server::run).
+#[derive(Debug)]
+pub struct Server<S> {
+    http: squorum_http::Server,
+    handler: Arc<SqsHandler<S>>,
+}
+
+/// Knows a server whether it runs or not.
+#[derive(Clone, Debug)]
+pub struct ServerHandle {
+    http: squorum_http::ServerHandle,
+    requests: Arc<RequestMetrics>,
+    sns: Arc<Sns>,
+}
+
+impl ServerHandle {
+    /// Where the server listens, with the port that it got.
+    pub fn local_address(&self) -> SocketAddr {
+        self.http.local_address()
+    }
+
+    /// Open connections, including the one that the server waits for.
+    pub fn connection_count(&self) -> usize {
+        self.http.connection_count()
+    }
+
+    /// Maximum number of open connections.
+    pub fn connections_max(&self) -> usize {
+        self.http.connections_max()
+    }
+
+    /// What clients have asked for so far, by action.
+    pub fn requests(&self) -> Vec<ActionCounts> {
+        self.requests.read()
+    }
+
+    /// What was published through this server, and what became of it.
+    pub fn topics(&self) -> TopicCounters {
+        self.sns.metrics.read()
+    }
+}
+
+impl<S: Backend> Server<S> {
+    /// Takes the ports. `public_url` is the scheme and host of the queue URLs in responses, for a server behind
+    /// a proxy that clients know by another name; `None` takes each request's own `Host`.
+    pub async fn bind(
+        ingress: impl Into<Ingress>,
+        limits: Limits,
+        public_url: Option<String>,
+        service: Arc<S>,
+        pipeline: Arc<Pipeline>,
+        entropy: Arc<dyn Entropy>,
+    ) -> Result<Server<S>, BindError> {
+        Ok(Server {
+            http: squorum_http::Server::bind(ingress, limits).await?,
+            handler: Arc::new(SqsHandler {
+                front_end: FrontEnd::new(service, pipeline, entropy, public_url),
+                requests: Arc::new(RequestMetrics::new()),
+                date: DateHeader::default(),
+            }),
+        })
+    }
+
+    pub fn handle(&self) -> ServerHandle {
+        ServerHandle {
+            http: self.http.handle(),
+            requests: Arc::clone(&self.handler.requests),
+            sns: Arc::clone(&self.handler.front_end.sns),
+        }
+    }
+
+    /// Serves until `shutdown` is ready; see [`squorum_http::Server::run`]. Receives that are cut off take no
+    /// message with them.
+    pub async fn run(self, shutdown: impl Future<Output = ()>) {
+        self.http.run(self.handler, shutdown).await;
+    }
+}
+
+#[derive(Debug)]
+struct SqsHandler<S> {
+    front_end: FrontEnd<S>,
+    requests: Arc<RequestMetrics>,
+    date: DateHeader,
+}
+
+impl<S: Backend> Handler for SqsHandler<S> {
+    async fn respond(
+        &self,
+        request: Request<Incoming>,
+        connection: &Connection,
+    ) -> Response<ResponseBody> {
+        let request_id = self.front_end.request_id();
+        let (head, body) = request.into_parts();
+        let mut open = self.requests.begin(action_of(&head).ok());
+        let response = self.handle(&head, body, connection, &request_id, &mut open);
+        let mut response = response.await;
+        let body = loop {
+            match body_of(&mut response, connection) {
+                Ok(body) => break body,
+                // The delivery is undone, and the messages go to somebody else. An error always has room.
+                Err(_) => response = ApiError::Throttled.response(protocol_of(&head), &request_id),
+            }
+        };
+        open.answered(response.class);
+        let date = self.date.at(self.front_end.now());
+        http_response(response, body, request_id, date)
+    }
+}
+
+impl<S: Backend> SqsHandler<S> {
+    async fn handle(
+        &self,
+        head: &Parts,
+        body: Incoming,
+        connection: &Connection,
+        request_id: &str,
+        open: &mut OpenRequest,
+    ) -> protocol::Response {
+        let body = connection.read_body(body).await;
+        open.has_arrived();
+        match body {
+            Ok(body) => {
+                let origin = connection.origin(&head.headers);
+                let arrival = Arrival {
+                    local: connection.peers().local,
+                    lacks_tls: connection.refuses(&origin),
+                };
+                let request = squorum_pipeline::Request {
+                    id: request_id,
+                    head,
+                    body: &body.bytes,
+                    origin: &origin,
+                };
+                let served = self.front_end.respond(request, arrival, Some(open)).await;
+                drop(body);
+                // Even a sleep of zero lasts until the timer's next tick.
+                if !served.delay.is_zero() {
+                    tokio::time::sleep(served.delay).await;
+                }
+                served.response
+            }
+            Err(error) => body_error(head, error).response(protocol_of(head), request_id),
+        }
+    }
+}
+
+/// The response's body. The delivery is confirmed when the client has all of it.
+fn body_of(
+    response: &mut protocol::Response,
+    connection: &Connection,
+) -> Result<ResponseBody, squorum_http::NoRoom> {
+    let delivery = response.delivery.take();
+    let confirm =
+        delivery.map(|delivery| -> squorum_http::OnTaken { Box::new(move || delivery.confirm()) });
+    connection.body(std::mem::take(&mut response.body), confirm)
+}
+
+fn http_response(
+    from: protocol::Response,
+    body: ResponseBody,
+    request_id: String,
+    date: Option<HeaderValue>,
+) -> Response<ResponseBody> {
+    let mut response = Response::new(body);
+    *response.status_mut() =
+        StatusCode::from_u16(from.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    let headers = response.headers_mut();
+    headers.insert(http::header::CONTENT_TYPE, from.content_type);
+    if let Some(date) = date {
+        headers.insert(http::header::DATE, date);
+    }
+    if from.closes_connection {
+        headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
+    }
+    if from.status == StatusCode::SERVICE_UNAVAILABLE {
+        // The client's next try takes a new connection, and with it perhaps a node that can serve.
+        headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
+    }
+    if let Ok(request_id) = HeaderValue::from_maybe_shared(Bytes::from(request_id)) {
+        headers.insert(REQUEST_ID, request_id);
+    }
+    if let Some(query_error) = from.query_error {
+        headers.insert(QUERY_ERROR, query_error);
+    }
+    response
+}
+
+/// AWS's error for a body that is too large depends on the action.
+fn body_error(head: &Parts, error: RequestBodyError) -> ApiError {
+    match error {
+        RequestBodyError::Broken => ApiError::Serialization {
+            message: "Request body is incomplete".to_owned(),
+        },
+        RequestBodyError::Late | RequestBodyError::NoShare => ApiError::Unavailable,
+        RequestBodyError::TooLarge(bytes) => match action_of(head) {
+            Ok(Action::SendMessage) => ApiError::MessageTooLong {
+                bytes_max: MESSAGE_BYTES_MAX as u32,
+            },
+            Ok(Action::SendMessageBatch) => ApiError::BatchTooLong {
+                bytes_max: BATCH_BYTES_MAX,
+                sent_bytes: bytes,
+            },
+            _ => ApiError::RequestTooLarge {
+                bytes_max: BODY_BYTES_MAX,
+            },
+        },
+    }
+}

@@ -1,0 +1,89 @@
+//! Serves the certificate with which subscribers verify the signatures of notifications.
+
+use http::request::Parts;
+use http::{HeaderValue, Method};
+use serde_json::Value;
+use squorum_iam::Authorized;
+use squorum_pipeline::{
+    AccessRequest, Action, Call, Category, Operation, Permission, Resource, Signature,
+};
+use squorum_topics::Signer;
+
+use super::error::SnsError;
+use super::{SERVICE, Sns, xml};
+use crate::backend::Backend;
+use crate::protocol::Response;
+
+const PEM: HeaderValue = HeaderValue::from_static("text/plain");
+
+/// The certificate is public, as it is on AWS.
+pub(crate) struct GetCertificate<'r>(pub(crate) &'r Sns);
+
+impl GetCertificate<'_> {
+    pub(crate) fn matches(head: &Parts) -> bool {
+        head.method == Method::GET && head.uri.path().starts_with(Signer::PATH_PREFIX)
+    }
+}
+
+impl<S: Backend> Operation<S> for GetCertificate<'_> {
+    type Input = ();
+    type Target = ();
+    type Output = Response;
+    type Error = SnsError;
+    type Response = Response;
+
+    fn action(&self) -> Action<'_> {
+        Action {
+            service: SERVICE,
+            name: "GetSigningCertificate",
+            permission: Permission::None,
+            signature: Signature::Link,
+            category: Category::Monitoring,
+        }
+    }
+
+    fn decode(&mut self) -> Result<(), SnsError> {
+        Ok(())
+    }
+
+    fn parameters(&self, (): &()) -> Option<Value> {
+        None
+    }
+
+    async fn load(&self, call: &Call<'_, S>, (): &()) -> Result<(), SnsError> {
+        Ok(call.backend.catch_up().await?)
+    }
+
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, S>,
+        (): &'a (),
+        (): &'a (),
+    ) -> Result<AccessRequest<'a>, SnsError> {
+        let (account, region) = (call.caller.account.as_str(), &call.caller.region);
+        Ok(Resource::new("AWS::SNS::Topic", "*".to_owned(), account, region).into())
+    }
+
+    async fn execute(
+        &self,
+        call: &Call<'_, S>,
+        (): (),
+        _: Authorized<()>,
+    ) -> Result<Response, SnsError> {
+        let path = call.request.head.uri.path();
+        Ok(match self.0.signing.known(call.backend)? {
+            Some(signer) if signer.certificate_path == path => {
+                Response::success(PEM, signer.certificate.clone().into())
+            }
+            _ => Response::unknown_operation(),
+        })
+    }
+
+    fn response_elements(&self, _: &Response) -> Option<Value> {
+        None
+    }
+
+    fn encode(&self, request_id: &str, result: Result<Response, SnsError>) -> Response {
+        result.unwrap_or_else(|error| xml::failure(&error, request_id))
+    }
+}

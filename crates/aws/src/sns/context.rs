@@ -1,0 +1,78 @@
+//! What an action's handler gets in addition to its request.
+
+use squorum_iam::Authorized;
+use squorum_pipeline::{Call, Permission};
+use squorum_proto::topic::Subscription;
+use squorum_topics::TopicArn;
+use squorum_types::{Caller, MessageId};
+
+use super::error::{SnsError, internal};
+use super::target::Target;
+use super::topic::Topic;
+use super::{Sns, xml};
+use crate::backend::Backend;
+
+pub(super) struct Context<'a, S> {
+    pub(super) call: &'a Call<'a, S>,
+    pub(super) service: &'a S,
+    pub(super) caller: &'a Caller,
+    /// The resource as it was when the pipeline authorized the request.
+    pub(super) target: &'a Authorized<Target>,
+    pub(super) sns: &'a Sns,
+    /// The scheme and host by which clients know this service.
+    pub(super) base_url: &'a str,
+}
+
+impl<S: Backend> Context<'_, S> {
+    pub(super) fn new_id(&self) -> MessageId {
+        let mut random = [0; 16];
+        self.service.entropy().fill(&mut random);
+        MessageId::from_random(random)
+    }
+
+    pub(super) fn topic_arn(&self) -> Result<&TopicArn, SnsError> {
+        let arn = self.target.topic_arn.as_ref();
+        arn.ok_or_else(|| internal("the action has no topic"))
+    }
+
+    /// Returns the request's topic as it is now.
+    pub(super) fn topic(&self) -> Result<Topic, SnsError> {
+        self.find_topic()?.ok_or(SnsError::NotFound("Topic"))
+    }
+
+    pub(super) fn find_topic(&self) -> Result<Option<Topic>, SnsError> {
+        Ok(self.current()?.topic)
+    }
+
+    /// Returns the request's subscription and its topic as they are now.
+    pub(super) fn find_subscription(&self) -> Result<Option<(Topic, Subscription)>, SnsError> {
+        let target = self.current()?;
+        Ok(target.topic.zip(target.subscription))
+    }
+
+    /// Changes the request's topic and nothing else. Such actions have no result.
+    pub(super) async fn edit(
+        &self,
+        edit: impl Fn(&mut Topic) -> Result<(), SnsError> + Send + Sync,
+    ) -> Result<xml::Members, SnsError> {
+        let plan = || {
+            let mut topic = self.topic()?;
+            edit(&mut topic)?;
+            Ok((topic.change(), Vec::new()))
+        };
+        self.service.update(plan).await
+    }
+
+    /// Reads the target again, and authorizes it again if it has changed. A change is therefore
+    /// always authorized against the revision that it replaces.
+    fn current(&self) -> Result<Target, SnsError> {
+        let target = self.target.reload(self.service)?;
+        if target.revision() != self.target.revision()
+            && let Permission::Policy(permission) = target.action.declaration().permission
+        {
+            self.call
+                .authorize(permission, &target.describe(self.call))?;
+        }
+        Ok(target)
+    }
+}

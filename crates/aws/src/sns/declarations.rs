@@ -1,0 +1,110 @@
+//! What each action needs, and on which resource. An action that is missing here does not compile.
+
+use std::sync::LazyLock;
+
+use squorum_pipeline::{Category, Permission, Signature};
+
+use super::{Action, SERVICE};
+
+/// The resource on which an action is authorized.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// All topics of the caller's account.
+    Account,
+    /// A topic, whose policy can allow or deny the action.
+    SharedTopic,
+    /// A topic, whose policy cannot allow the action.
+    Topic,
+    /// The topic of a subscription. Its policy cannot allow the action.
+    Subscription,
+}
+
+/// Returns true if messages contain links to this action, which have no version and no signature.
+pub(crate) fn is_link(action: &str) -> bool {
+    Action::parse(action).is_some_and(|action| action.declaration().signature == Signature::Link)
+}
+
+impl Action {
+    /// Parses a name in any case, with or without `sns:`.
+    pub(crate) fn named(name: &str) -> Option<Action> {
+        Action::ALL.into_iter().find(|action| {
+            let names = [action.as_str(), action.qualified()];
+            names.iter().any(|known| known.eq_ignore_ascii_case(name))
+        })
+    }
+
+    pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
+        let permission = match self {
+            Action::PublishBatch => Action::Publish.qualified(),
+            _ => self.qualified(),
+        };
+        squorum_pipeline::Action {
+            service: SERVICE,
+            name: self.as_str(),
+            permission: Permission::Policy(permission),
+            signature: match self {
+                Action::ConfirmSubscription | Action::Unsubscribe => Signature::Link,
+                _ => Signature::Required,
+            },
+            category: self.scope_and_category().1,
+        }
+    }
+
+    /// Returns the name that policies and metrics use, such as `sns:Publish`.
+    pub(crate) fn qualified(self) -> &'static str {
+        static NAMES: LazyLock<[String; Action::ALL.len()]> =
+            LazyLock::new(|| Action::ALL.map(|action| format!("{SERVICE}:{}", action.as_str())));
+        &NAMES[self as usize]
+    }
+
+    pub(super) fn scope(self) -> Scope {
+        self.scope_and_category().0
+    }
+
+    pub(crate) fn needs_topic(self) -> bool {
+        self.scope() != Scope::Account
+    }
+
+    /// Returns true if a topic's policy can name the action.
+    pub(super) fn is_shared(self) -> bool {
+        self.scope() == Scope::SharedTopic && self != Action::PublishBatch
+    }
+
+    fn scope_and_category(self) -> (Scope, Category) {
+        use Action as A;
+        use Category::{Messages, Read, Write};
+        match self {
+            A::Publish | A::PublishBatch => (Scope::SharedTopic, Messages),
+            A::GetDataProtectionPolicy
+            | A::GetTopicAttributes
+            | A::ListSubscriptionsByTopic
+            | A::ListTagsForResource => (Scope::SharedTopic, Read),
+            A::AddPermission
+            | A::DeleteTopic
+            | A::PutDataProtectionPolicy
+            | A::RemovePermission
+            | A::SetTopicAttributes
+            | A::Subscribe => (Scope::SharedTopic, Write),
+            A::CreateTopic | A::TagResource | A::UntagResource => (Scope::Topic, Write),
+            A::GetSubscriptionAttributes => (Scope::Subscription, Read),
+            A::ConfirmSubscription | A::SetSubscriptionAttributes | A::Unsubscribe => {
+                (Scope::Subscription, Write)
+            }
+            A::CheckIfPhoneNumberIsOptedOut
+            | A::GetEndpointAttributes
+            | A::GetPlatformApplicationAttributes
+            | A::GetSMSAttributes
+            | A::ListEndpointsByPlatformApplication
+            | A::ListOriginationNumbers
+            | A::ListPhoneNumbersOptedOut
+            | A::ListPlatformApplications
+            | A::ListSMSSandboxPhoneNumbers
+            | A::ListSubscriptions
+            | A::ListTopics => (Scope::Account, Read),
+            A::CreatePlatformApplication
+            | A::CreatePlatformEndpoint
+            | A::SetEndpointAttributes
+            | A::SetPlatformApplicationAttributes => (Scope::Account, Write),
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! SNS as an operation of the pipeline.
+
+use serde_json::Value;
+use squorum_iam::Authorized;
+use squorum_pipeline::{AccessRequest, Call, Category};
+
+use super::error::{SnsError, invalid};
+use super::target::Target;
+use super::xml::{self, Members};
+use super::{Action, Context, Sns, actions};
+use crate::backend::Backend;
+use crate::protocol::Response;
+use crate::protocol::query::{Parameter, model};
+
+pub(crate) struct Operation<'r> {
+    action: Action,
+    parameters: Parameter,
+    /// Replaces `parameters` in a simulated request.
+    decoded: Option<Value>,
+    sns: &'r Sns,
+    base_url: &'r str,
+}
+
+impl<'r> Operation<'r> {
+    pub(crate) fn new(
+        action: Action,
+        parameters: Parameter,
+        sns: &'r Sns,
+        base_url: &'r str,
+    ) -> Self {
+        Operation {
+            action,
+            parameters,
+            decoded: None,
+            sns,
+            base_url,
+        }
+    }
+
+    /// Returns an operation whose parameters are not validated. It must only be explained.
+    pub(crate) fn decoded(action: Action, request: Value, sns: &'r Sns) -> Self {
+        Operation {
+            decoded: Some(request),
+            ..Operation::new(action, Parameter::default(), sns, "")
+        }
+    }
+}
+
+/// Returns the response to an action that Squorum does not have.
+pub(crate) fn unknown_action(name: &str, request_id: &str) -> Response {
+    xml::failure(&actions::unknown_action(name), request_id)
+}
+
+impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
+    type Input = Value;
+    type Target = Target;
+    type Output = Members;
+    type Error = SnsError;
+    type Response = Response;
+
+    fn action(&self) -> squorum_pipeline::Action<'_> {
+        self.action.declaration()
+    }
+
+    fn decode(&mut self) -> Result<Value, SnsError> {
+        if let Some(request) = self.decoded.take() {
+            return Ok(request);
+        }
+        let parameters = std::mem::take(&mut self.parameters);
+        model::read(self.action.members(), &parameters).map_err(|text| match self.action {
+            Action::Unsubscribe => {
+                invalid("SubscriptionArn Reason: no value for required parameter")
+            }
+            _ => SnsError::Validation(text),
+        })
+    }
+
+    /// Published content stays out of the log.
+    fn parameters(&self, request: &Value) -> Option<Value> {
+        (self.action.declaration().category != Category::Messages).then(|| request.clone())
+    }
+
+    async fn load(&self, call: &Call<'_, S>, request: &Value) -> Result<Target, SnsError> {
+        call.backend.catch_up().await?;
+        Target::load(call, &self.sns.catalog, self.action, request).await
+    }
+
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, S>,
+        _: &'a Value,
+        target: &'a Target,
+    ) -> Result<AccessRequest<'a>, SnsError> {
+        Ok(target.describe(call))
+    }
+
+    async fn execute(
+        &self,
+        call: &Call<'_, S>,
+        request: Value,
+        target: Authorized<Target>,
+    ) -> Result<Members, SnsError> {
+        let context = Context {
+            call,
+            service: call.backend,
+            caller: &call.caller,
+            target: &target,
+            sns: self.sns,
+            base_url: self.base_url,
+        };
+        actions::run(&context, self.action, request).await
+    }
+
+    fn response_elements(&self, members: &Members) -> Option<Value> {
+        xml::to_json(members)
+    }
+
+    fn encode(&self, request_id: &str, result: Result<Members, SnsError>) -> Response {
+        match result {
+            Ok(members) => xml::success(self.action, members, request_id),
+            Err(error) => xml::failure(&error, request_id),
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Finds the topic or subscription that a request names, and describes the access to it.
+
+use std::sync::Arc;
+
+use serde_json::Value;
+use squorum_pipeline::{AccessRequest, Call, ConditionKeys, Requirement, Resource};
+use squorum_proto::topic::Subscription;
+use squorum_records::Records;
+use squorum_topics::{SubscriptionArn, TopicArn, records};
+use squorum_types::{Caller, QueueArn};
+
+use super::Action;
+use super::actions::{new_topic_arn, publish_target, subscription_of_token};
+use super::catalog::{Audience, Catalog};
+use super::declarations::Scope;
+use super::error::{SnsError, invalid};
+use super::topic::Topic;
+use crate::backend::Backend;
+use crate::protocol::query::model;
+
+const KIND: &str = "AWS::SNS::Topic";
+const ARN_PARTS: usize = 6;
+
+/// The resource of a request. It does not have to exist: only an authorized caller learns whether it does.
+#[derive(Debug)]
+pub(crate) struct Target {
+    pub(super) action: Action,
+    /// `None` if the action applies to the caller's whole account.
+    pub(super) topic_arn: Option<TopicArn>,
+    pub(super) subscription_arn: Option<SubscriptionArn>,
+    pub(super) topic: Option<Topic>,
+    pub(super) subscription: Option<Subscription>,
+    /// A publish uses the cached topic instead of `topic`.
+    pub(super) audience: Option<Arc<Audience>>,
+    keys: ConditionKeys,
+    has_tags: bool,
+}
+
+impl Target {
+    pub(super) async fn load<S: Backend>(
+        call: &Call<'_, S>,
+        catalog: &Catalog,
+        action: Action,
+        request: &Value,
+    ) -> Result<Target, SnsError> {
+        let (topic_arn, subscription_arn) = names(&call.caller, action, request)?;
+        let mut target = Target {
+            action,
+            topic_arn,
+            subscription_arn,
+            topic: None,
+            subscription: None,
+            audience: None,
+            keys: condition_keys(action, request),
+            has_tags: model::elements(request, "Tags").next().is_some(),
+        };
+        if let (Action::Publish | Action::PublishBatch, Some(arn)) = (action, &target.topic_arn) {
+            target.audience = catalog.audience(call.backend, arn).await?;
+            return Ok(target);
+        }
+        target.reload(call.backend)
+    }
+
+    /// Reads the current records. The topic is read first, so that its revision covers the subscription.
+    pub(super) fn reload(&self, records: &impl Records) -> Result<Target, SnsError> {
+        let topic = self.topic_arn.as_ref().map(|arn| Topic::read(records, arn));
+        let topic = topic.transpose()?.flatten();
+        let key = self
+            .subscription_arn
+            .as_ref()
+            .map(|arn| records::subscription(&arn.to_string()));
+        let record = key
+            .map(|key| records.get::<Subscription>(&key))
+            .transpose()?;
+        let subscription = record.flatten().map(|record| record.value);
+        let is_alive =
+            |it: &Subscription| topic.is_some() && !records::has_expired(it, records.now());
+        Ok(Target {
+            topic_arn: self.topic_arn.clone(),
+            subscription_arn: self.subscription_arn.clone(),
+            subscription: subscription.filter(is_alive),
+            topic,
+            audience: None,
+            keys: self.keys.clone(),
+            ..*self
+        })
+    }
+
+    /// Returns the revision of the topic's record, or `None` if there is no topic.
+    pub(super) fn revision(&self) -> Option<u64> {
+        self.topic.as_ref().map(|topic| topic.record.revision)
+    }
+
+    pub(super) fn describe<'a, S>(&'a self, call: &'a Call<'_, S>) -> AccessRequest<'a> {
+        let caller = &call.caller;
+        let Some(arn) = &self.topic_arn else {
+            let arn = TopicArn::prefix(&caller.region, &caller.account) + "*";
+            return Resource::new(KIND, arn, caller.account.as_str(), &caller.region).into();
+        };
+        let mut resource = Resource::new(KIND, arn.to_string(), arn.account.as_str(), &arn.region);
+        if self.belongs_to(caller) {
+            resource.account = caller.account.as_str();
+        }
+        let cached = self.audience.as_ref().map(|audience| &audience.topic);
+        let scope = self.action.scope();
+        if let Some(topic) = cached.or(self.topic.as_ref()) {
+            resource.policy = topic.policy.clone().filter(|_| scope == Scope::SharedTopic);
+            let tags = || Ok(topic.record.value.tags.clone().into_iter().collect());
+            resource.tags = Some(Box::new(tags));
+        }
+        let mut access = AccessRequest::from(resource);
+        access.keys = self.keys.clone();
+        access.requirement = match (self.action, scope) {
+            (Action::ConfirmSubscription | Action::Unsubscribe, _) if !caller.is_signed() => {
+                Requirement::NotDenied
+            }
+            (_, Scope::SharedTopic) => Requirement::AllowedAndSigned,
+            _ => Requirement::AllowedByIdentity,
+        };
+        if self.action == Action::CreateTopic && self.has_tags {
+            let tagging = Action::TagResource.qualified();
+            access
+                .further
+                .push((tagging, Requirement::AllowedByIdentity));
+        }
+        access
+    }
+
+    /// A subscription belongs to the accounts of its queue and its creator, as well as to the topic's.
+    /// A confirmation is authorized in the caller's account, because its token proves the rest.
+    fn belongs_to(&self, caller: &Caller) -> bool {
+        let is_own = |subscription: &Subscription| {
+            let queue = QueueArn::parse(&subscription.endpoint);
+            subscription.owner == caller.account.as_str()
+                || queue.is_some_and(|queue| queue.account == caller.account)
+        };
+        self.action == Action::ConfirmSubscription
+            || (self.subscription_arn.is_some() && self.subscription.as_ref().is_none_or(is_own))
+    }
+}
+
+/// Returns the topic and the subscription that a request names.
+fn names(
+    caller: &Caller,
+    action: Action,
+    request: &Value,
+) -> Result<(Option<TopicArn>, Option<SubscriptionArn>), SnsError> {
+    let text = |name| request.get(name).and_then(Value::as_str);
+    let subscription = match (action, action.scope()) {
+        (_, Scope::Account) => return Ok((None, None)),
+        (Action::CreateTopic, _) => return Ok((Some(new_topic_arn(caller, request)?), None)),
+        (Action::Publish, _) => {
+            let arn = publish_target(text("TopicArn"), text("TargetArn"), text("PhoneNumber"))?;
+            return Ok((Some(topic_arn(caller, arn)?), None));
+        }
+        (_, Scope::SharedTopic | Scope::Topic) => {
+            let arn = text("TopicArn").or(text("ResourceArn")).unwrap_or_default();
+            return Ok((Some(topic_arn(caller, arn)?), None));
+        }
+        // Only a simulated confirmation has no token.
+        (Action::ConfirmSubscription, _) if text("Token").is_some() => {
+            topic_arn(caller, text("TopicArn").unwrap_or_default())
+                .map_err(|_| invalid("Topic"))?;
+            subscription_of_token(text("Token").unwrap_or_default())?
+        }
+        (_, Scope::Subscription) => {
+            let arn = text("SubscriptionArn").unwrap_or_default();
+            check_arn("SubscriptionArn", arn)?;
+            SubscriptionArn::parse(arn).ok_or_else(|| invalid("SubscriptionId"))?
+        }
+    };
+    Ok((Some(subscription.topic.clone()), Some(subscription)))
+}
+
+/// Parses the ARN of a topic in the caller's region. An unsigned request names no region.
+fn topic_arn(caller: &Caller, text: &str) -> Result<TopicArn, SnsError> {
+    check_arn("TopicArn", text)?;
+    let is_here = |arn: &TopicArn| arn.region == caller.region || !caller.is_signed();
+    let arn = TopicArn::parse(text).filter(is_here);
+    arn.ok_or_else(|| invalid("TopicArn"))
+}
+
+fn check_arn(parameter: &str, text: &str) -> Result<(), SnsError> {
+    match text.split(':').count() {
+        ARN_PARTS.. => Ok(()),
+        count => Err(invalid(format_args!(
+            "{parameter} Reason: An ARN must have at least 6 elements, not {count}"
+        ))),
+    }
+}
+
+fn condition_keys(action: Action, request: &Value) -> ConditionKeys {
+    let mut keys = model::tag_condition_keys(request);
+    if action == Action::Subscribe {
+        for (key, name) in [("sns:protocol", "Protocol"), ("sns:endpoint", "Endpoint")] {
+            if let Some(value) = request.get(name).and_then(Value::as_str) {
+                keys.add(key, value);
+            }
+        }
+    }
+    keys
+}

@@ -1,0 +1,73 @@
+//! The permission that each action needs. An action that is missing here does not compile.
+
+use std::collections::BTreeSet;
+
+use squorum_pipeline::{Category, Permission, Signature};
+
+use super::SERVICE;
+use super::generated::Action;
+
+/// Returns every permission on queues as policies name it, such as `sqs:SendMessage`.
+pub fn queue_permissions() -> BTreeSet<&'static str> {
+    Action::ALL.map(Action::permission).into()
+}
+
+/// Returns the permission for an action that is named in any case, with or without `sqs:`.
+pub fn queue_permission(name: &str) -> Option<&'static str> {
+    Action::named(name).map(Action::permission)
+}
+
+impl Action {
+    /// Parses a name in any case, with or without `sqs:`.
+    pub(crate) fn named(name: &str) -> Option<Action> {
+        let name = name.to_ascii_lowercase();
+        let name = name.strip_prefix("sqs:").unwrap_or(&name);
+        let mut actions = Action::ALL.into_iter();
+        actions.find(|action| action.as_str().eq_ignore_ascii_case(name))
+    }
+
+    pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
+        let (permission, category) = self.permission_and_category();
+        squorum_pipeline::Action {
+            service: SERVICE,
+            name: self.as_str(),
+            permission: Permission::Policy(permission),
+            signature: Signature::Optional,
+            category,
+        }
+    }
+
+    pub(super) const fn permission(self) -> &'static str {
+        self.permission_and_category().0
+    }
+
+    /// A batch needs the same permission as a single message.
+    const fn permission_and_category(self) -> (&'static str, Category) {
+        use Action as A;
+        use Category::{Messages, Read, Write};
+        match self {
+            A::SendMessage | A::SendMessageBatch => ("sqs:SendMessage", Messages),
+            A::ReceiveMessage => ("sqs:ReceiveMessage", Messages),
+            A::DeleteMessage | A::DeleteMessageBatch => ("sqs:DeleteMessage", Messages),
+            A::ChangeMessageVisibility | A::ChangeMessageVisibilityBatch => {
+                ("sqs:ChangeMessageVisibility", Messages)
+            }
+            A::GetQueueAttributes => ("sqs:GetQueueAttributes", Read),
+            A::GetQueueUrl => ("sqs:GetQueueUrl", Read),
+            A::ListDeadLetterSourceQueues => ("sqs:ListDeadLetterSourceQueues", Read),
+            A::ListMessageMoveTasks => ("sqs:ListMessageMoveTasks", Read),
+            A::ListQueueTags => ("sqs:ListQueueTags", Read),
+            A::ListQueues => ("sqs:ListQueues", Read),
+            A::AddPermission => ("sqs:AddPermission", Write),
+            A::CancelMessageMoveTask => ("sqs:CancelMessageMoveTask", Write),
+            A::CreateQueue => ("sqs:CreateQueue", Write),
+            A::DeleteQueue => ("sqs:DeleteQueue", Write),
+            A::PurgeQueue => ("sqs:PurgeQueue", Write),
+            A::RemovePermission => ("sqs:RemovePermission", Write),
+            A::SetQueueAttributes => ("sqs:SetQueueAttributes", Write),
+            A::StartMessageMoveTask => ("sqs:StartMessageMoveTask", Write),
+            A::TagQueue => ("sqs:TagQueue", Write),
+            A::UntagQueue => ("sqs:UntagQueue", Write),
+        }
+    }
+}

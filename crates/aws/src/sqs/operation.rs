@@ -1,0 +1,103 @@
+//! SQS as an operation of the pipeline.
+
+use bytes::Bytes;
+use serde_json::Value;
+use squorum_iam::Authorized;
+use squorum_pipeline::{AccessRequest, Call};
+
+use super::context::Context;
+use super::error::ApiError;
+use super::generated::{Action, Request};
+use super::target::Target;
+use super::{NAMESPACE, actions};
+use crate::backend::Backend;
+use crate::protocol::{Protocol, Response};
+
+pub(crate) struct Operation<'r> {
+    action: Action,
+    protocol: Protocol,
+    /// The parameters as AWS JSON. The decoded request borrows from them.
+    body: &'r Bytes,
+    base_url: &'r str,
+}
+
+impl<'r> Operation<'r> {
+    pub(crate) fn new(
+        action: Action,
+        protocol: Protocol,
+        body: &'r Bytes,
+        base_url: &'r str,
+    ) -> Self {
+        Operation {
+            action,
+            protocol,
+            body,
+            base_url,
+        }
+    }
+}
+
+impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
+    type Input = Request<'r>;
+    type Target = Target;
+    /// A response in AWS JSON.
+    type Output = Response;
+    type Error = ApiError;
+    type Response = Response;
+
+    fn action(&self) -> squorum_pipeline::Action<'_> {
+        self.action.declaration()
+    }
+
+    fn decode(&mut self) -> Result<Request<'r>, ApiError> {
+        Ok(Request::decode(self.action, self.body)?)
+    }
+
+    fn parameters(&self, request: &Request<'r>) -> Option<Value> {
+        serde_json::to_value(request).ok()
+    }
+
+    async fn load(&self, call: &Call<'_, S>, request: &Request<'r>) -> Result<Target, ApiError> {
+        Target::load(call, request).await
+    }
+
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, S>,
+        request: &'a Request<'r>,
+        target: &'a Target,
+    ) -> Result<AccessRequest<'a>, ApiError> {
+        target.describe(call, request)
+    }
+
+    async fn execute(
+        &self,
+        call: &Call<'_, S>,
+        request: Request<'r>,
+        target: Authorized<Target>,
+    ) -> Result<Response, ApiError> {
+        let context = Context {
+            call,
+            service: call.backend,
+            caller: &call.caller,
+            source: self.body,
+            base_url: self.base_url,
+        };
+        actions::execute(&context, request, target).await
+    }
+
+    fn response_elements(&self, response: &Response) -> Option<Value> {
+        serde_json::from_slice(&response.body).ok()
+    }
+
+    fn encode(&self, request_id: &str, result: Result<Response, ApiError>) -> Response {
+        let response = result.and_then(|response| match self.protocol {
+            Protocol::Query(notation) => {
+                let (name, layout) = (self.action.as_str(), self.action.result_layout());
+                Ok(notation.translate(NAMESPACE, name, layout, response, request_id)?)
+            }
+            Protocol::Json | Protocol::None => Ok(response),
+        });
+        response.unwrap_or_else(|error| error.response(self.protocol, request_id))
+    }
+}

@@ -1,0 +1,139 @@
+//! STS as an operation of the pipeline.
+
+use serde_json::{Value, json};
+use squorum_iam::Authorized;
+use squorum_identities::Identities;
+use squorum_pipeline::{AccessRequest, Call, Category, Permission, Signature};
+
+use super::assume_role::AssumedRole;
+use super::{Action, NAMESPACE, SERVICE, session_token};
+use crate::iam::{self, Context, IamError, Subject, parse};
+use crate::protocol::Response;
+use crate::protocol::query::{Notation, Parameter, model};
+
+impl Action {
+    /// An action that is missing here does not compile.
+    pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
+        use Signature::{AlwaysRequired, Required};
+        let (permission, signature, category) = match self {
+            Action::AssumeRole => (
+                Permission::Policy("sts:AssumeRole"),
+                AlwaysRequired,
+                Category::Write,
+            ),
+            // As on AWS, no policy can deny these two.
+            Action::GetCallerIdentity => (Permission::None, Required, Category::Read),
+            Action::GetSessionToken => (Permission::None, AlwaysRequired, Category::Write),
+        };
+        squorum_pipeline::Action {
+            service: SERVICE,
+            name: self.as_str(),
+            permission,
+            signature,
+            category,
+        }
+    }
+}
+
+pub(crate) struct Operation {
+    action: Action,
+    notation: Notation,
+    parameters: Parameter,
+}
+
+pub(crate) enum Target {
+    Role(Box<AssumedRole>),
+    Caller(Subject),
+}
+
+impl Operation {
+    pub(crate) fn new(action: Action, notation: Notation, parameters: Parameter) -> Operation {
+        Operation {
+            action,
+            notation,
+            parameters,
+        }
+    }
+}
+
+impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
+    type Input = Value;
+    type Target = Target;
+    type Output = Value;
+    type Error = IamError;
+    type Response = Response;
+
+    fn action(&self) -> squorum_pipeline::Action<'_> {
+        self.action.declaration()
+    }
+
+    fn decode(&mut self) -> Result<Value, IamError> {
+        let parameters = std::mem::take(&mut self.parameters);
+        model::read(self.action.members(), &parameters).map_err(IamError::Validation)
+    }
+
+    fn parameters(&self, request: &Value) -> Option<Value> {
+        Some(request.clone())
+    }
+
+    async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Target, IamError> {
+        if self.action != Action::AssumeRole {
+            return Ok(Target::Caller(Subject::of_arn(
+                call.caller.principal.clone(),
+            )));
+        }
+        let role = AssumedRole::load(&Context::of(call)?, parse(request.clone())?)?;
+        Ok(Target::Role(Box::new(role)))
+    }
+
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, I>,
+        request: &'a Value,
+        target: &'a Target,
+    ) -> Result<AccessRequest<'a>, IamError> {
+        Ok(match target {
+            Target::Role(role) => role.describe(&call.caller, request),
+            Target::Caller(caller) => caller.describe(&call.caller, request),
+        })
+    }
+
+    async fn execute(
+        &self,
+        call: &Call<'_, I>,
+        request: Value,
+        target: Authorized<Target>,
+    ) -> Result<Value, IamError> {
+        match (&*target, self.action) {
+            (Target::Role(role), _) => role.assume(&Context::of(call)?),
+            (_, Action::GetSessionToken) => {
+                session_token::get(&Context::of(call)?, &parse(request)?)
+            }
+            _ => Ok(caller_identity(call)),
+        }
+    }
+
+    fn response_elements(&self, result: &Value) -> Option<Value> {
+        Some(result.clone())
+    }
+
+    fn encode(&self, request_id: &str, result: Result<Value, IamError>) -> Response {
+        iam::encode(
+            self.notation,
+            NAMESPACE,
+            self.action.as_str(),
+            request_id,
+            result,
+        )
+    }
+}
+
+/// Without authentication, every caller is the root of the account that it names.
+fn caller_identity(call: &Call<'_, impl Identities>) -> Value {
+    let (account, region) = (&call.caller.account, &call.caller.region);
+    let (arn, id) = match call.requester().credential() {
+        Some(credential) => (credential.principal.arn(), credential.principal.unique_id()),
+        None => (account.root_arn(region), account.to_string()),
+    };
+    json!({"Arn": arn, "UserId": id, "Account": account.as_str()})
+}

@@ -1,0 +1,130 @@
+//! Binds the users and roles that a resource policy names to their unique ids.
+//!
+//! An ARN in a policy means the principal that had this ARN when the policy was written. Deleting a
+//! user and creating another with the same name therefore grants nothing. As on AWS, the policy then
+//! shows the unique id of the deleted principal.
+
+use serde_json::Value;
+use squorum_iam::PolicyError;
+use squorum_proto::identity::{Entity, NamedPrincipal, QueuePrincipals, Role, User};
+use squorum_records::{RecordError, RecordKey, Records};
+use squorum_types::AccountId;
+use thiserror::Error;
+
+use crate::{role_arn, user_arn};
+
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum BindError {
+    #[error(transparent)]
+    Policy(#[from] PolicyError),
+    #[error(transparent)]
+    Store(#[from] RecordError),
+}
+
+/// Returns the users and roles that a policy names. Fails if one of them does not exist.
+pub fn bind(records: &impl Records, policy: &str) -> Result<Vec<NamedPrincipal>, BindError> {
+    let invalid = |_| PolicyError("This policy contains invalid Json".to_owned());
+    let mut document: Value = serde_json::from_str(policy).map_err(invalid)?;
+    let mut principals = Vec::new();
+    for arn in aws_principals(&mut document) {
+        if arn.starts_with("arn:") && !arn.ends_with(":root") {
+            let id = unique_id(records, arn)?.ok_or_else(|| {
+                PolicyError(format!("Invalid principal in policy: \"AWS\":\"{arn}\""))
+            })?;
+            let arn = arn.clone();
+            principals.push(NamedPrincipal { arn, id });
+        }
+    }
+    Ok(principals)
+}
+
+/// Returns the policy with the ARNs of deleted principals replaced by their unique ids.
+pub fn effective(
+    records: &impl Records,
+    policy: &str,
+    principals: &[NamedPrincipal],
+) -> Result<String, RecordError> {
+    let mut deleted = Vec::new();
+    for principal in principals {
+        if unique_id(records, &principal.arn)?.as_ref() != Some(&principal.id) {
+            deleted.push(principal);
+        }
+    }
+    if deleted.is_empty() {
+        return Ok(policy.to_owned());
+    }
+    // A policy that was stored while authentication was off may not be valid JSON.
+    let Ok(mut document) = serde_json::from_str::<Value>(policy) else {
+        return Ok(policy.to_owned());
+    };
+    for arn in aws_principals(&mut document) {
+        if let Some(principal) = deleted.iter().find(|principal| principal.arn == *arn) {
+            arn.clone_from(&principal.id);
+        }
+    }
+    Ok(document.to_string())
+}
+
+/// Like [`effective`], for a queue, whose bindings are stored in a separate record.
+pub fn effective_for_queue(
+    records: &impl Records,
+    queue_arn: &str,
+    policy: &str,
+) -> Result<String, RecordError> {
+    let record = records.get::<QueuePrincipals>(&RecordKey::queue_principals(queue_arn))?;
+    let principals = record.map(|record| record.value.principals);
+    effective(records, policy, &principals.unwrap_or_default())
+}
+
+/// Returns the strings under `AWS` in every `Principal` and `NotPrincipal` element.
+pub fn aws_principals(document: &mut Value) -> impl Iterator<Item = &mut String> {
+    let statements = one_or_more(document.get_mut("Statement")).iter_mut();
+    let elements = statements.filter_map(Value::as_object_mut).flatten();
+    let principals =
+        elements.filter(|(name, _)| matches!(name.as_str(), "Principal" | "NotPrincipal"));
+    let names = principals.flat_map(|(_, principal)| one_or_more(principal.get_mut("AWS")));
+    names.filter_map(|name| match name {
+        Value::String(name) => Some(name),
+        _ => None,
+    })
+}
+
+/// Treats a single value as a list of one element.
+pub fn one_or_more(value: Option<&mut Value>) -> &mut [Value] {
+    match value {
+        Some(Value::Array(values)) => values,
+        Some(value) => std::slice::from_mut(value),
+        None => &mut [],
+    }
+}
+
+/// Returns the unique id of the user or role with this ARN. A session's ARN gives the id of its role.
+fn unique_id(records: &impl Records, arn: &str) -> Result<Option<String>, RecordError> {
+    let parts: Vec<&str> = arn.splitn(6, ':').collect();
+    let [_, _, service, _, account, path] = parts[..] else {
+        return Ok(None);
+    };
+    let Some(account) = AccountId::parse(account) else {
+        return Ok(None);
+    };
+    let role = |name| -> Result<Option<Entity>, RecordError> {
+        let role = records.get::<Role>(&RecordKey::role(&account, name))?;
+        Ok(role.and_then(|role| role.value.entity))
+    };
+    let has_path = |arn: String| arn.ends_with(&format!(":{path}"));
+    let name = path.rsplit('/').next().unwrap_or_default();
+    let entity = match (service, path.split('/').next()) {
+        ("iam", Some("user")) => {
+            let user = records.get::<User>(&RecordKey::user(&account, name))?;
+            let user = user.and_then(|user| user.value.entity);
+            user.filter(|user| has_path(user_arn(user)))
+        }
+        ("iam", Some("role")) => role(name)?.filter(|role| has_path(role_arn(role))),
+        ("sts", Some("assumed-role")) => {
+            let name = path.split('/').nth(1).unwrap_or_default();
+            role(name)?.filter(|role| role.name == name)
+        }
+        _ => None,
+    };
+    Ok(entity.map(|entity| entity.id))
+}

@@ -1,0 +1,151 @@
+//! Collects a request's audit event while it passes through the pipeline.
+
+use parking_lot::Mutex;
+use serde_json::Value;
+use squorum_audit::{ABANDONED, AuditLog, Decision, Event, EventError, UserIdentity};
+use squorum_iam::Principal;
+use squorum_records::Records;
+use squorum_sigv4::read_claim;
+use squorum_types::{AccountId, Caller, MessageId, Timestamp};
+
+use crate::{Action, Authentication, Category, Denial, Outcome, Request, Requester, Resource};
+
+/// Maximum number of resources in one event. A move task can involve many queues.
+const RESOURCES_MAX: usize = 16;
+
+/// Writes a request's event when it is dropped, so that the request is also audited if its client
+/// disconnects.
+pub(crate) struct Audit<'a> {
+    pub(crate) log: &'a AuditLog,
+    pub(crate) clock: &'a dyn Clock,
+    pub(crate) request: Request<'a>,
+    pub(crate) event: Mutex<AuditEvent>,
+}
+
+/// What the steps of the pipeline have established so far.
+pub(crate) struct AuditEvent {
+    requester: Requester,
+    account: String,
+    region: String,
+    service: &'static str,
+    name: String,
+    category: Category,
+    resources: Vec<squorum_audit::Resource>,
+    /// True if the request was rejected for who made it, which is always audited.
+    is_rejected: bool,
+    /// `None` while there is no response, and `Some(None)` after a success.
+    outcome: Option<Option<(&'static str, String)>>,
+    pub(crate) parameters: Option<Value>,
+    pub(crate) response: Option<Value>,
+    pub(crate) denial: Option<Box<Denial>>,
+}
+
+/// Supplies the time and the id of an event.
+pub(crate) trait Clock: Sync {
+    fn stamp(&self) -> (Timestamp, MessageId);
+}
+
+impl<R: Records> Clock for R {
+    fn stamp(&self) -> (Timestamp, MessageId) {
+        let mut random = [0; 16];
+        self.entropy().fill(&mut random);
+        (self.now(), MessageId::from_random(random))
+    }
+}
+
+impl AuditEvent {
+    pub(crate) fn new(requester: Requester, caller: &Caller, action: Action<'_>) -> Self {
+        AuditEvent {
+            requester,
+            account: caller.account.to_string(),
+            region: caller.region.to_string(),
+            service: action.service,
+            name: action.name.to_owned(),
+            category: action.category,
+            resources: Vec::new(),
+            is_rejected: false,
+            outcome: None,
+            parameters: None,
+            response: None,
+            denial: None,
+        }
+    }
+
+    pub(crate) fn set_action(&mut self, action: Action<'_>) {
+        (self.service, self.category) = (action.service, action.category);
+        action.name.clone_into(&mut self.name);
+    }
+
+    pub(crate) fn set_rejected(&mut self) {
+        self.is_rejected = true;
+    }
+
+    pub(crate) fn add_resource(&mut self, resource: &Resource<'_>) {
+        if self.resources.iter().any(|known| known.arn == resource.arn) {
+            return;
+        }
+        // The last place always holds the latest resource, which is the one that a denial names.
+        self.resources.truncate(RESOURCES_MAX - 1);
+        let owner = resource.arn.split(':').nth(4);
+        self.resources.push(squorum_audit::Resource {
+            arn: resource.arn.clone(),
+            account: owner.unwrap_or(resource.account).to_owned(),
+            resource_type: resource.kind,
+        });
+    }
+
+    pub(crate) fn set_outcome(&mut self, response: &impl Outcome) {
+        self.is_rejected |= matches!(response.status(), 401 | 403);
+        let error = response.error();
+        self.outcome = Some(error.map(|(code, message)| (code, message.into_owned())));
+    }
+
+    fn write(&mut self, log: &AuditLog, clock: &dyn Clock, request: Request<'_>) {
+        let claim = read_claim(request.head).ok().flatten();
+        let owner = Principal::root(AccountId::DEFAULT);
+        let requester = &self.requester;
+        let identity = match requester.credential() {
+            _ if requester.method == Authentication::Owner => UserIdentity::of(&owner, None),
+            Some(it) => UserIdentity::of(&it.principal, Some(&it.access_key_id)),
+            None if requester.is_enforced() => UserIdentity::of(requester.principal(), None),
+            None => UserIdentity::unproven(claim.as_ref().map(|claim| &*claim.access_key_id)),
+        };
+        let error = self.outcome.as_ref().map_or(Some(ABANDONED), |outcome| {
+            let (code, message) = outcome.as_ref()?;
+            Some(EventError { code, message })
+        });
+        let (now, id) = clock.stamp();
+        log.write(&Event {
+            time_ms: now.0,
+            event_id: &id.to_string(),
+            request_id: request.id,
+            service: self.service,
+            action: &self.name,
+            region: &self.region,
+            source_address: Some(request.origin.address),
+            endpoint: request.origin.endpoint.as_deref(),
+            user_agent: request.user_agent(),
+            identity,
+            parameters: self.parameters.take(),
+            response: self.response.take(),
+            error,
+            decided_by: self
+                .denial
+                .as_ref()
+                .and_then(|it| Decision::of(&it.verdict)),
+            resources: &self.resources,
+            account: &self.account,
+            is_read_only: self.category.is_read_only(),
+            is_data: self.category.is_data(),
+        });
+    }
+}
+
+impl Drop for Audit<'_> {
+    fn drop(&mut self) {
+        let event = self.event.get_mut();
+        if event.is_rejected || event.category.is_always_audited() {
+            event.write(self.log, self.clock, self.request);
+        }
+    }
+}

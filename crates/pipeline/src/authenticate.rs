@@ -1,0 +1,161 @@
+//! Determines who makes a request.
+
+use std::fmt;
+use std::sync::Arc;
+
+use squorum_identities::{
+    AccessState, Credential, CredentialError, Identities, ObservedRefusal, ScopedKey,
+};
+use squorum_sigv4::{Claim, SignatureError, is_normal_path, read_claim};
+use squorum_types::Region;
+
+use crate::{AccessError, Pipeline, Request, Requester};
+
+/// How a request is authenticated.
+#[derive(Clone, PartialEq, Eq)]
+pub enum Authentication {
+    /// The request is not authenticated, and no policy applies to it.
+    None,
+    /// The port has verified the token in the node's data directory. No policy applies.
+    Owner,
+    /// AWS Signature Version 4, scoped to one of these services.
+    Signature(&'static [&'static str]),
+    /// An access key id and its secret, for metrics scrapers, which cannot sign requests.
+    Secret(Box<(String, String)>),
+}
+
+impl fmt::Debug for Authentication {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Authentication::None => "None",
+            Authentication::Owner => "Owner",
+            Authentication::Signature(_) => "Signature",
+            Authentication::Secret(_) => "Secret",
+        })
+    }
+}
+
+impl Pipeline {
+    /// An open cluster verifies nothing. A prepared cluster accepts an invalid signature but records it.
+    pub(crate) async fn authenticate(
+        &self,
+        identities: &impl Identities,
+        request: Request<'_>,
+        method: Authentication,
+    ) -> Result<Requester, AccessError> {
+        let access = match method {
+            Authentication::None | Authentication::Owner => None,
+            // This comes first, so that a key that was deleted on another node is unknown here too.
+            _ => Some(identities.access().await?),
+        };
+        let mut requester = Requester::unchecked(identities);
+        if let Some(access) = access {
+            (requester.state, requester.revision) = (access.state, access.revision);
+        }
+        let verified = match &method {
+            Authentication::Signature(services) if requester.has_policies() => {
+                self.verify_signature(identities, request, services, &mut requester)
+            }
+            Authentication::Secret(pair) if requester.has_policies() => {
+                verify_secret(identities, &pair.0, &pair.1)
+                    .map(|credential| requester.credential = Some(credential))
+            }
+            _ => Ok(()),
+        };
+        requester.method = method;
+        match verified {
+            Err(error) if requester.state == AccessState::Prepared => {
+                self.record_invalid_signature(request, &requester, &error);
+                requester.signature_error = Some(Box::new(error));
+                Ok(requester)
+            }
+            verified => verified.map(|()| requester),
+        }
+    }
+
+    fn verify_signature(
+        &self,
+        identities: &impl Identities,
+        request: Request<'_>,
+        services: &[&'static str],
+        requester: &mut Requester,
+    ) -> Result<(), AccessError> {
+        let Some(claim) = read_claim(request.head)? else {
+            return Ok(());
+        };
+        // The signature covers the normalized path, which is not the path that would be served.
+        if !is_normal_path(request.head.uri.path()) {
+            return Err(mismatch(&claim, request));
+        }
+        let service = services.iter().find(|service| **service == claim.service);
+        let service = *service.unwrap_or(&services[0]);
+        claim.check_scope(service)?;
+        claim.check_region(|region| Region::parse(region).is_some())?;
+        claim.check_time(requester.now.0)?;
+        let credential = match identities.credential(&claim.access_key_id, claim.token.as_deref()) {
+            Ok(credential) => credential,
+            Err(CredentialError::Unknown) => {
+                let _ = check(&claim, request, &self.decoy);
+                return Err(AccessError::InvalidToken);
+            }
+            Err(CredentialError::Identity(error)) => return Err(error.into()),
+        };
+        check(&claim, request, &credential)?.note_use(requester.now);
+        let expires_at = credential.expires_at;
+        if expires_at.is_some_and(|expires_at| expires_at <= requester.now) {
+            return Err(AccessError::ExpiredToken);
+        }
+        requester.scope = Region::parse(&claim.region).map(|region| (region, service));
+        requester.credential = Some(credential);
+        Ok(())
+    }
+
+    fn record_invalid_signature(
+        &self,
+        request: Request<'_>,
+        requester: &Requester,
+        error: &AccessError,
+    ) {
+        let claim = read_claim(request.head).ok().flatten();
+        self.refusals.note(ObservedRefusal {
+            access_key_id: claim.map_or_else(String::new, |it| it.access_key_id.into_owned()),
+            source_address: request.origin.address.to_string(),
+            action: String::new(),
+            resource: String::new(),
+            reason: error.to_string(),
+            count: 1,
+            last_at: requester.now,
+        });
+    }
+}
+
+fn verify_secret(
+    identities: &impl Identities,
+    access_key_id: &str,
+    secret: &str,
+) -> Result<Arc<Credential>, AccessError> {
+    match identities.credential(access_key_id, None) {
+        Ok(credential) if credential.has_secret(secret) => Ok(credential),
+        Ok(_) | Err(CredentialError::Unknown) => Err(AccessError::InvalidToken),
+        Err(CredentialError::Identity(error)) => Err(error.into()),
+    }
+}
+
+/// Verifies a signature, and returns the signing key that produced it.
+fn check(
+    claim: &Claim<'_>,
+    request: Request<'_>,
+    credential: &Credential,
+) -> Result<Arc<ScopedKey>, AccessError> {
+    let key = credential.signing_key(&claim.day, &claim.region, &claim.service);
+    match claim.check(request.head, request.body, &key.key) {
+        Ok(()) => Ok(key),
+        Err(SignatureError::DoesNotMatch) => Err(mismatch(claim, request)),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn mismatch(claim: &Claim<'_>, request: Request<'_>) -> AccessError {
+    let explanation = claim.explain(request.head, request.body);
+    AccessError::SignatureMismatch { explanation }
+}

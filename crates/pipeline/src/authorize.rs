@@ -1,0 +1,123 @@
+//! Evaluates the policies that apply to an access. Requests, deliveries by services and
+//! `squorum policy explain` all use this code.
+
+use squorum_iam::{Identity, Keys, PolicyType, Principal, Verdict, judge};
+use squorum_types::Timestamp;
+
+use crate::condition_keys::RequestContext;
+use crate::explain::KeyOverrides;
+use crate::{AccessError, AccessRequest, Denial, Pipeline, Request, Requester, Requirement};
+
+pub(crate) struct Evaluator<'a> {
+    pub(crate) principal: &'a Principal,
+    /// `None` if the access does not come from a network client.
+    pub(crate) request: Option<Request<'a>>,
+    pub(crate) now: Timestamp,
+}
+
+pub(crate) enum Decision {
+    /// Contains the verdict on the main permission.
+    Allowed(Verdict),
+    Denied(Box<Denial>),
+}
+
+impl Decision {
+    pub(crate) fn denial(self) -> Option<Box<Denial>> {
+        match self {
+            Decision::Allowed(_) => None,
+            Decision::Denied(denial) => Some(denial),
+        }
+    }
+}
+
+impl<'a> Evaluator<'a> {
+    pub(crate) fn of_request(request: Request<'a>, requester: &'a Requester) -> Self {
+        Evaluator {
+            principal: requester.principal(),
+            request: Some(request),
+            now: requester.now,
+        }
+    }
+
+    /// Checks the main permission and then the further ones, and stops at the first denial.
+    pub(crate) fn evaluate(
+        &self,
+        permission: &str,
+        access: &AccessRequest<'_>,
+        overrides: Option<&KeyOverrides>,
+    ) -> Result<Decision, AccessError> {
+        let context = RequestContext::new(access, self.request, self.now);
+        let overridden = overrides.map(|overrides| overrides.over(&context));
+        let keys: &dyn Keys = overridden.as_ref().map_or(&context, |keys| keys);
+        let check = |permission, requirement| self.check(permission, requirement, access, keys);
+        let decision = check(permission, access.requirement).and_then(|verdict| {
+            for (permission, requirement) in &access.further {
+                check(permission, *requirement)?;
+            }
+            Ok(verdict)
+        });
+        context.check_tags()?;
+        Ok(decision.map_or_else(Decision::Denied, Decision::Allowed))
+    }
+
+    fn check(
+        &self,
+        permission: &str,
+        requirement: Requirement,
+        access: &AccessRequest<'_>,
+        keys: &dyn Keys,
+    ) -> Result<Verdict, Box<Denial>> {
+        let request = squorum_iam::Request {
+            principal: self.principal,
+            action: permission,
+            resource: &access.resource.arn,
+            resource_account: access.resource.account,
+            resource_policy: access.resource.policy.as_deref(),
+            keys,
+        };
+        let verdict = match (judge(&request), requirement) {
+            (denied @ Verdict::Denied(_), _) => denied,
+            (_, Requirement::NotDenied) => Verdict::Allowed(None),
+            (_, Requirement::AllowedByIdentity) => judge(&squorum_iam::Request {
+                resource_policy: None,
+                ..request
+            }),
+            (Verdict::Allowed(_), Requirement::AllowedAndSigned)
+                if self.principal.identity == Identity::Anonymous =>
+            {
+                let verdict = Verdict::NotAllowed(PolicyType::Identity);
+                let mut denial = Denial::new(&request, verdict);
+                denial.message = format!(
+                    "User: anonymous is not authorized to perform: {permission} on resource: {} \
+                     because this resource accepts only signed requests",
+                    request.resource
+                );
+                return Err(Box::new(denial));
+            }
+            (verdict, _) => verdict,
+        };
+        match verdict {
+            Verdict::Allowed(_) => Ok(verdict),
+            _ => Err(Box::new(Denial::new(&request, verdict))),
+        }
+    }
+}
+
+impl Pipeline {
+    /// Evaluates a service's access as if authentication were on.
+    pub fn evaluate_service(
+        &self,
+        service: &Principal,
+        now: Timestamp,
+        permission: &str,
+        access: &AccessRequest<'_>,
+    ) -> Result<(), AccessError> {
+        let evaluator = Evaluator {
+            principal: service,
+            request: None,
+            now,
+        };
+        let denial = evaluator.evaluate(permission, access, None)?.denial();
+        denial.map_or(Ok(()), |denial| Err(AccessError::Denied(denial)))
+    }
+}

@@ -1,0 +1,251 @@
+//! An authenticated request on its way through the remaining steps.
+
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
+use std::task::Poll;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_iam::{Authorized, Principal};
+use squorum_identities::{AccessState, Identities, ObservedRefusal};
+use squorum_types::Caller;
+use tracing::Instrument;
+
+use crate::audit::{Audit, AuditEvent};
+use crate::authorize::Evaluator;
+use crate::caller::caller_of;
+use crate::{
+    AccessError, AccessRequest, Action, Operation, Outcome, Permission, Pipeline, Request,
+    Requester,
+};
+
+pub struct Call<'a, B> {
+    pub backend: &'a B,
+    pub request: Request<'a>,
+    pub caller: Caller,
+    pub(crate) pipeline: &'a Pipeline,
+    pub(crate) requester: Requester,
+    /// `None` if the audit log is off.
+    audit: Option<Box<Audit<'a>>>,
+    delay: Duration,
+}
+
+/// A response that has passed the pipeline.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Served<R> {
+    pub response: R,
+    /// The port waits this long before it responds, after it has released the request's body.
+    pub delay: Duration,
+}
+
+impl<'a, B: Identities> Call<'a, B> {
+    pub(crate) fn new(
+        pipeline: &'a Pipeline,
+        backend: &'a B,
+        request: Request<'a>,
+        requester: Requester,
+        action: Action<'_>,
+    ) -> Self {
+        let mut call = Call::unaudited(pipeline, backend, request, requester);
+        if pipeline.audit().is_on() {
+            let event = AuditEvent::new(call.requester.clone(), &call.caller, action);
+            call.audit = Some(Box::new(Audit {
+                log: pipeline.audit(),
+                clock: backend,
+                request,
+                event: Mutex::new(event),
+            }));
+        }
+        call
+    }
+
+    pub(crate) fn unaudited(
+        pipeline: &'a Pipeline,
+        backend: &'a B,
+        request: Request<'a>,
+        requester: Requester,
+    ) -> Self {
+        Call {
+            backend,
+            request,
+            caller: caller_of(request, &requester),
+            pipeline,
+            requester,
+            audit: None,
+            delay: Duration::ZERO,
+        }
+    }
+
+    /// Loads the operation's resource, authorizes it, executes it, and encodes and audits the result.
+    pub async fn run<O>(mut self, mut operation: O) -> Served<O::Response>
+    where
+        O: Operation<B, Response: Outcome>,
+    {
+        let (action, request_id) = (operation.action(), self.request.id);
+        self.audit(|event| event.set_action(action));
+        let span = tracing::debug_span!("request", action = action.name, request_id);
+        // The future is boxed because it is large, and would otherwise be moved with every request.
+        let steps = Box::pin(self.steps(&mut operation).instrument(span));
+        let result = catch_panic(steps).await.unwrap_or_else(|| {
+            let action = operation.action().name;
+            tracing::error!(action, request_id, "request panicked");
+            Err(AccessError::Internal.into())
+        });
+        self.respond(operation.encode(request_id, result))
+    }
+
+    async fn steps<O: Operation<B>>(&mut self, operation: &mut O) -> Result<O::Output, O::Error> {
+        if let Err(error) = self.requester.admit(operation.action()) {
+            return Err(self.turn_away(error).into());
+        }
+        let input = operation.decode()?;
+        let action = operation.action();
+        let is_audited = self.audit.is_some() && action.category.is_always_audited();
+        if is_audited {
+            self.audit(|event| event.parameters = operation.parameters(&input));
+        }
+        let target = operation.load(self, &input).await?;
+        if is_audited || self.requester.has_policies() {
+            let access = operation.describe(self, &input, &target)?;
+            if let Permission::Policy(permission) = action.permission
+                && let Err(error) = self.authorize(permission, &access)
+            {
+                self.audit(|event| event.parameters = operation.parameters(&input));
+                return Err(error.into());
+            }
+        }
+        let target = Authorized::new(target);
+        let output = operation.execute(self, input, target).await?;
+        if is_audited && !action.category.is_read_only() {
+            self.audit(|event| event.response = operation.response_elements(&output));
+        }
+        Ok(output)
+    }
+
+    /// Responds without running an operation, because the request names none.
+    pub fn respond<R: Outcome>(self, response: R) -> Served<R> {
+        if let Some((code, message)) = response.error() {
+            tracing::debug!(request_id = self.request.id, code, ?message, "refused");
+        }
+        self.audit(|event| event.set_outcome(&response));
+        let delay = self.delay;
+        Served { response, delay }
+    }
+
+    /// Records that the request is rejected before its parameters are decoded.
+    pub(crate) fn turn_away(&mut self, error: AccessError) -> AccessError {
+        self.delay = self.pipeline.backoff(self.request.origin.address, &error);
+        self.audit(AuditEvent::set_rejected);
+        error
+    }
+
+    pub fn requester(&self) -> &Requester {
+        &self.requester
+    }
+
+    /// Authorizes an access, and adds its resource to the audit event.
+    pub fn authorize(
+        &self,
+        permission: &str,
+        access: &AccessRequest<'_>,
+    ) -> Result<(), AccessError> {
+        self.audit(|event| event.add_resource(&access.resource));
+        if !self.requester.has_policies() {
+            return Ok(());
+        }
+        let evaluator = Evaluator::of_request(self.request, &self.requester);
+        let Some(denial) = evaluator.evaluate(permission, access, None)?.denial() else {
+            return Ok(());
+        };
+        if self.requester.is_enforced() {
+            self.audit(|event| event.denial = Some(denial.clone()));
+            return Err(AccessError::Denied(denial));
+        }
+        // A request with an invalid signature has already been recorded.
+        if self.requester.signature_error.is_none() {
+            let credential = self.requester.credential();
+            let access_key_id = credential.map_or("anonymous", |it| &it.access_key_id);
+            self.pipeline.refusals.note(ObservedRefusal {
+                access_key_id: access_key_id.to_owned(),
+                source_address: self.request.origin.address.to_string(),
+                action: denial.permission.clone(),
+                resource: access.resource.arn.clone(),
+                reason: denial.to_string(),
+                count: 1,
+                last_at: self.requester.now,
+            });
+        }
+        Ok(())
+    }
+
+    /// Authorizes an access that a service makes on behalf of a resource, such as a topic's delivery
+    /// to a queue. The caller's permissions do not count.
+    pub fn authorize_service(
+        &self,
+        service: &Principal,
+        permission: &str,
+        access: &AccessRequest<'_>,
+    ) -> Result<(), AccessError> {
+        let now = self.requester.now;
+        match self
+            .pipeline
+            .evaluate_service(service, now, permission, access)
+        {
+            Err(AccessError::Denied(denial)) if self.requester.state == AccessState::Prepared => {
+                self.pipeline.refusals.note(ObservedRefusal {
+                    access_key_id: service.arn(),
+                    source_address: service.source_arn().unwrap_or_default().to_owned(),
+                    action: permission.to_owned(),
+                    resource: access.resource.arn.clone(),
+                    reason: denial.to_string(),
+                    count: 1,
+                    last_at: now,
+                });
+                Ok(())
+            }
+            result => result,
+        }
+    }
+
+    /// Authenticates the request again. An operation that has waited uses the result to authorize
+    /// again, because the access key or a policy may have changed meanwhile.
+    pub async fn reauthenticate(&self) -> Result<Call<'a, B>, AccessError> {
+        let method = self.requester.method.clone();
+        let requester = self
+            .pipeline
+            .authenticate(self.backend, self.request, method);
+        let requester = requester.await?;
+        Ok(Call::unaudited(
+            self.pipeline,
+            self.backend,
+            self.request,
+            requester,
+        ))
+    }
+
+    fn audit(&self, update: impl FnOnce(&mut AuditEvent)) {
+        if let Some(audit) = &self.audit {
+            update(&mut audit.event.lock());
+        }
+    }
+}
+
+impl<B> fmt::Debug for Call<'_, B> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut call = f.debug_struct("Call");
+        call.field("caller", &self.caller).finish_non_exhaustive()
+    }
+}
+
+/// Returns `None` if the future panics. The panic hook has already reported the panic.
+async fn catch_panic<T>(mut future: Pin<Box<impl Future<Output = T>>>) -> Option<T> {
+    let poll = |cx: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| {
+        future.as_mut().poll(cx)
+    })) {
+        Ok(poll) => poll.map(Some),
+        Err(_) => Poll::Ready(None),
+    };
+    std::future::poll_fn(poll).await
+}

@@ -1,0 +1,135 @@
+//! The values that policy conditions can refer to. Clients cannot set them with headers or
+//! parameters of the same names.
+
+use std::borrow::Cow;
+use std::cell::OnceCell;
+
+use squorum_iam::{KeyValue, Keys};
+use squorum_types::Timestamp;
+use time::OffsetDateTime;
+
+use crate::{AccessError, AccessRequest, Request, Tags};
+
+/// Condition keys with lower-case names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConditionKeys(Vec<(String, KeyValue<'static>)>);
+
+impl ConditionKeys {
+    pub fn add(&mut self, name: impl Into<String>, value: &str) {
+        let value = KeyValue::One(Cow::Owned(value.to_owned()));
+        self.0.push((name.into(), value));
+    }
+
+    /// Adds a multivalued key, unless it has no values.
+    pub fn add_set<'v>(&mut self, name: &str, values: impl IntoIterator<Item = &'v str>) {
+        let values: Vec<_> = values.into_iter().map(|it| it.to_owned().into()).collect();
+        if !values.is_empty() {
+            self.0.push((name.to_owned(), KeyValue::Set(values)));
+        }
+    }
+
+    /// Adds `aws:RequestTag/…` and `aws:TagKeys` for the tags that a request sets.
+    pub fn add_request_tags<'v>(&mut self, tags: impl Iterator<Item = (&'v str, &'v str)> + Clone) {
+        for (key, value) in tags.clone() {
+            self.add(format!("aws:requesttag/{}", key.to_lowercase()), value);
+        }
+        self.add_tag_keys(tags.map(|(key, _)| key));
+    }
+
+    /// Adds `aws:TagKeys` for the tags that a request removes.
+    pub fn add_tag_keys<'v>(&mut self, keys: impl IntoIterator<Item = &'v str>) {
+        self.add_set("aws:tagkeys", keys);
+    }
+}
+
+impl Keys for ConditionKeys {
+    fn value(&self, name: &str) -> Option<KeyValue<'_>> {
+        let (_, value) = self.0.iter().find(|(known, _)| known == name)?;
+        Some(match value {
+            KeyValue::One(text) => KeyValue::One(Cow::Borrowed(text)),
+            KeyValue::Set(texts) => {
+                KeyValue::Set(texts.iter().map(|it| Cow::from(&**it)).collect())
+            }
+        })
+    }
+}
+
+/// All keys of one access, apart from those that the evaluator derives from the principal.
+pub(crate) struct RequestContext<'a> {
+    access: &'a AccessRequest<'a>,
+    /// `None` if the access does not come from a network client.
+    request: Option<Request<'a>>,
+    now: Timestamp,
+    tags: OnceCell<Result<Tags, AccessError>>,
+}
+
+impl<'a> RequestContext<'a> {
+    pub(crate) fn new(
+        access: &'a AccessRequest<'a>,
+        request: Option<Request<'a>>,
+        now: Timestamp,
+    ) -> Self {
+        RequestContext {
+            access,
+            request,
+            now,
+            tags: OnceCell::new(),
+        }
+    }
+
+    /// Fails if a condition referred to tags that could not be read, because a Deny may depend on them.
+    pub(crate) fn check_tags(self) -> Result<(), AccessError> {
+        self.tags.into_inner().transpose().map(drop)
+    }
+
+    fn resource_tag(&self, key: &str) -> Option<Cow<'_, str>> {
+        let tags = self.tags.get_or_init(self.access.resource.tags.as_ref()?);
+        let mut tags = tags.as_ref().ok()?.iter();
+        let (_, value) = tags.find(|(name, _)| name.to_lowercase() == key)?;
+        Some(value.into())
+    }
+
+    fn network_key(&self, name: &str) -> Option<Cow<'_, str>> {
+        let request = self.request?;
+        let origin = request.origin;
+        let address = || Some(Cow::from(origin.address.to_string()));
+        match name {
+            "aws:securetransport" => Some(origin.is_secure.to_string().into()),
+            "aws:useragent" => request.user_agent().map(Cow::from),
+            "aws:sourceip" if origin.endpoint.is_none() => address(),
+            "aws:vpcsourceip" if origin.endpoint.is_some() => address(),
+            "aws:sourcevpce" => origin.endpoint.as_deref().map(Cow::from),
+            "aws:sourcevpc" => origin.network.as_deref().map(Cow::from),
+            _ => None,
+        }
+    }
+}
+
+impl Keys for RequestContext<'_> {
+    fn value(&self, name: &str) -> Option<KeyValue<'_>> {
+        if let Some(value) = self.access.keys.value(name) {
+            return Some(value);
+        }
+        let resource = &self.access.resource;
+        let value = match (name, name.split_once('/')) {
+            ("aws:currenttime", _) => iso_8601(self.now).into(),
+            ("aws:epochtime", _) => (self.now.0 / 1000).to_string().into(),
+            ("aws:requestedregion", _) => resource.region.as_str().into(),
+            (_, Some(("aws:resourcetag", key))) => self.resource_tag(key)?,
+            (_, Some(("iam:resourcetag", key))) if resource.kind.starts_with("AWS::IAM::") => {
+                self.resource_tag(key)?
+            }
+            _ => self.network_key(name)?,
+        };
+        Some(KeyValue::One(value))
+    }
+}
+
+/// Formats a time as the value of `aws:CurrentTime`.
+fn iso_8601(time: Timestamp) -> String {
+    let seconds = i64::try_from(time.0 / 1000).unwrap_or(i64::MAX);
+    let time = OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(OffsetDateTime::UNIX_EPOCH);
+    let (date, (hour, minute, second)) = (time.date(), time.to_hms());
+    let (year, month, day) = (date.year(), u8::from(date.month()), date.day());
+    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z")
+}

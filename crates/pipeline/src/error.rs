@@ -1,0 +1,140 @@
+//! The errors with which the pipeline rejects a request.
+
+use squorum_iam::{Request, Verdict};
+use squorum_records::RecordError;
+use squorum_sigv4::{SignatureError, SignatureErrorKind};
+
+/// The messages are those of AWS where it has one.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AccessError {
+    #[error(transparent)]
+    Signature(#[from] SignatureError),
+    /// The signature does not match. The explanation is for the client only and is never logged.
+    #[error("{}", SignatureError::DoesNotMatch)]
+    SignatureMismatch { explanation: String },
+    /// The access key is unknown or inactive, or this cluster did not issue its session token.
+    #[error("The security token included in the request is invalid.")]
+    InvalidToken,
+    #[error("The security token included in the request is expired")]
+    ExpiredToken,
+    /// The action does not accept anonymous callers.
+    #[error("Request is missing Authentication Token")]
+    MissingToken,
+    #[error(transparent)]
+    Denied(Box<Denial>),
+    /// The node accepts only TLS connections.
+    #[error("The request was not made over HTTPS or did not use SigV4 for signing.")]
+    PlainHttp,
+    /// The action needs an identity, but the cluster has no root keys yet.
+    #[error(
+        "This cluster is open to everybody: `squorum secure --prepare` on one of its nodes makes the first access \
+         keys"
+    )]
+    ClusterIsOpen,
+    /// The action needs the token in the node's data directory.
+    #[error(
+        "Only the owner of the node's data directory may do this: run `squorum secure` where it can be read"
+    )]
+    NotTheOwner,
+    #[error("The service is unavailable. Please retry your request.")]
+    Unavailable,
+    #[error("We encountered an internal error. Please try again.")]
+    Internal,
+}
+
+/// The policies do not allow an access.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct Denial {
+    /// The missing permission, such as `sqs:SendMessage`.
+    pub permission: String,
+    pub verdict: Verdict,
+    pub message: String,
+}
+
+impl Denial {
+    pub(crate) fn new(request: &Request<'_>, verdict: Verdict) -> Denial {
+        // SNS writes its prefix in upper case in error messages.
+        let sns = request.action.strip_prefix("sns:");
+        let sns = sns.map(|name| format!("SNS:{name}"));
+        let action = sns.as_deref().unwrap_or(request.action);
+        Denial {
+            permission: request.action.to_owned(),
+            message: verdict.refusal(&Request { action, ..*request }),
+            verdict,
+        }
+    }
+}
+
+impl AccessError {
+    /// Returns the message for the client, which may be more detailed than the one for logs.
+    pub fn client_message(&self) -> String {
+        match self {
+            AccessError::SignatureMismatch { explanation } => format!("{self}{explanation}"),
+            _ => self.to_string(),
+        }
+    }
+
+    /// Returns AWS's error code.
+    pub fn code(&self) -> &'static str {
+        match self {
+            AccessError::Signature(error)
+                if error.kind() == SignatureErrorKind::IncompleteSignature =>
+            {
+                "IncompleteSignature"
+            }
+            AccessError::Signature(_) | AccessError::SignatureMismatch { .. } => {
+                "SignatureDoesNotMatch"
+            }
+            AccessError::InvalidToken => "InvalidClientTokenId",
+            AccessError::ExpiredToken => "ExpiredToken",
+            AccessError::MissingToken => "MissingAuthenticationToken",
+            AccessError::PlainHttp => "InvalidSecurity",
+            AccessError::Denied(_) | AccessError::ClusterIsOpen | AccessError::NotTheOwner => {
+                "AccessDenied"
+            }
+            AccessError::Unavailable => "ServiceUnavailable",
+            AccessError::Internal => "InternalFailure",
+        }
+    }
+
+    /// Returns the HTTP status that AWS uses.
+    pub fn status(&self) -> u16 {
+        match self {
+            AccessError::Signature(error)
+                if error.kind() == SignatureErrorKind::IncompleteSignature =>
+            {
+                400
+            }
+            AccessError::Unavailable => 503,
+            AccessError::Internal => 500,
+            _ => 403,
+        }
+    }
+
+    /// Returns true if the client presented credentials that are not valid.
+    pub(crate) fn is_failed_authentication(&self) -> bool {
+        matches!(
+            self,
+            AccessError::Signature(_)
+                | AccessError::SignatureMismatch { .. }
+                | AccessError::InvalidToken
+                | AccessError::ExpiredToken
+        )
+    }
+}
+
+impl From<RecordError> for AccessError {
+    fn from(error: RecordError) -> AccessError {
+        match error {
+            RecordError::Unavailable { reason } => {
+                tracing::debug!(reason, "cannot authorize requests at the moment");
+                AccessError::Unavailable
+            }
+            RecordError::Internal { reason } => {
+                tracing::error!(reason, "cannot read the records that authorize requests");
+                AccessError::Internal
+            }
+        }
+    }
+}

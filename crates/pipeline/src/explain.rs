@@ -1,0 +1,140 @@
+//! Runs an operation up to its authorization, for `squorum policy explain`.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use squorum_http::Origin;
+use squorum_iam::{Identity, KeyValue, Keys, Principal, Verdict};
+use squorum_identities::{AccessState, Credential, Identities};
+use squorum_types::{AccountId, Region};
+
+use crate::authorize::{Decision, Evaluator};
+use crate::{
+    AccessError, Call, ConditionKeys, Operation, Permission, Pipeline, Request, Requester,
+};
+
+/// The circumstances of a hypothetical request.
+#[derive(Debug)]
+pub struct Simulation {
+    pub principal: Principal,
+    /// The account and region in which a bare resource name is resolved.
+    pub account: AccountId,
+    pub region: Region,
+    /// Condition keys with lower-case names. A repeated name makes a multivalued key.
+    pub keys: Vec<(String, String)>,
+}
+
+#[derive(Debug)]
+pub struct Explanation {
+    /// The permission that was denied, or the action's main permission if none was.
+    pub permission: String,
+    pub resource: String,
+    pub verdict: Verdict,
+    /// The error message that the client would receive.
+    pub denial: Option<String>,
+    /// Keys that conditions referred to and that have no value.
+    pub missing_keys: Vec<String>,
+    /// Keys that the simulation sets and that no condition referred to.
+    pub unused_keys: Vec<String>,
+}
+
+impl Pipeline {
+    /// Decodes, loads and authorizes an operation as if authentication were on, without executing it.
+    pub async fn explain<B: Identities, O: Operation<B>>(
+        &self,
+        backend: &B,
+        mut operation: O,
+        simulation: Simulation,
+    ) -> Result<Explanation, O::Error> {
+        let (head, ()) = http::Request::new(()).into_parts();
+        let request = Request {
+            id: "",
+            head: &head,
+            body: &Bytes::new(),
+            origin: &Origin::direct(Ipv4Addr::UNSPECIFIED.into()),
+        };
+        let mut requester = Requester::unchecked(backend);
+        requester.state = AccessState::Closed;
+        requester.revision = backend.access().await.map_err(AccessError::from)?.revision;
+        if simulation.principal.identity != Identity::Anonymous {
+            let (account, principal) = (simulation.account.clone(), simulation.principal);
+            let credential =
+                Credential::new(String::new(), String::new(), account, principal, None);
+            requester.credential = Some(Arc::new(credential));
+        }
+        let mut call = Call::unaudited(self, backend, request, requester);
+        (call.caller.account, call.caller.region) = (simulation.account, simulation.region);
+
+        let input = operation.decode()?;
+        let target = Box::pin(operation.load(&call, &input)).await?;
+        let access = operation.describe(&call, &input, &target)?;
+        let Permission::Policy(permission) = operation.action().permission else {
+            return Err(AccessError::Internal.into());
+        };
+        let evaluator = Evaluator {
+            request: None,
+            ..Evaluator::of_request(request, &call.requester)
+        };
+        let overrides = KeyOverrides::new(&simulation.keys);
+        let decision = evaluator.evaluate(permission, &access, Some(&overrides))?;
+        let (permission, verdict, denial) = match decision {
+            Decision::Allowed(verdict) => (permission.to_owned(), verdict, None),
+            Decision::Denied(denial) => (denial.permission, denial.verdict, Some(denial.message)),
+        };
+        let read = overrides.read.into_inner();
+        let set = BTreeSet::from_iter(simulation.keys.into_iter().map(|(name, _)| name));
+        let unused_keys = set.into_iter().filter(|name| !read.contains_key(name));
+        Ok(Explanation {
+            permission,
+            resource: access.resource.arn,
+            verdict,
+            denial,
+            unused_keys: unused_keys.collect(),
+            missing_keys: read.into_iter().filter(|it| !it.1).map(|it| it.0).collect(),
+        })
+    }
+}
+
+/// The keys that a simulation sets.
+pub(crate) struct KeyOverrides {
+    keys: ConditionKeys,
+    /// The names that conditions referred to, and whether each had a value.
+    read: RefCell<BTreeMap<String, bool>>,
+}
+
+impl KeyOverrides {
+    fn new(pairs: &[(String, String)]) -> KeyOverrides {
+        let mut grouped = BTreeMap::<&str, Vec<&str>>::new();
+        for (name, value) in pairs {
+            grouped.entry(name).or_default().push(value);
+        }
+        let mut keys = ConditionKeys::default();
+        for (name, values) in grouped {
+            match values[..] {
+                [value] if name != "aws:tagkeys" => keys.add(name, value),
+                _ => keys.add_set(name, values),
+            }
+        }
+        let read = RefCell::default();
+        KeyOverrides { keys, read }
+    }
+
+    pub(crate) fn over<'a>(&'a self, context: &'a dyn Keys) -> Overridden<'a> {
+        Overridden(self, context)
+    }
+}
+
+pub(crate) struct Overridden<'a>(&'a KeyOverrides, &'a dyn Keys);
+
+impl Keys for Overridden<'_> {
+    fn value(&self, name: &str) -> Option<KeyValue<'_>> {
+        let Overridden(overrides, context) = self;
+        let value = overrides.keys.value(name).or_else(|| context.value(name));
+        let mut read = overrides.read.borrow_mut();
+        read.insert(name.to_owned(), value.is_some());
+        value
+    }
+}

@@ -1,0 +1,53 @@
+//! The interface between a service and the pipeline.
+
+use serde_json::Value;
+use squorum_iam::Authorized;
+
+use crate::{AccessError, AccessRequest, Action, Call};
+
+/// A routed request. [`Call::run`] calls these methods in the order in which they are declared.
+pub trait Operation<B>: Send + Sync {
+    /// The decoded parameters.
+    type Input: Send + Sync;
+    /// The loaded resource.
+    type Target: Send + Sync;
+    type Output: Send;
+    type Error: From<AccessError> + Send;
+    type Response;
+
+    fn action(&self) -> Action<'_>;
+
+    fn decode(&mut self) -> Result<Self::Input, Self::Error>;
+
+    /// Returns the `requestParameters` of the audit event.
+    fn parameters(&self, input: &Self::Input) -> Option<Value>;
+
+    /// Loads the resource that the input names. This must not change anything.
+    fn load(
+        &self,
+        call: &Call<'_, B>,
+        input: &Self::Input,
+    ) -> impl Future<Output = Result<Self::Target, Self::Error>> + Send;
+
+    /// Describes the access for policies and the audit log. It is not called if neither needs it.
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, B>,
+        input: &'a Self::Input,
+        target: &'a Self::Target,
+    ) -> Result<AccessRequest<'a>, Self::Error>;
+
+    /// Performs the action. Any other resource that it touches must pass [`Call::authorize`] first.
+    fn execute(
+        &self,
+        call: &Call<'_, B>,
+        input: Self::Input,
+        target: Authorized<Self::Target>,
+    ) -> impl Future<Output = Result<Self::Output, Self::Error>> + Send;
+
+    /// Returns the `responseElements` of the audit event.
+    fn response_elements(&self, output: &Self::Output) -> Option<Value>;
+
+    fn encode(&self, request_id: &str, result: Result<Self::Output, Self::Error>)
+    -> Self::Response;
+}

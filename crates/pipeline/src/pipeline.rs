@@ -1,0 +1,77 @@
+//! The state that all requests of a node share.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_audit::{AuditLog, Failures};
+use squorum_identities::{Credential, Refusals};
+use tokio::time::Instant;
+
+use crate::queue::QueuePolicies;
+use crate::{AccessError, Call, Port, Request, Requester, Served};
+
+/// Authenticates, authorizes and audits requests. All ports of a node share one.
+#[derive(Debug)]
+pub struct Pipeline {
+    pub(crate) queue_policies: QueuePolicies,
+    /// Requests that a prepared cluster served, and that it would deny with authentication on.
+    pub(crate) refusals: Arc<Refusals>,
+    /// Signatures of unknown access keys are checked against this, so that timing reveals nothing.
+    pub(crate) decoy: Credential,
+    audit: AuditLog,
+    failures: Failures,
+    started: Instant,
+}
+
+impl Pipeline {
+    pub fn new(refusals: Arc<Refusals>, audit: AuditLog) -> Pipeline {
+        Pipeline {
+            queue_policies: QueuePolicies::default(),
+            refusals,
+            decoy: Credential::of_nobody(),
+            audit,
+            failures: Failures::default(),
+            started: Instant::now(),
+        }
+    }
+
+    pub fn audit(&self) -> &AuditLog {
+        &self.audit
+    }
+
+    /// Takes a request through all steps of the pipeline.
+    pub async fn serve<P: Port>(
+        &self,
+        backend: &P::Backend,
+        port: P,
+        request: Request<'_>,
+    ) -> Served<P::Response> {
+        let requester = match port.authentication(backend).await {
+            Ok(method) => self.authenticate(backend, request, method).await,
+            Err(error) => Err(error),
+        };
+        match requester {
+            Ok(requester) => {
+                let call = Call::new(self, backend, request, requester, port.action());
+                port.route(call).await
+            }
+            Err(error) => {
+                let requester = Requester::unchecked(backend);
+                let mut call = Call::new(self, backend, request, requester, port.action());
+                let error = call.turn_away(error);
+                call.respond(port.reject(error))
+            }
+        }
+    }
+
+    /// Records a rejected request, and returns how long to delay its response. The delay keeps
+    /// clients from guessing secrets at full speed.
+    pub(crate) fn backoff(&self, address: IpAddr, error: &AccessError) -> Duration {
+        let now_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        match error.is_failed_authentication() {
+            true => self.failures.note(address, now_ms),
+            false => Duration::ZERO,
+        }
+    }
+}

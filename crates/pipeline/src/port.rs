@@ -1,0 +1,59 @@
+//! The interface between a listening port and the pipeline.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use http::header::USER_AGENT;
+use http::request::Parts;
+use squorum_http::Origin;
+use squorum_identities::Identities;
+
+use crate::{AccessError, Action, Authentication, Call, Served};
+
+/// A request whose body has been read completely.
+#[derive(Clone, Copy, Debug)]
+pub struct Request<'a> {
+    /// Identifies the request in the response and in logs.
+    pub id: &'a str,
+    pub head: &'a Parts,
+    pub body: &'a Bytes,
+    pub origin: &'a Origin,
+}
+
+impl<'a> Request<'a> {
+    pub(crate) fn user_agent(&self) -> Option<&'a str> {
+        self.head.headers.get(USER_AGENT)?.to_str().ok()
+    }
+}
+
+/// The parts of handling one request that depend on the port at which it arrived.
+pub trait Port: Send + Sync {
+    type Backend: Identities;
+    type Response: Outcome + Send;
+
+    /// Returns what is known about the action before the request is authenticated and parsed.
+    fn action(&self) -> Action<'_>;
+
+    /// Selects how the request is authenticated.
+    fn authentication(
+        &self,
+        backend: &Self::Backend,
+    ) -> impl Future<Output = Result<Authentication, AccessError>> + Send;
+
+    /// Selects the operation, and passes it to [`Call::run`].
+    fn route(
+        self,
+        call: Call<'_, Self::Backend>,
+    ) -> impl Future<Output = Served<Self::Response>> + Send;
+
+    /// Encodes an authentication error.
+    fn reject(&self, error: AccessError) -> Self::Response;
+}
+
+/// The parts of a response that the audit log records.
+pub trait Outcome {
+    fn status(&self) -> u16;
+
+    /// Returns the error's code and message, or `None` if the request succeeded.
+    fn error(&self) -> Option<(&'static str, Cow<'_, str>)>;
+}

@@ -1,0 +1,98 @@
+//! Describes queues as resources. SQS, topics and the admin port all use this description.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+use squorum_iam::Policy;
+use squorum_identities::named_principals;
+use squorum_records::Records;
+use squorum_types::service::{QueueInfo, Queues};
+use squorum_types::{AccountId, QueueId, Region};
+
+use crate::{AccessError, Call, Pipeline, Resource};
+
+const KIND: &str = "AWS::SQS::Queue";
+/// Maximum number of cached policies.
+const CACHED_MAX: usize = 4096;
+
+impl<'a> Resource<'a> {
+    /// Describes a queue that is only known by its name, which does not have to be valid.
+    pub fn queue_name(account: &'a AccountId, region: &'a Region, name: &str) -> Self {
+        let arn = format!("arn:{}:sqs:{region}:{account}:{name}", region.partition());
+        Resource::new(KIND, arn, account.as_str(), region)
+    }
+}
+
+impl<B: Records + Queues> Call<'_, B> {
+    /// Describes an existing queue, with its policy and tags.
+    pub fn queue<'a>(&'a self, queue: &'a QueueInfo) -> Result<Resource<'a>, AccessError> {
+        let revision = self.requester.revision;
+        self.pipeline.queue(self.backend, queue, revision)
+    }
+}
+
+impl Pipeline {
+    /// Like [`Call::queue`], outside a request. `revision` is the current revision of the records.
+    pub fn queue<'a>(
+        &self,
+        backend: &'a (impl Records + Queues),
+        queue: &'a QueueInfo,
+        revision: u64,
+    ) -> Result<Resource<'a>, AccessError> {
+        let mut resource = Resource::queue_name(&queue.account, &queue.region, queue.name.as_str());
+        resource.policy = self.queue_policies.get(backend, queue, revision)?;
+        resource.tags = Some(Box::new(move || match backend.known_tags(queue) {
+            Ok(tags) => Ok(tags.into_iter().collect()),
+            Err(error) => {
+                tracing::error!(%error, queue = %queue.arn(), "cannot read the tags that a policy needs");
+                Err(AccessError::Internal)
+            }
+        }));
+        Ok(resource)
+    }
+}
+
+/// A cache of parsed queue policies.
+#[derive(Debug, Default)]
+pub(crate) struct QueuePolicies {
+    // Held for one lookup or insertion.
+    parsed: RwLock<HashMap<QueueId, Parsed>>,
+}
+
+#[derive(Clone, Debug)]
+struct Parsed {
+    /// The version of the queue and the revision of the records for which the policy is valid.
+    versions: (u64, u64),
+    policy: Arc<Policy>,
+}
+
+impl QueuePolicies {
+    fn get(
+        &self,
+        records: &impl Records,
+        queue: &QueueInfo,
+        revision: u64,
+    ) -> Result<Option<Arc<Policy>>, AccessError> {
+        let Some(text) = queue.attributes.policy.as_deref() else {
+            return Ok(None);
+        };
+        let versions = (queue.version, revision);
+        let cached = self.parsed.read().get(&queue.id).cloned();
+        if let Some(cached) = cached.filter(|cached| cached.versions == versions) {
+            return Ok(Some(cached.policy));
+        }
+        let text = named_principals::effective_for_queue(records, &queue.arn().to_string(), text)?;
+        let policy = Arc::new(Policy::parse_stored(&text));
+        let mut parsed = self.parsed.write();
+        if parsed.len() >= CACHED_MAX {
+            parsed.clear();
+        }
+        let entry = Parsed {
+            versions,
+            policy: Arc::clone(&policy),
+        };
+        parsed.insert(queue.id, entry);
+        Ok(Some(policy))
+    }
+}

@@ -1,0 +1,93 @@
+//! The result of authentication.
+
+use std::sync::{Arc, LazyLock};
+
+use squorum_iam::Principal;
+use squorum_identities::{AccessState, Credential};
+use squorum_records::Records;
+use squorum_sigv4::SignatureError;
+use squorum_types::{Region, Timestamp};
+
+use crate::{AccessError, Action, Authentication, Permission, Signature};
+
+static ANONYMOUS: LazyLock<Principal> = LazyLock::new(Principal::anonymous);
+
+/// The verified facts about who makes a request. Only the pipeline creates one.
+#[derive(Clone, Debug)]
+pub struct Requester {
+    pub(crate) method: Authentication,
+    /// `None` unless the request has a valid signature or secret.
+    pub(crate) credential: Option<Arc<Credential>>,
+    /// The region and service in the scope of the valid signature.
+    pub(crate) scope: Option<(Region, &'static str)>,
+    /// The reason why a signature is invalid. Only a prepared cluster continues after that.
+    pub(crate) signature_error: Option<Box<AccessError>>,
+    /// Determines whether policies are ignored, only evaluated, or enforced for this request.
+    pub(crate) state: AccessState,
+    /// The revision of the records when the request arrived.
+    pub(crate) revision: u64,
+    pub(crate) now: Timestamp,
+}
+
+impl Requester {
+    /// Returns a requester of whom nothing is known and to whom no policy applies.
+    pub(crate) fn unchecked(records: &impl Records) -> Requester {
+        Requester {
+            method: Authentication::None,
+            credential: None,
+            scope: None,
+            signature_error: None,
+            state: AccessState::Open,
+            revision: 0,
+            now: records.now(),
+        }
+    }
+
+    pub fn credential(&self) -> Option<&Arc<Credential>> {
+        self.credential.as_ref()
+    }
+
+    pub fn principal(&self) -> &Principal {
+        let credential = self.credential.as_ref();
+        credential.map_or(&ANONYMOUS, |credential| &credential.principal)
+    }
+
+    /// Returns true if a denial rejects the request.
+    pub fn is_enforced(&self) -> bool {
+        self.state == AccessState::Closed
+    }
+
+    /// Returns true if policies are evaluated, even if only to record who would be denied.
+    pub fn has_policies(&self) -> bool {
+        self.state != AccessState::Open
+    }
+
+    /// Checks the requirements of an action that do not depend on a resource.
+    pub(crate) fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
+        if action.permission == Permission::Owner && self.method != Authentication::Owner {
+            return Err(AccessError::NotTheOwner);
+        }
+        let needs_credential = match (action.signature, self.state) {
+            (Signature::Optional | Signature::Link, _)
+            | (Signature::Required, AccessState::Open | AccessState::Prepared)
+            | (Signature::RequiredOncePrepared, AccessState::Open) => false,
+            (Signature::AlwaysRequired, AccessState::Open) => {
+                return Err(AccessError::ClusterIsOpen);
+            }
+            _ => true,
+        };
+        if needs_credential {
+            if self.credential.is_none() {
+                let error = self.signature_error.take();
+                return Err(error.map_or(AccessError::MissingToken, |error| *error));
+            }
+            self.state = AccessState::Closed;
+        }
+        match self.scope {
+            Some((_, service)) if service != action.service => {
+                Err(SignatureError::Service(action.service.to_owned()).into())
+            }
+            _ => Ok(()),
+        }
+    }
+}

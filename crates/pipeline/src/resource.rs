@@ -1,0 +1,83 @@
+//! How a service describes an access to the pipeline.
+
+use std::fmt;
+use std::sync::Arc;
+
+use squorum_iam::Policy;
+use squorum_types::Region;
+
+use crate::{AccessError, ConditionKeys};
+
+/// The keys and values of a resource's tags.
+pub type Tags = Vec<(String, String)>;
+
+type LoadTags<'a> = Box<dyn Fn() -> Result<Tags, AccessError> + Send + Sync + 'a>;
+
+/// A queue, topic, user or other resource, which does not have to exist.
+pub struct Resource<'a> {
+    /// The CloudTrail resource type, such as `AWS::SQS::Queue`.
+    pub kind: &'static str,
+    pub arn: String,
+    /// The account whose identity policies are sufficient to allow an access.
+    pub account: &'a str,
+    pub region: &'a Region,
+    pub policy: Option<Arc<Policy>>,
+    /// Called only if a condition refers to a tag.
+    pub tags: Option<LoadTags<'a>>,
+}
+
+impl<'a> Resource<'a> {
+    /// Returns a resource without a policy or tags.
+    pub fn new(kind: &'static str, arn: String, account: &'a str, region: &'a Region) -> Self {
+        Resource {
+            kind,
+            arn,
+            account,
+            region,
+            policy: None,
+            tags: None,
+        }
+    }
+}
+
+impl fmt::Debug for Resource<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut resource = f.debug_struct("Resource");
+        resource.field("arn", &self.arn).finish_non_exhaustive()
+    }
+}
+
+/// What policies must say about a permission. An explicit Deny in any policy always denies it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Requirement {
+    /// The policies must allow it.
+    Allowed,
+    /// The policies must allow it, and the caller must not be anonymous.
+    AllowedAndSigned,
+    /// The caller's own policies must allow it. The resource's policy can only deny it.
+    AllowedByIdentity,
+    /// No Allow is needed, because something else proves the right, such as the token in a link.
+    NotDenied,
+}
+
+/// An access to a resource. Its main permission comes from the [`Action`](crate::Action).
+#[derive(Debug)]
+pub struct AccessRequest<'a> {
+    pub resource: Resource<'a>,
+    pub requirement: Requirement,
+    /// Further permissions that are checked on the same resource.
+    pub further: Vec<(&'static str, Requirement)>,
+    /// The condition keys that come from the request's parameters.
+    pub keys: ConditionKeys,
+}
+
+impl<'a> From<Resource<'a>> for AccessRequest<'a> {
+    fn from(resource: Resource<'a>) -> Self {
+        AccessRequest {
+            resource,
+            requirement: Requirement::Allowed,
+            further: Vec::new(),
+            keys: ConditionKeys::default(),
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The keys of all records. They are part of the stored format and must never change.
+
+use bytes::Bytes;
+use squorum_types::AccountId;
+
+/// The first byte of a key. A record's value is the protobuf message of the same name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[repr(u8)]
+pub enum RecordKind {
+    Access = 1,
+    KeyHolder = 2,
+    KeyUse = 3,
+    Root = 4,
+    User = 5,
+    Role = 6,
+    ManagedPolicy = 7,
+    QueuePrincipals = 8,
+    Sealing = 9,
+    AccountKey = 10,
+    PeerEncryption = 11,
+    ServiceKeys = 12,
+    /// `squorum-topics` builds the keys of this kind and the next three.
+    Topic = 13,
+    Subscription = 14,
+    OwnedSubscription = 15,
+    SigningKey = 16,
+}
+
+impl RecordKind {
+    /// The kinds that contain secrets. They are encrypted on disk once the cluster has a master key.
+    pub const SECRET: [RecordKind; 5] = [
+        RecordKind::Access,
+        RecordKind::Root,
+        RecordKind::User,
+        RecordKind::AccountKey,
+        RecordKind::SigningKey,
+    ];
+
+    /// The kinds that belong to topics.
+    pub(crate) const OF_TOPICS: [RecordKind; 4] = [
+        RecordKind::Topic,
+        RecordKind::Subscription,
+        RecordKind::OwnedSubscription,
+        RecordKind::SigningKey,
+    ];
+}
+
+/// The key of a record, or a prefix of such keys.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RecordKey(Bytes);
+
+/// Separates an account from a name. Neither can contain this byte.
+const SEPARATOR: u8 = 0;
+
+impl RecordKey {
+    pub fn access() -> RecordKey {
+        RecordKey::new(RecordKind::Access, &[])
+    }
+
+    pub fn key_holder(access_key_id: &str) -> RecordKey {
+        RecordKey::new(RecordKind::KeyHolder, &[access_key_id.as_bytes()])
+    }
+
+    pub fn key_use(access_key_id: &str) -> RecordKey {
+        RecordKey::new(RecordKind::KeyUse, &[access_key_id.as_bytes()])
+    }
+
+    pub fn root(account: &AccountId) -> RecordKey {
+        RecordKey::new(RecordKind::Root, &[account.as_str().as_bytes()])
+    }
+
+    pub fn user(account: &AccountId, name: &str) -> RecordKey {
+        RecordKey::named(RecordKind::User, account, name)
+    }
+
+    pub fn role(account: &AccountId, name: &str) -> RecordKey {
+        RecordKey::named(RecordKind::Role, account, name)
+    }
+
+    /// `queue` is its ARN.
+    pub fn queue_principals(queue: &str) -> RecordKey {
+        RecordKey::new(RecordKind::QueuePrincipals, &[queue.as_bytes()])
+    }
+
+    pub fn sealing() -> RecordKey {
+        RecordKey::new(RecordKind::Sealing, &[])
+    }
+
+    pub fn service_keys() -> RecordKey {
+        RecordKey::new(RecordKind::ServiceKeys, &[])
+    }
+
+    pub fn peer_encryption() -> RecordKey {
+        RecordKey::new(RecordKind::PeerEncryption, &[])
+    }
+
+    /// Account keys sort by their numbers, which start at 1.
+    pub fn account_key(account: &AccountId, number: u32) -> RecordKey {
+        let parts = [
+            account.as_str().as_bytes(),
+            &[SEPARATOR],
+            &number.to_be_bytes(),
+        ];
+        RecordKey::new(RecordKind::AccountKey, &parts)
+    }
+
+    /// Returns the prefix of all of an account's encryption keys.
+    pub fn account_keys(account: &AccountId) -> RecordKey {
+        RecordKey::new(
+            RecordKind::AccountKey,
+            &[account.as_str().as_bytes(), &[SEPARATOR]],
+        )
+    }
+
+    /// Returns the prefix of all records of a kind.
+    pub fn all_of(kind: RecordKind) -> RecordKey {
+        RecordKey::new(kind, &[])
+    }
+
+    pub fn managed_policy(account: &AccountId, name: &str) -> RecordKey {
+        RecordKey::named(RecordKind::ManagedPolicy, account, name)
+    }
+
+    /// Names are case-insensitive.
+    pub fn named(kind: RecordKind, account: &AccountId, name: &str) -> RecordKey {
+        let name = name.to_ascii_lowercase();
+        let parts = [account.as_str().as_bytes(), &[SEPARATOR], name.as_bytes()];
+        RecordKey::new(kind, &parts)
+    }
+
+    /// The parts follow each other without a separator.
+    pub fn new(kind: RecordKind, parts: &[&[u8]]) -> RecordKey {
+        RecordKey([&[kind as u8], &parts.concat()[..]].concat().into())
+    }
+
+    pub fn as_bytes(&self) -> &Bytes {
+        &self.0
+    }
+
+    /// Returns the smallest key that is greater than this one.
+    pub fn next(&self) -> Bytes {
+        [&self.0[..], &[0]].concat().into()
+    }
+
+    /// Returns the exclusive upper bound of the keys with this prefix.
+    pub fn end(&self) -> Bytes {
+        [&self.0[..], &[0xff]].concat().into()
+    }
+}
