@@ -7,7 +7,12 @@
 /// 4. Shards fan out what topics are told.
 /// 5. Messages get new identifiers when they move between queues, shards defer messages that cannot be
 ///    decrypted, and meta stores the members' names.
+/// 6. Queues store the principals that their policies name, move tasks store the destinations that
+///    their creators may send to, and sessions carry tags and a source identity.
 ///
 /// A program knows its own level and all below. How they are switched on, and how to ask: `FeatureLevel`
 /// of `squorum-meta`.
-pub const FEATURE_LEVEL: u32 = 5;
+pub const FEATURE_LEVEL: u32 = 6;
+
+/// The level that introduces stored authorization decisions and session tags.
+pub const AUTHORIZATION_LEVEL: u32 = 6;
