@@ -13,7 +13,8 @@ use squorum_iam::Authorized;
 use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
 use squorum_pipeline::{
-    AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Resource, Served,
+    AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Requirement,
+    Resource, Served,
 };
 use squorum_store::Store;
 use squorum_topics::Topics;
@@ -190,7 +191,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
 
     fn describe<'a>(
         &'a self,
-        _: &'a Call<'_, Gateway<S>>,
+        call: &'a Call<'_, Gateway<S>>,
         (): &'a (),
         loaded: &'a Loaded,
     ) -> Result<AccessRequest<'a>, RouteError> {
@@ -203,7 +204,18 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
             let arn = format!("arn:aws:squorum:{}:{account}:cluster", Region::DEFAULT);
             return Ok(Resource::new("Squorum::Cluster", arn, account.as_str(), region).into());
         };
-        Ok(Resource::queue_name(account, region, &target.name).into())
+        let mut access = AccessRequest::from(match &target.queue {
+            Some(queue) => call.queue(queue)?,
+            None => Resource::queue_name(account, region, &target.name),
+        });
+        access.requirement = Requirement::AllowedByIdentity;
+        // A caller that is denied receiving messages must not read them here instead.
+        if let Rule::Messages(_) = self.matched.route.rule {
+            access
+                .further
+                .push(("sqs:ReceiveMessage", Requirement::NotDenied));
+        }
+        Ok(access)
     }
 
     async fn execute(

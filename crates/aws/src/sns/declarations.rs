@@ -13,9 +13,9 @@ pub(super) enum Scope {
     Account,
     /// A topic, whose policy can allow or deny the action.
     SharedTopic,
-    /// A topic, whose policy cannot allow the action.
+    /// A topic, whose policy can only deny the action.
     Topic,
-    /// The topic of a subscription. Its policy cannot allow the action.
+    /// The topic of a subscription. Its policy can only deny the action.
     Subscription,
 }
 

@@ -104,7 +104,7 @@ impl Target {
         let cached = self.audience.as_ref().map(|audience| &audience.topic);
         let scope = self.action.scope();
         if let Some(topic) = cached.or(self.topic.as_ref()) {
-            resource.policy = topic.policy.clone().filter(|_| scope == Scope::SharedTopic);
+            resource.policy = topic.policy.clone();
             let tags = || Ok(topic.record.value.tags.clone().into_iter().collect());
             resource.tags = Some(Box::new(tags));
         }

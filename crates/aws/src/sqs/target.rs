@@ -67,6 +67,11 @@ impl Target {
                 return Ok(access);
             }
         });
+        if let (Target::Queue(queue), true) = (self, reads_or_writes_content(request))
+            && queue.attributes.kms_master_key_id.is_some()
+        {
+            access.requirement = Requirement::AllowedAndSigned;
+        }
         let further: &[Action] = match request {
             Request::CreateQueue(request)
                 if request.tags.as_ref().is_some_and(|it| !it.is_empty()) =>
@@ -103,6 +108,16 @@ impl Target {
             Target::Account | Target::Replayed(_) => Err(ApiError::Internal),
         }
     }
+}
+
+/// AWS calls the KMS on behalf of the caller for these actions, so it rejects anonymous callers if the
+/// queue has a KMS key.
+fn reads_or_writes_content(request: &Request<'_>) -> bool {
+    use Request as R;
+    matches!(
+        request,
+        R::SendMessage(_) | R::SendMessageBatch(_) | R::ReceiveMessage(_)
+    )
 }
 
 fn pairs<'a>(

@@ -34,19 +34,23 @@ pub(super) struct ExplainArguments {
     #[arg(long, group = "who")]
     anonymous: bool,
 
-    /// What he would do: sqs:SendMessage or SendMessage
+    /// The action, such as sqs:SendMessage, SendMessage or sns:Publish
     #[arg(long)]
     action: String,
 
-    /// The queue that he would do it to; not for ListQueues
+    /// The queue that the action applies to
     #[arg(long, value_name = "NAME")]
     queue: Option<String>,
 
-    /// The account of the queue, and of the user or the role
+    /// The topic that the action applies to
+    #[arg(long, value_name = "NAME", conflicts_with = "queue")]
+    topic: Option<String>,
+
+    /// The account of the queue or topic, and of the user or role
     #[arg(long, value_name = "NUMBER", default_value = AccountId::DEFAULT)]
     account: String,
 
-    /// The region of the queue
+    /// The region of the queue or topic
     #[arg(long, value_name = "NAME", default_value = Region::DEFAULT)]
     region: String,
 
@@ -114,6 +118,7 @@ fn path(arguments: &ExplainArguments) -> String {
         ("role", &arguments.role),
         ("access-key", &arguments.access_key),
         ("queue", &arguments.queue),
+        ("topic", &arguments.topic),
     ];
     for (name, value) in named {
         if let Some(value) = value {
