@@ -35,6 +35,8 @@ struct SessionContext<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     session_issuer: Option<SessionIssuer<'a>>,
     attributes: SessionAttributes,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source_identity: Option<Text<'a>>,
 }
 
 /// The role that a session acts as.
@@ -142,6 +144,7 @@ fn session_context(principal: &Principal) -> Option<SessionContext<'_>> {
     Some(SessionContext {
         session_issuer,
         attributes,
+        source_identity: principal.source_identity.as_deref().map(Text::from),
     })
 }
 

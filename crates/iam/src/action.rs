@@ -28,10 +28,16 @@ pub(crate) fn is_shared(action: &str) -> bool {
     !is_one_of(action, &NEVER_SHARED)
 }
 
-/// Whether it makes a session of a role.
+/// Returns true for the permissions that starting a role session needs. The role's trust policy must
+/// allow each of them.
 pub(crate) fn assumes_role(action: &str) -> bool {
-    let prefix = action.get(.."sts:AssumeRole".len());
-    prefix.is_some_and(|prefix| prefix.eq_ignore_ascii_case("sts:AssumeRole"))
+    let starts_with = |prefix: &&str| {
+        let start = action.get(..prefix.len());
+        start.is_some_and(|start| start.eq_ignore_ascii_case(prefix))
+    };
+    ["sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"]
+        .iter()
+        .any(starts_with)
 }
 
 /// Whether it shows or replaces the policy of a queue or a topic.

@@ -17,6 +17,7 @@ pub(crate) enum Key {
     PrincipalType,
     SourceAccount,
     SourceArn,
+    SourceIdentity,
     TokenIssueTime,
     UserId,
     UserName,
@@ -37,6 +38,7 @@ impl Key {
             "aws:principaltype" => Key::PrincipalType,
             "aws:sourceaccount" => Key::SourceAccount,
             "aws:sourcearn" => Key::SourceArn,
+            "aws:sourceidentity" => Key::SourceIdentity,
             "aws:tokenissuetime" => Key::TokenIssueTime,
             "aws:userid" => Key::UserId,
             "aws:username" => Key::UserName,
@@ -85,6 +87,7 @@ impl Key {
             (Key::SourceAccount, Identity::Service { source_account, .. }) => {
                 present(source_account)?
             }
+            (Key::SourceIdentity, _) => principal.source_identity.as_ref()?.into(),
             (Key::TokenIssueTime, _) => Date::from_unix_ms(principal.token_issued_at_ms?)
                 .to_string()
                 .into(),
@@ -120,6 +123,7 @@ impl Key {
                     | "aws:sourceip"
                     | "aws:sourceorgid"
                     | "aws:sourceorgpaths"
+                    | "aws:sourceowner"
                     | "aws:sourcevpc"
                     | "aws:sourcevpce"
                     | "aws:vpcsourceip"

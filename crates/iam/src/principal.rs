@@ -10,6 +10,10 @@ pub struct Principal {
     pub identity: Identity,
     /// Of the user or the role: `aws:PrincipalTag/…`.
     pub tags: Vec<(String, String)>,
+    /// The keys of the session tags that pass to sessions that this one starts.
+    pub transitive_tag_keys: Vec<String>,
+    /// `aws:SourceIdentity` of a role session.
+    pub source_identity: Option<String>,
     /// When the credentials of a session were issued, in milliseconds since the Unix epoch; `None` for lasting keys.
     pub token_issued_at_ms: Option<u64>,
     /// Identity-based policies: inline and managed ones.
@@ -70,6 +74,8 @@ impl Principal {
             account,
             identity,
             tags: Vec::new(),
+            transitive_tag_keys: Vec::new(),
+            source_identity: None,
             token_issued_at_ms: None,
             policies: Vec::new(),
             boundary: None,

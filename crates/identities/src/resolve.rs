@@ -75,6 +75,16 @@ fn of_session(
     let account = account(&token.account)?;
     let mut principal = session_principal(identities, &account, &token)?;
     principal.token_issued_at_ms = Some(token.issued_at_ms);
+    // A tag's first value counts, so session tags override those of the role.
+    let tags = token
+        .tags
+        .iter()
+        .map(|tag| (tag.key.clone(), tag.value.clone()));
+    principal.tags.splice(..0, tags);
+    principal
+        .transitive_tag_keys
+        .clone_from(&token.transitive_tag_keys);
+    principal.source_identity = Some(token.source_identity.clone()).filter(|it| !it.is_empty());
     if token.is_limited {
         let inline = token.policies.iter().map(|document| InlinePolicy {
             name: String::new(),

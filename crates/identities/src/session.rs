@@ -10,7 +10,7 @@ use sha2::Sha256;
 use squorum_proto::identity::SessionToken;
 
 const TAG_BYTES: usize = 32;
-/// Longer than any token that was made: two policies and ten ARNs.
+/// Longer than any token that was made: its policies and its tags are limited.
 const TOKEN_BYTES_MAX: usize = 16 * 1024;
 
 /// What the client of a session gets.

@@ -61,6 +61,8 @@ pub(crate) enum IamError {
     TooManyVersions { most: usize },
     #[error("Packed size of session policies consumes {percent}% of allotted space.")]
     PackedPolicyTooLarge { percent: usize },
+    #[error("Packed size of session tags consumes {percent}% of allotted space.")]
+    PackedTagsTooLarge { percent: usize },
 
     // Parameters
     #[error("{0}")]
@@ -146,7 +148,9 @@ impl IamError {
             E::Quota { .. } | E::InlinePoliciesTooLong { .. } | E::TooManyVersions { .. } => {
                 ("LimitExceeded", 409)
             }
-            E::PackedPolicyTooLarge { .. } => ("PackedPolicyTooLarge", 400),
+            E::PackedPolicyTooLarge { .. } | E::PackedTagsTooLarge { .. } => {
+                ("PackedPolicyTooLarge", 400)
+            }
             E::Validation(_) => ("ValidationError", 400),
             E::InvalidInput(_) => ("InvalidInput", 400),
             E::InvalidParameterValue(_) => ("InvalidParameterValue", 400),

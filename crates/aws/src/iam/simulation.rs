@@ -71,7 +71,8 @@ pub(super) fn run(
         let keys = SimulatedKeys::new(&request.context_entries);
         let action = &actions[number / resources.len()];
         let trust = action
-            .eq_ignore_ascii_case("sts:AssumeRole")
+            .get(..4)
+            .is_some_and(|it| it.eq_ignore_ascii_case("sts:"))
             .then_some(&trust);
         let asked = Request {
             principal: &principal,
@@ -106,7 +107,7 @@ pub(super) fn run(
 /// not read the role's real one.
 fn trusts_account(account: &str) -> Result<Policy, IamError> {
     let principal = json!({"AWS": account});
-    let statement = json!({"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": principal});
+    let statement = json!({"Effect": "Allow", "Action": "sts:*", "Principal": principal});
     parse(
         &json!({"Statement": statement}).to_string(),
         PolicyKind::Trust,

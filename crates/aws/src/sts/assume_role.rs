@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::Deserialize;
@@ -7,10 +6,11 @@ use squorum_iam::{Identity, Policy, PolicyKind};
 use squorum_identities::role_arn;
 use squorum_pipeline::AccessRequest;
 use squorum_proto::identity::{Role, SessionToken};
-use squorum_records::{RecordKey, Records};
-use squorum_types::{AccountId, Caller};
+use squorum_records::{ChangeError, RecordKey, Records};
+use squorum_types::{AUTHORIZATION_LEVEL, AccountId, Caller};
 
 use super::session;
+use super::session_tags::{self, SessionTags};
 use crate::iam::{Context, IamError, Subject, documents, trust};
 
 const SECONDS_DEFAULT: u32 = 3_600;
@@ -32,11 +32,8 @@ pub(super) struct AssumeRole {
     external_id: Option<String>,
     serial_number: Option<String>,
     token_code: Option<String>,
-    #[serde(default)]
-    tags: Vec<SessionTag>,
-    #[serde(default)]
-    transitive_tag_keys: Vec<String>,
-    source_identity: Option<String>,
+    #[serde(flatten)]
+    tags: session_tags::Requested,
     #[serde(default)]
     provided_contexts: Vec<Value>,
 }
@@ -47,18 +44,13 @@ struct ManagedArn {
     arn: String,
 }
 
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct SessionTag {
-    key: String,
-}
-
 /// A request to assume a role, with the role if it exists. Callers whom it does not trust do not
 /// learn whether it does.
 pub(crate) struct AssumedRole {
     request: AssumeRole,
     account: String,
     subject: Subject,
+    tags: SessionTags,
     role: Option<(AccountId, Role, Arc<Policy>)>,
 }
 
@@ -69,16 +61,21 @@ impl AssumedRole {
     ) -> Result<AssumedRole, IamError> {
         // AWS validates the parameters before it authorizes the caller.
         let account = request.parse_role_arn()?.0.to_owned();
-        request.check_tags()?;
+        let tags = request.tags.resolve(&context.credential.principal)?;
         if context.credential.principal.identity == Identity::Root {
             let text = "Roles may not be assumed by root accounts.";
             return Err(IamError::AccessDenied(text.to_owned()));
         }
         let code = request.token_code.as_deref();
         session::refuse_second_factor(request.serial_number.as_deref(), code)?;
+        let role = request.role(context)?;
+        let mut subject = Subject::of_arn(request.role_arn.clone());
+        let entity = role.as_ref().and_then(|(_, role, _)| role.entity.as_ref());
+        subject.tags = entity.map(|entity| entity.tags.clone()).unwrap_or_default();
         Ok(AssumedRole {
-            subject: Subject::of_arn(request.role_arn.clone()),
-            role: request.role(context)?,
+            subject,
+            tags,
+            role,
             account,
             request,
         })
@@ -94,6 +91,7 @@ impl AssumedRole {
         if let Some(id) = &self.request.external_id {
             access.keys.add("sts:externalid", id);
         }
+        self.tags.describe(&mut access);
         access
     }
 
@@ -101,7 +99,14 @@ impl AssumedRole {
         // Only a trust policy can allow the request, so the role exists.
         let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
         let request = &self.request;
-        request.check_supported()?;
+        if !request.provided_contexts.is_empty() {
+            let text = "Squorum does not support provided contexts (sts:SetContext).";
+            return Err(IamError::AccessDenied(text.to_owned()));
+        }
+        // An older node would ignore the tags, and with them every Deny that depends on one.
+        if !self.tags.is_empty() && context.identities.feature_level() < AUTHORIZATION_LEVEL {
+            return Err(ChangeError::NotYet.into());
+        }
         let entity = role.entity.clone().unwrap_or_default();
         let seconds = request.seconds(context, role)?;
         let token = SessionToken {
@@ -110,11 +115,13 @@ impl AssumedRole {
             session_name: request.role_session_name.clone(),
             ..SessionToken::default()
         };
-        let token = request.limited(context, account, token)?;
+        let mut token = request.limited(context, account, token)?;
+        self.tags.add_to(&mut token);
         let packed_size = token.is_limited.then(|| {
             let size = size_of_policies(&token.policies, &token.managed_policies);
             (size * 100).div_ceil(POLICIES_MAX)
         });
+        let packed_size = packed_size.max(self.tags.packed_size()?);
         let credentials = session::begin(context, account, seconds, token)?;
         let (name, session) = (&entity.name, &request.role_session_name);
         Ok(json!({
@@ -124,6 +131,7 @@ impl AssumedRole {
                 "Arn": format!("arn:aws:sts::{account}:assumed-role/{name}/{session}"),
             },
             "PackedPolicySize": packed_size,
+            "SourceIdentity": self.tags.source_identity(),
         }))
     }
 }
@@ -149,22 +157,6 @@ impl AssumeRole {
         }
     }
 
-    fn check_tags(&self) -> Result<(), IamError> {
-        let keys: BTreeSet<_> = self.tags.iter().map(|tag| tag.key.to_lowercase()).collect();
-        if keys.len() < self.tags.len() {
-            return Err(IamError::InvalidParameterValue(
-                "Duplicate tag keys found. Please note that Tag keys are case insensitive.",
-            ));
-        }
-        let mut transitive = self.transitive_tag_keys.iter();
-        if !transitive.all(|key| keys.contains(&key.to_lowercase())) {
-            return Err(IamError::InvalidParameterValue(
-                "The specified transitive tag key must be included in the requested tags.",
-            ));
-        }
-        Ok(())
-    }
-
     /// Returns the role with its account and its trust policy.
     fn role(
         &self,
@@ -187,26 +179,6 @@ impl AssumeRole {
             IamError::Internal
         })?;
         Ok(Some((account, role, Arc::new(trust_policy))))
-    }
-
-    fn check_supported(&self) -> Result<(), IamError> {
-        let unsupported = [
-            (!self.tags.is_empty(), "session tags (sts:TagSession)"),
-            (
-                self.source_identity.is_some(),
-                "source identities (sts:SetSourceIdentity)",
-            ),
-            (
-                !self.provided_contexts.is_empty(),
-                "provided contexts (sts:SetContext)",
-            ),
-        ];
-        match unsupported.iter().find(|(is_requested, _)| *is_requested) {
-            Some((_, feature)) => Err(IamError::AccessDenied(format!(
-                "Squorum does not support {feature}."
-            ))),
-            None => Ok(()),
-        }
     }
 
     fn seconds(&self, context: &Context<'_, impl Records>, role: &Role) -> Result<u32, IamError> {

@@ -4,6 +4,7 @@ mod assume_role;
 mod generated;
 mod operation;
 mod session;
+mod session_tags;
 mod session_token;
 
 pub(crate) use self::generated::Action;
