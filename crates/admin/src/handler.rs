@@ -16,6 +16,7 @@ use crate::state::AdminState;
 pub(crate) struct AdminHandler<S> {
     router: Router<S>,
     state: AdminState<S>,
+    is_loopback_only: bool,
 }
 
 impl<S: Store> Handler for AdminHandler<S> {
@@ -37,9 +38,13 @@ impl<S: Store> Handler for AdminHandler<S> {
 }
 
 impl<S: Store> AdminHandler<S> {
-    pub(crate) fn new(state: AdminState<S>) -> AdminHandler<S> {
+    pub(crate) fn new(state: AdminState<S>, is_loopback_only: bool) -> AdminHandler<S> {
         let router = Router::new();
-        AdminHandler { router, state }
+        AdminHandler {
+            router,
+            state,
+            is_loopback_only,
+        }
     }
 
     async fn reply(&self, head: &Parts, body: Incoming, connection: &Connection) -> Reply {
@@ -67,6 +72,7 @@ impl<S: Store> AdminHandler<S> {
             head,
             body: &body.bytes,
             origin: &origin,
+            is_loopback_only: self.is_loopback_only,
         };
         let served = running.pipeline.serve(gateway, call, request).await;
         drop(body);

@@ -54,6 +54,7 @@ impl AdminPort {
 
     /// Serves until `end` is ready.
     pub async fn serve<S: Store>(self, state: AdminState<S>, end: impl Future<Output = ()>) {
-        self.0.run(Arc::new(AdminHandler::new(state)), end).await;
+        let handler = AdminHandler::new(state, self.local_address().ip().is_loopback());
+        self.0.run(Arc::new(handler), end).await;
     }
 }

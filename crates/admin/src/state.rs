@@ -77,6 +77,9 @@ impl<S: Store> AdminState<S> {
             audit_lost_lines: running
                 .as_ref()
                 .map(|running| running.pipeline.audit().lost_lines()),
+            rejections: running
+                .as_ref()
+                .map(|running| running.pipeline.rejections()),
             requests: running.as_ref().map(|running| Requests {
                 connections: running.server.connection_count(),
                 connections_max: running.server.connections_max(),

@@ -16,8 +16,8 @@ use crate::audit::{Audit, AuditEvent};
 use crate::authorize::Evaluator;
 use crate::caller::caller_of;
 use crate::{
-    AccessError, AccessRequest, Action, Operation, Outcome, Permission, Pipeline, Request,
-    Requester,
+    AccessError, AccessRequest, Action, Category, Operation, Options, Outcome, Permission,
+    Pipeline, Request, Requester, Signature,
 };
 
 pub struct Call<'a, B> {
@@ -97,7 +97,7 @@ impl<'a, B: Identities> Call<'a, B> {
     }
 
     async fn steps<O: Operation<B>>(&mut self, operation: &mut O) -> Result<O::Output, O::Error> {
-        if let Err(error) = self.requester.admit(operation.action()) {
+        if let Err(error) = self.admit(operation.action()) {
             return Err(self.turn_away(error).into());
         }
         let input = operation.decode()?;
@@ -124,6 +124,21 @@ impl<'a, B: Identities> Call<'a, B> {
         Ok(output)
     }
 
+    /// Checks what an action requires regardless of its resource.
+    fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
+        self.requester.admit(action)?;
+        if self.requester.is_verified() || action.signature == Signature::Link {
+            return Ok(());
+        }
+        let needs_known_host = action.category == Category::Peek && self.request.is_loopback_only;
+        let allowed = &self.options().allowed_hosts;
+        allowed.check(&self.request.head.headers, needs_known_host)
+    }
+
+    pub fn options(&self) -> &Options {
+        &self.pipeline.options
+    }
+
     /// Responds without running an operation, because the request names none.
     pub fn respond<R: Outcome>(self, response: R) -> Served<R> {
         if let Some((code, message)) = response.error() {
@@ -137,6 +152,7 @@ impl<'a, B: Identities> Call<'a, B> {
     /// Records that the request is rejected before its parameters are decoded.
     pub(crate) fn turn_away(&mut self, error: AccessError) -> AccessError {
         self.delay = self.pipeline.backoff(self.request.origin.address, &error);
+        self.pipeline.rejections.count(&error);
         self.audit(AuditEvent::set_rejected);
         error
     }
@@ -161,7 +177,9 @@ impl<'a, B: Identities> Call<'a, B> {
         };
         if self.requester.is_enforced() {
             self.audit(|event| event.denial = Some(denial.clone()));
-            return Err(AccessError::Denied(denial));
+            let error = AccessError::Denied(denial);
+            self.pipeline.rejections.count(&error);
+            return Err(error);
         }
         // A request with an invalid signature has already been recorded.
         if self.requester.signature_error.is_none() {
@@ -178,6 +196,19 @@ impl<'a, B: Identities> Call<'a, B> {
             });
         }
         Ok(())
+    }
+
+    /// Returns whether the policies allow an access, without auditing or counting the result.
+    pub fn allows(
+        &self,
+        permission: &str,
+        access: &AccessRequest<'_>,
+    ) -> Result<bool, AccessError> {
+        let evaluator = Evaluator::of_request(self.request, &self.requester);
+        Ok(evaluator
+            .evaluate(permission, access, None)?
+            .denial()
+            .is_none())
     }
 
     /// Authorizes an access that a service makes on behalf of a resource, such as a topic's delivery

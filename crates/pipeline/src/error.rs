@@ -36,6 +36,16 @@ pub enum AccessError {
         "Only the owner of the node's data directory may do this: run `squorum secure` where it can be read"
     )]
     NotTheOwner,
+    #[error(
+        "The request comes from a web page of another origin. To allow that page, add its host \
+         name to --allowed-hosts."
+    )]
+    CrossOrigin,
+    #[error(
+        "The node does not accept this host name without credentials. Use an IP address or \
+         localhost, or add the name to --allowed-hosts."
+    )]
+    UnknownHost,
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]
@@ -90,9 +100,11 @@ impl AccessError {
             AccessError::ExpiredToken => "ExpiredToken",
             AccessError::MissingToken => "MissingAuthenticationToken",
             AccessError::PlainHttp => "InvalidSecurity",
-            AccessError::Denied(_) | AccessError::ClusterIsOpen | AccessError::NotTheOwner => {
-                "AccessDenied"
-            }
+            AccessError::Denied(_)
+            | AccessError::ClusterIsOpen
+            | AccessError::NotTheOwner
+            | AccessError::CrossOrigin
+            | AccessError::UnknownHost => "AccessDenied",
             AccessError::Unavailable => "ServiceUnavailable",
             AccessError::Internal => "InternalFailure",
         }

@@ -8,12 +8,23 @@ use squorum_audit::{AuditLog, Failures};
 use squorum_identities::{Credential, Refusals};
 use tokio::time::Instant;
 
+use crate::metrics::Rejections;
 use crate::queue::QueuePolicies;
-use crate::{AccessError, Call, Port, Request, Requester, Served};
+use crate::{AccessError, AllowedHosts, Call, Port, RejectionCounts, Request, Requester, Served};
+
+/// The settings of a node that concern every request.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    pub allowed_hosts: AllowedHosts,
+    /// Accepts an unsigned Unsubscribe without the token of an `UnsubscribeURL`.
+    pub allows_unsigned_unsubscribe: bool,
+}
 
 /// Authenticates, authorizes and audits requests. All ports of a node share one.
 #[derive(Debug)]
 pub struct Pipeline {
+    pub(crate) options: Options,
+    pub(crate) rejections: Rejections,
     pub(crate) queue_policies: QueuePolicies,
     /// Requests that a prepared cluster served, and that it would deny with authentication on.
     pub(crate) refusals: Arc<Refusals>,
@@ -27,6 +38,8 @@ pub struct Pipeline {
 impl Pipeline {
     pub fn new(refusals: Arc<Refusals>, audit: AuditLog) -> Pipeline {
         Pipeline {
+            options: Options::default(),
+            rejections: Rejections::default(),
             queue_policies: QueuePolicies::default(),
             refusals,
             decoy: Credential::of_nobody(),
@@ -34,6 +47,14 @@ impl Pipeline {
             failures: Failures::default(),
             started: Instant::now(),
         }
+    }
+
+    pub fn with_options(self, options: Options) -> Pipeline {
+        Pipeline { options, ..self }
+    }
+
+    pub fn rejections(&self) -> RejectionCounts {
+        self.rejections.read()
     }
 
     pub fn audit(&self) -> &AuditLog {

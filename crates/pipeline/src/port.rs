@@ -18,6 +18,8 @@ pub struct Request<'a> {
     pub head: &'a Parts,
     pub body: &'a Bytes,
     pub origin: &'a Origin,
+    /// True if the port listens only on a loopback address.
+    pub is_loopback_only: bool,
 }
 
 impl<'a> Request<'a> {

@@ -62,6 +62,11 @@ impl Requester {
         self.state != AccessState::Open
     }
 
+    /// Returns true if the request proved that it knows a secret.
+    pub(crate) fn is_verified(&self) -> bool {
+        self.credential.is_some() || self.method == Authentication::Owner
+    }
+
     /// Checks the requirements of an action that do not depend on a resource.
     pub(crate) fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
         if action.permission == Permission::Owner && self.method != Authentication::Owner {

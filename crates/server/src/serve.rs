@@ -121,10 +121,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let (gateway, public_url) = (Arc::clone(node.gateway()), configuration.public_url.clone());
     let audit = audit::open(configuration, directory.node_id(&*entropy)?)?;
-    let pipeline = Arc::new(Pipeline::new(
-        Arc::clone(gateway.refusals_here()),
-        audit.clone(),
-    ));
+    let pipeline = Pipeline::new(Arc::clone(gateway.refusals_here()), audit.clone());
+    let pipeline = Arc::new(pipeline.with_options(configuration.pipeline_options()?));
     owner.set(directory.new_owner_token(&*entropy)?);
     let (ingress, served) = (
         ingress(configuration.ingress.clone())?,

@@ -3,6 +3,7 @@
 //! Nothing is kept here. A scrape asks the node, the front end and the kernel for their figures and
 //! writes them down; hot paths only add to atomics.
 
+mod access;
 mod by_queue;
 mod by_topic;
 mod certificate;
@@ -24,6 +25,7 @@ use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::registry::Registry;
 use squorum_aws::{ActionCounts, TopicCounters};
 use squorum_node::{Observation, QueuesOverview};
+use squorum_pipeline::RejectionCounts;
 
 pub(crate) use self::certificate::CertificateFigures;
 use self::cloud_watch::CloudWatchNames;
@@ -47,6 +49,7 @@ pub struct Figures {
     pub certificate: Option<CertificateFigures>,
     pub cluster_certificate: Option<CertificateFigures>,
     pub audit_lost_lines: Option<u64>,
+    pub rejections: Option<RejectionCounts>,
 }
 
 /// Of the SQS port.
@@ -100,6 +103,9 @@ impl Collector for Figures {
         }
         if let Some(lines) = self.audit_lost_lines {
             lost_lines::write_audit(&mut sheet, lines)?;
+        }
+        if let Some(rejections) = &self.rejections {
+            access::write(&mut sheet, rejections)?;
         }
         if let Some(node) = &self.node {
             groups::write(&mut sheet, node)?;

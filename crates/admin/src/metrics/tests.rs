@@ -118,6 +118,7 @@ fn everything() -> Figures {
         cluster_certificate: None,
         lost_lines: LostLines::default(),
         audit_lost_lines: Some(3),
+        rejections: None,
         version: "0.1.0",
         ready: true,
         process: ProcessFigures::read(),

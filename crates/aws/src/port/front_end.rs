@@ -95,6 +95,7 @@ impl<S: Backend> FrontEnd<S> {
             head,
             body,
             origin: &squorum_http::Origin::direct(local.ip()),
+            is_loopback_only: true,
         };
         let lacks_tls = false;
         let served = self.respond(request, Arrival { local, lacks_tls }, None);

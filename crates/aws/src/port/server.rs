@@ -179,6 +179,7 @@ impl<S: Backend> SqsHandler<S> {
                     head,
                     body: &body.bytes,
                     origin: &origin,
+                    is_loopback_only: false,
                 };
                 let served = self.front_end.respond(request, arrival, Some(open)).await;
                 drop(body);

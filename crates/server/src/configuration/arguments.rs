@@ -97,6 +97,27 @@ pub(crate) struct ServeArguments {
     #[serde(default)]
     pub(super) require_tls: bool,
 
+    /// Host names under which clients without credentials may address the node, and web pages that may
+    /// call it; IP addresses, localhost and the host of --public-url are always accepted as addresses
+    #[arg(
+        long,
+        env = "SQUORUM_ALLOWED_HOSTS",
+        value_name = "NAME,…",
+        value_delimiter = ','
+    )]
+    #[serde(default, deserialize_with = "list")]
+    pub(super) allowed_hosts: Vec<String>,
+
+    /// Accept an unsigned Unsubscribe request without the token of an UnsubscribeURL
+    #[arg(
+        long,
+        env = "SQUORUM_ALLOW_UNSIGNED_UNSUBSCRIBE",
+        default_value_t = false,
+        value_parser = BoolishValueParser::new()
+    )]
+    #[serde(default)]
+    pub(super) allow_unsigned_unsubscribe: bool,
+
     /// Keys by which everything is sealed that is stored: a line ID:KEY for each, with 32 random bytes in
     /// base64; the last one seals, once all nodes have it
     #[arg(long, env = "SQUORUM_MASTER_KEY_FILE", value_name = "FILE")]
@@ -231,6 +252,7 @@ impl ServeArguments {
             &mut self.network,
             &mut self.proxy_protocol,
             &mut self.trusted_proxies,
+            &mut self.allowed_hosts,
             &mut self.seeds,
         ];
         for list in lists {
@@ -268,6 +290,9 @@ impl ServeArguments {
             tls_certificate: self.tls_certificate.or(file.tls_certificate),
             tls_key: self.tls_key.or(file.tls_key),
             require_tls: self.require_tls || file.require_tls,
+            allowed_hosts: either(self.allowed_hosts, file.allowed_hosts),
+            allow_unsigned_unsubscribe: self.allow_unsigned_unsubscribe
+                || file.allow_unsigned_unsubscribe,
             master_key_file: self.master_key_file.or(file.master_key_file),
             kms_endpoint: self.kms_endpoint.or(file.kms_endpoint),
             kms_key: self.kms_key.or(file.kms_key),

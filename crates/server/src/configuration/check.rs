@@ -72,6 +72,9 @@ impl ServeArguments {
                  http://queues.example.test:9324"
             );
         }
+        if let Err(error) = AllowedHosts::new(&self.allowed_hosts, None) {
+            anyhow::bail!("allowed-hosts: {error}");
+        }
         self.check_encryption()?;
         anyhow::ensure!(
             self.seeds.is_empty() || !self.accept_loss,

@@ -17,6 +17,7 @@ use std::path::PathBuf;
 
 use squorum_http::Ingress;
 use squorum_http::client::Address;
+use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
 
 use self::address::{ListenAddress, service_address};
@@ -38,6 +39,8 @@ pub(crate) struct Configuration {
     pub(crate) admin_listen: SocketAddr,
     pub(crate) tls: Option<PairFiles>,
     pub(crate) require_tls: bool,
+    pub(crate) allowed_hosts: Vec<String>,
+    pub(crate) allow_unsigned_unsubscribe: bool,
     pub(crate) master_key_file: Option<PathBuf>,
     /// A service that keeps keys, and the one that seals the master key.
     pub(crate) kms: Option<(Address, String)>,
@@ -63,6 +66,14 @@ pub(crate) struct Configuration {
 }
 
 impl Configuration {
+    pub(crate) fn pipeline_options(&self) -> anyhow::Result<squorum_pipeline::Options> {
+        let allowed_hosts = AllowedHosts::new(&self.allowed_hosts, self.public_url.as_deref());
+        Ok(squorum_pipeline::Options {
+            allowed_hosts: allowed_hosts.map_err(anyhow::Error::msg)?,
+            allows_unsigned_unsubscribe: self.allow_unsigned_unsubscribe,
+        })
+    }
+
     /// Whether the node may be one of several.
     pub(crate) fn names_others(&self) -> bool {
         self.seeds.iter().any(|seed| *seed != self.advertise)
@@ -119,6 +130,8 @@ impl ServeArguments {
                 .zip(given.tls_key)
                 .map(|(certificate, key)| PairFiles { certificate, key }),
             require_tls: given.require_tls,
+            allowed_hosts: given.allowed_hosts,
+            allow_unsigned_unsubscribe: given.allow_unsigned_unsubscribe,
             master_key_file: given.master_key_file,
             kms: given
                 .kms_endpoint

@@ -83,6 +83,11 @@ impl Configuration {
             ("tls-certificate", file(&certificate)),
             ("tls-key", file(&key)),
             ("require-tls", self.require_tls.to_string()),
+            ("allowed-hosts", self.allowed_hosts.join(",")),
+            (
+                "allow-unsigned-unsubscribe",
+                self.allow_unsigned_unsubscribe.to_string(),
+            ),
             ("master-key-file", file(&self.master_key_file)),
             ("kms-endpoint", kms_endpoint),
             ("kms-key", kms_key),

@@ -1,0 +1,213 @@
+//! Keeps web pages from using a visitor's browser to call a node.
+//!
+//! A page can send requests to any address that the browser reaches, and with DNS rebinding it can
+//! also read the responses. It cannot set `Origin`, `Sec-Fetch-Site` or `Host`, so these headers reveal
+//! both attacks. Requests with verified credentials are not checked.
+
+use std::net::IpAddr;
+
+use http::header::{HOST, ORIGIN};
+use http::uri::Authority;
+use http::{HeaderMap, Uri};
+
+use crate::AccessError;
+
+/// The host names under which clients may address a node without credentials.
+#[derive(Clone, Debug, Default)]
+pub struct AllowedHosts {
+    /// Lower-case names. `*.example.com` matches subdomains, and `*` matches everything.
+    names: Vec<String>,
+    public_url: Option<Authority>,
+}
+
+impl AllowedHosts {
+    /// The error is a message about the first invalid name.
+    pub fn new(names: &[String], public_url: Option<&str>) -> Result<AllowedHosts, String> {
+        let is_valid = |name: &&String| {
+            let name = name.strip_prefix("*.").unwrap_or(name);
+            let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
+            name == "*" || is_address(name) || (!name.is_empty() && name.chars().all(is_allowed))
+        };
+        if let Some(name) = names.iter().find(|name| !is_valid(name)) {
+            return Err(format!(
+                "{name:?} is not a host name; give a name without a scheme or a port, such as \
+                 queues.example.com or *.example.com"
+            ));
+        }
+        Ok(AllowedHosts {
+            names: names.iter().map(|name| normalized(name)).collect(),
+            public_url: public_url.and_then(authority_of),
+        })
+    }
+
+    /// `needs_known_host` applies the check of `Host` even to a request that shows no sign of a browser.
+    pub(crate) fn check(
+        &self,
+        headers: &HeaderMap,
+        needs_known_host: bool,
+    ) -> Result<(), AccessError> {
+        let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
+        let (origin, site) = (text(ORIGIN.as_str()), text("sec-fetch-site"));
+        let checks_host = needs_known_host || origin.is_some() || !self.names.is_empty();
+        if !checks_host && site.is_none() {
+            return Ok(());
+        }
+        let host = text(HOST.as_str());
+        let authority = host.and_then(|host| host.parse::<Authority>().ok());
+        let is_other_site = site.is_some_and(|site| !matches!(site, "same-origin" | "none"));
+        let is_foreign = match origin.map(authority_of) {
+            None => is_other_site,
+            Some(None) => true,
+            Some(Some(origin)) if self.lists(origin.host()) => false,
+            Some(Some(origin)) => {
+                let is_own = [&authority, &self.public_url].into_iter().flatten();
+                is_other_site || !is_own.into_iter().any(|own| is_same(own, &origin))
+            }
+        };
+        if is_foreign {
+            return Err(AccessError::CrossOrigin);
+        }
+        // Every browser sends a host.
+        match checks_host && host.is_some() && !authority.is_some_and(|it| self.knows(it.host())) {
+            true => Err(AccessError::UnknownHost),
+            false => Ok(()),
+        }
+    }
+
+    fn knows(&self, host: &str) -> bool {
+        let host = normalized(host);
+        let is_public = self
+            .public_url
+            .as_ref()
+            .is_some_and(|url| normalized(url.host()) == host);
+        let is_local = host == "localhost" || host.ends_with(".localhost");
+        is_public || is_local || is_address(&host) || self.lists(&host)
+    }
+
+    fn lists(&self, host: &str) -> bool {
+        let host = normalized(host);
+        self.names.iter().any(|name| match name.strip_prefix('*') {
+            Some(suffix) => host.ends_with(suffix),
+            None => *name == host,
+        })
+    }
+}
+
+fn authority_of(url: &str) -> Option<Authority> {
+    let url = url.parse::<Uri>().ok()?;
+    url.scheme().and(url.authority().cloned())
+}
+
+/// Browsers omit default ports from `Origin`, but a proxy may add one to `Host`.
+fn is_same(one: &Authority, other: &Authority) -> bool {
+    let port = |it: &Authority| it.port_u16().filter(|port| !matches!(port, 80 | 443));
+    normalized(one.host()) == normalized(other.host()) && port(one) == port(other)
+}
+
+fn normalized(host: &str) -> String {
+    host.trim_matches(['[', ']'])
+        .trim_end_matches('.')
+        .to_ascii_lowercase()
+}
+
+fn is_address(host: &str) -> bool {
+    normalized(host).parse::<IpAddr>().is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use http::HeaderName;
+
+    use super::*;
+
+    const FOREIGN: Result<(), AccessError> = Err(AccessError::CrossOrigin);
+    const UNKNOWN: Result<(), AccessError> = Err(AccessError::UnknownHost);
+
+    fn check(names: &[&str], headers: &str) -> Result<(), AccessError> {
+        let names: Vec<_> = names.iter().map(ToString::to_string).collect();
+        let allowed = AllowedHosts::new(&names, Some("https://public.example")).unwrap();
+        let headers = headers.split(", ").map(|header| {
+            let (name, value) = header.split_once(": ").unwrap();
+            (name.parse::<HeaderName>().unwrap(), value.parse().unwrap())
+        });
+        allowed.check(&headers.collect(), false)
+    }
+
+    #[test]
+    fn without_a_list_only_browsers_are_restricted() {
+        for (headers, expected) in [
+            ("host: node1:9324", Ok(())),
+            ("host: node1:9324, sec-fetch-site: none", Ok(())),
+            (
+                "host: localhost:9324, origin: http://localhost:9324",
+                Ok(()),
+            ),
+            ("host: [::1]:9324, origin: http://[::1]:9324", Ok(())),
+            (
+                "host: 10.0.0.1:9324, origin: https://public.example",
+                Ok(()),
+            ),
+            (
+                "host: public.example:443, origin: https://PUBLIC.example",
+                Ok(()),
+            ),
+            (
+                "host: localhost:9324, origin: http://localhost:3000",
+                FOREIGN,
+            ),
+            ("host: localhost:9324, origin: null", FOREIGN),
+            (
+                "host: localhost:9324, origin: https://evil.example",
+                FOREIGN,
+            ),
+            ("host: localhost:9324, sec-fetch-site: cross-site", FOREIGN),
+            ("host: localhost:9324, sec-fetch-site: same-site", FOREIGN),
+            (
+                "host: evil.example:9324, origin: http://evil.example:9324",
+                UNKNOWN,
+            ),
+            (
+                "host: 127.0.0.1.evil.example, origin: http://127.0.0.1.evil.example",
+                UNKNOWN,
+            ),
+        ] {
+            assert_eq!(check(&[], headers), expected, "{headers}");
+        }
+    }
+
+    #[test]
+    fn a_list_applies_to_every_request() {
+        for (headers, expected) in [
+            ("host: node1:9324", Ok(())),
+            ("host: NODE1.:9324", Ok(())),
+            ("host: a.internal", Ok(())),
+            ("host: 10.0.0.1", Ok(())),
+            (
+                "host: node1, origin: https://app.internal, sec-fetch-site: cross-site",
+                Ok(()),
+            ),
+            ("host: node2", UNKNOWN),
+            ("host: notinternal", UNKNOWN),
+            ("host: a b", UNKNOWN),
+        ] {
+            assert_eq!(
+                check(&["node1", "*.internal"], headers),
+                expected,
+                "{headers}"
+            );
+        }
+        assert_eq!(check(&["*"], "host: x, origin: https://y"), Ok(()));
+    }
+
+    #[test]
+    fn names_have_no_scheme_or_port() {
+        for name in ["http://a", "a:9324", "a*", "*.", "a/b"] {
+            assert!(
+                AllowedHosts::new(&[name.to_owned()], None).is_err(),
+                "{name}"
+            );
+        }
+    }
+}
