@@ -78,22 +78,22 @@ impl<'a> Evaluator<'a> {
         let verdict = match (judge(&request), requirement) {
             (denied @ Verdict::Denied(_), _) => denied,
             (_, Requirement::NotDenied) => Verdict::Allowed(None),
-            (_, Requirement::AllowedByIdentity) => judge(&squorum_iam::Request {
-                resource_policy: None,
-                ..request
-            }),
             (Verdict::Allowed(_), Requirement::AllowedAndSigned)
+            | (_, Requirement::AllowedByIdentity)
                 if self.principal.identity == Identity::Anonymous =>
             {
-                let verdict = Verdict::NotAllowed(PolicyType::Identity);
-                let mut denial = Denial::new(&request, verdict);
+                let mut denial = Denial::new(&request, Verdict::NotAllowed(PolicyType::Identity));
                 denial.message = format!(
                     "User: anonymous is not authorized to perform: {permission} on resource: {} \
-                     because this resource accepts only signed requests",
+                     because the request must be signed",
                     request.resource
                 );
                 return Err(Box::new(denial));
             }
+            (_, Requirement::AllowedByIdentity) => judge(&squorum_iam::Request {
+                resource_policy: None,
+                ..request
+            }),
             (verdict, _) => verdict,
         };
         match verdict {

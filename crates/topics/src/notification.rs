@@ -1,8 +1,9 @@
 //! A publication is stored in one form for all queues. The gateway that hands a message out makes of it
 //! what the subscription asked for: the bare message, or AWS's JSON document around it.
 
+use aws_lc_rs::hmac;
 use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use bytes::Bytes;
 use md5::{Digest, Md5};
 use prost::Message;
@@ -83,7 +84,14 @@ pub fn document(
     if let Some(signature) = &notification.signature {
         fields.extend(signature_fields(signature, base_url));
     }
-    let link = format!("{base_url}/?Action=Unsubscribe&SubscriptionArn={topic_arn}:{subscription}");
+    let mut link =
+        format!("{base_url}/?Action=Unsubscribe&SubscriptionArn={topic_arn}:{subscription}");
+    if !notification.unsubscribe_key.is_empty() {
+        link.extend([
+            "&Token=",
+            &unsubscribe_token(&notification.unsubscribe_key, subscription),
+        ]);
+    }
     fields.push(("UnsubscribeURL", link));
     let mut lines = lines(fields);
     if !notification.attributes.is_empty() {
@@ -96,6 +104,13 @@ pub fn document(
         lines.push(format!("  \"MessageAttributes\" : {{\n{attributes}\n  }}"));
     }
     object(&lines)
+}
+
+/// Returns the token that lets an unsigned request end a subscription. `key` is the topic's random id,
+/// which clients never see.
+pub fn unsubscribe_token(key: &[u8], subscription: SubscriptionId) -> String {
+    let key = hmac::Key::new(hmac::HMAC_SHA256, key);
+    URL_SAFE_NO_PAD.encode(&hmac::sign(&key, &subscription.0).as_ref()[..18])
 }
 
 /// The signature that [`document`] shows.

@@ -105,6 +105,9 @@ impl<S: Backend> Context<'_, S> {
         );
         stored.published_at_ms = self.service.now().0;
         stored.base_url = self.base_url.to_owned();
+        if self.call.requester().has_policies() {
+            stored.unsubscribe_key = topic.record.value.id.clone();
+        }
         if !topic.arn.is_fifo() {
             let (unsigned, version) = (stored.clone(), topic.signature_version());
             let signed = self.sns.signing.sign(self.service, move |signer| {

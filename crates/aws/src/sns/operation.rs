@@ -67,12 +67,17 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
             return Ok(request);
         }
         let parameters = std::mem::take(&mut self.parameters);
-        model::read(self.action.members(), &parameters).map_err(|text| match self.action {
-            Action::Unsubscribe => {
-                invalid("SubscriptionArn Reason: no value for required parameter")
-            }
-            _ => SnsError::Validation(text),
-        })
+        let request = model::read(self.action.members(), &parameters);
+        if self.action != Action::Unsubscribe {
+            return request.map_err(SnsError::Validation);
+        }
+        let missing = |_| invalid("SubscriptionArn Reason: no value for required parameter");
+        let mut request = request.map_err(missing)?;
+        // The token of an UnsubscribeURL is not part of AWS's model.
+        if let Some(token) = parameters.text("Token") {
+            request["Token"] = token.into();
+        }
+        Ok(request)
     }
 
     /// Published content stays out of the log.

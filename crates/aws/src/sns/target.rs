@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use serde_json::Value;
+use squorum_identities::is_same_secret;
 use squorum_pipeline::{AccessRequest, Call, ConditionKeys, Requirement, Resource};
 use squorum_proto::topic::Subscription;
 use squorum_records::Records;
-use squorum_topics::{SubscriptionArn, TopicArn, records};
+use squorum_topics::{SubscriptionArn, TopicArn, notification, records};
 use squorum_types::{Caller, QueueArn};
 
 use super::Action;
@@ -34,6 +35,8 @@ pub(crate) struct Target {
     pub(super) audience: Option<Arc<Audience>>,
     keys: ConditionKeys,
     has_tags: bool,
+    /// The token of an `UnsubscribeURL`.
+    token: Option<String>,
 }
 
 impl Target {
@@ -53,6 +56,10 @@ impl Target {
             audience: None,
             keys: condition_keys(action, request),
             has_tags: model::elements(request, "Tags").next().is_some(),
+            token: request
+                .get("Token")
+                .and_then(Value::as_str)
+                .map(str::to_owned),
         };
         if let (Action::Publish | Action::PublishBatch, Some(arn)) = (action, &target.topic_arn) {
             target.audience = catalog.audience(call.backend, arn).await?;
@@ -82,6 +89,7 @@ impl Target {
             topic,
             audience: None,
             keys: self.keys.clone(),
+            token: self.token.clone(),
             ..*self
         })
     }
@@ -91,7 +99,7 @@ impl Target {
         self.topic.as_ref().map(|topic| topic.record.revision)
     }
 
-    pub(super) fn describe<'a, S>(&'a self, call: &'a Call<'_, S>) -> AccessRequest<'a> {
+    pub(super) fn describe<'a, S: Backend>(&'a self, call: &'a Call<'_, S>) -> AccessRequest<'a> {
         let caller = &call.caller;
         let Some(arn) = &self.topic_arn else {
             let arn = TopicArn::prefix(&caller.region, &caller.account) + "*";
@@ -110,10 +118,14 @@ impl Target {
         }
         let mut access = AccessRequest::from(resource);
         access.keys = self.keys.clone();
+        let is_anonymous = call.requester().credential().is_none();
         access.requirement = match (self.action, scope) {
-            (Action::ConfirmSubscription | Action::Unsubscribe, _) if !caller.is_signed() => {
-                Requirement::NotDenied
-            }
+            // The handler verifies the token of a confirmation.
+            (Action::ConfirmSubscription, _) if is_anonymous => Requirement::NotDenied,
+            (Action::Unsubscribe, _) if is_anonymous => match self.may_unsubscribe_unsigned(call) {
+                true => Requirement::NotDenied,
+                false => Requirement::AllowedByIdentity,
+            },
             (_, Scope::SharedTopic) => Requirement::AllowedAndSigned,
             _ => Requirement::AllowedByIdentity,
         };
@@ -124,6 +136,16 @@ impl Target {
                 .push((tagging, Requirement::AllowedByIdentity));
         }
         access
+    }
+
+    fn may_unsubscribe_unsigned<S: Backend>(&self, call: &Call<'_, S>) -> bool {
+        let (Some(topic), Some(arn), Some(token)) =
+            (&self.topic, &self.subscription_arn, &self.token)
+        else {
+            return call.options().allows_unsigned_unsubscribe;
+        };
+        let expected = notification::unsubscribe_token(&topic.record.value.id, arn.id);
+        is_same_secret(token, &expected) || call.options().allows_unsigned_unsubscribe
     }
 
     /// A subscription belongs to the accounts of its queue and its creator, as well as to the topic's.
