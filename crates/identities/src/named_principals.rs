@@ -8,7 +8,8 @@ use serde_json::Value;
 use squorum_iam::PolicyError;
 use squorum_proto::identity::{Entity, NamedPrincipal, QueuePrincipals, Role, User};
 use squorum_records::{RecordError, RecordKey, Records};
-use squorum_types::AccountId;
+use squorum_types::service::QueueInfo;
+use squorum_types::{AccountId, PolicyPrincipal};
 use thiserror::Error;
 
 use crate::{role_arn, user_arn};
@@ -65,15 +66,25 @@ pub fn effective(
     Ok(document.to_string())
 }
 
-/// Like [`effective`], for a queue, whose bindings are stored in a separate record.
+/// Like [`effective`], for the policy of a queue. Returns `None` if the queue has no policy.
 pub fn effective_for_queue(
     records: &impl Records,
-    queue_arn: &str,
-    policy: &str,
-) -> Result<String, RecordError> {
-    let record = records.get::<QueuePrincipals>(&RecordKey::queue_principals(queue_arn))?;
-    let principals = record.map(|record| record.value.principals);
-    effective(records, policy, &principals.unwrap_or_default())
+    queue: &QueueInfo,
+) -> Result<Option<String>, RecordError> {
+    let Some(policy) = &queue.attributes.policy else {
+        return Ok(None);
+    };
+    let stored = queue.attributes.policy_principals.iter().cloned();
+    let mut principals: Vec<_> = stored
+        .map(|PolicyPrincipal { arn, id }| NamedPrincipal { arn, id })
+        .collect();
+    if principals.is_empty() {
+        // A policy that was set before feature level 6 has its principals in a separate record.
+        let key = RecordKey::queue_principals(&queue.arn().to_string());
+        let record = records.get::<QueuePrincipals>(&key)?;
+        principals = record.map(|it| it.value.principals).unwrap_or_default();
+    }
+    effective(records, policy, &principals).map(Some)
 }
 
 /// Returns the strings under `AWS` in every `Principal` and `NotPrincipal` element.

@@ -74,16 +74,16 @@ impl QueuePolicies {
         queue: &QueueInfo,
         revision: u64,
     ) -> Result<Option<Arc<Policy>>, AccessError> {
-        let Some(text) = queue.attributes.policy.as_deref() else {
+        if queue.attributes.policy.is_none() {
             return Ok(None);
-        };
+        }
         let versions = (queue.version, revision);
         let cached = self.parsed.read().get(&queue.id).cloned();
         if let Some(cached) = cached.filter(|cached| cached.versions == versions) {
             return Ok(Some(cached.policy));
         }
-        let text = named_principals::effective_for_queue(records, &queue.arn().to_string(), text)?;
-        let policy = Arc::new(Policy::parse_stored(&text));
+        let text = named_principals::effective_for_queue(records, queue)?;
+        let policy = Arc::new(Policy::parse_stored(&text.unwrap_or_default()));
         let mut parsed = self.parsed.write();
         if parsed.len() >= CACHED_MAX {
             parsed.clear();

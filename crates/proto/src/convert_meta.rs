@@ -3,7 +3,8 @@
 use squorum_types::service::QueueInfo;
 use squorum_types::{
     AccountId, AttributeChanges, DeduplicationScope, FifoAttributes, FifoThroughputLimit,
-    QueueAttributes, QueueId, QueueName, RedriveAllowPolicy, RedrivePolicy, Region, Timestamp,
+    PolicyPrincipal, QueueAttributes, QueueId, QueueName, RedriveAllowPolicy, RedrivePolicy,
+    Region, Timestamp,
 };
 
 use crate::{MalformedError, meta};
@@ -33,6 +34,11 @@ impl From<&QueueAttributes> for meta::QueueAttributes {
             receive_message_wait_time_seconds: attributes.receive_message_wait_time_seconds,
             visibility_timeout_seconds: attributes.visibility_timeout_seconds,
             policy: attributes.policy.clone(),
+            policy_principals: attributes
+                .policy_principals
+                .iter()
+                .map(Into::into)
+                .collect(),
             redrive_policy: attributes.redrive_policy.as_ref().map(Into::into),
             redrive_allow_policy: attributes.redrive_allow_policy.as_ref().map(Into::into),
             kms_master_key_id: attributes.kms_master_key_id.clone(),
@@ -56,6 +62,11 @@ impl TryFrom<&meta::QueueAttributes> for QueueAttributes {
             receive_message_wait_time_seconds: attributes.receive_message_wait_time_seconds,
             visibility_timeout_seconds: attributes.visibility_timeout_seconds,
             policy: attributes.policy.clone(),
+            policy_principals: attributes
+                .policy_principals
+                .iter()
+                .map(Into::into)
+                .collect(),
             redrive_policy: redrive.transpose()?,
             redrive_allow_policy: allow.map(TryInto::try_into).transpose()?,
             kms_master_key_id: attributes.kms_master_key_id.clone(),
@@ -63,6 +74,20 @@ impl TryFrom<&meta::QueueAttributes> for QueueAttributes {
             sqs_managed_sse_enabled: attributes.sqs_managed_sse_enabled,
             fifo: attributes.fifo.as_ref().map(Into::into),
         })
+    }
+}
+
+impl From<&PolicyPrincipal> for meta::PolicyPrincipal {
+    fn from(principal: &PolicyPrincipal) -> Self {
+        let PolicyPrincipal { arn, id } = principal.clone();
+        meta::PolicyPrincipal { arn, id }
+    }
+}
+
+impl From<&meta::PolicyPrincipal> for PolicyPrincipal {
+    fn from(principal: &meta::PolicyPrincipal) -> Self {
+        let meta::PolicyPrincipal { arn, id } = principal.clone();
+        PolicyPrincipal { arn, id }
     }
 }
 
@@ -104,6 +129,7 @@ impl From<&AttributeChanges> for meta::AttributeChanges {
             receive_message_wait_time_seconds: changes.receive_message_wait_time_seconds,
             visibility_timeout_seconds: changes.visibility_timeout_seconds,
             policy: text(&changes.policy),
+            policy_principals: changes.policy_principals.iter().map(Into::into).collect(),
             redrive_policy: redrive.map(|policy| meta::RedrivePolicyChange {
                 policy: policy.as_ref().map(Into::into),
             }),
@@ -144,6 +170,7 @@ impl TryFrom<&meta::AttributeChanges> for AttributeChanges {
             receive_message_wait_time_seconds: changes.receive_message_wait_time_seconds,
             visibility_timeout_seconds: changes.visibility_timeout_seconds,
             policy: text(&changes.policy),
+            policy_principals: changes.policy_principals.iter().map(Into::into).collect(),
             redrive_policy: redrive.transpose()?,
             redrive_allow_policy: allow.transpose()?,
             kms_master_key_id: text(&changes.kms_master_key_id),

@@ -14,6 +14,8 @@ pub struct QueueAttributes {
     pub visibility_timeout_seconds: u32,
     /// `None` while unset, and then absent from answers. The same for the other texts.
     pub policy: Option<String>,
+    /// The users and roles that `policy` names. Empty if it was set before feature level 6.
+    pub policy_principals: Vec<PolicyPrincipal>,
     pub redrive_policy: Option<RedrivePolicy>,
     pub redrive_allow_policy: Option<RedriveAllowPolicy>,
     pub kms_master_key_id: Option<String>,
@@ -21,6 +23,13 @@ pub struct QueueAttributes {
     pub sqs_managed_sse_enabled: bool,
     /// `None` for a standard queue.
     pub fifo: Option<FifoAttributes>,
+}
+
+/// A user or role that a policy names, with the unique id that it had when the policy was set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PolicyPrincipal {
+    pub arn: String,
+    pub id: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +64,7 @@ impl QueueAttributes {
             receive_message_wait_time_seconds: 0,
             visibility_timeout_seconds: 30,
             policy: None,
+            policy_principals: Vec::new(),
             redrive_policy: None,
             redrive_allow_policy: None,
             kms_master_key_id: None,
@@ -91,6 +101,8 @@ pub struct AttributeChanges {
     pub receive_message_wait_time_seconds: Option<u32>,
     pub visibility_timeout_seconds: Option<u32>,
     pub policy: Option<Option<String>>,
+    /// These replace the current ones whenever `policy` is set.
+    pub policy_principals: Vec<PolicyPrincipal>,
     pub redrive_policy: Option<Option<RedrivePolicy>>,
     pub redrive_allow_policy: Option<Option<RedriveAllowPolicy>>,
     pub kms_master_key_id: Option<Option<String>>,
@@ -140,6 +152,7 @@ impl AttributeChanges {
             receive_message_wait_time_seconds,
             visibility_timeout_seconds,
             policy,
+            policy_principals,
             redrive_policy,
             redrive_allow_policy,
             kms_master_key_id,
@@ -165,6 +178,9 @@ impl AttributeChanges {
             visibility_timeout_seconds,
         );
         set(&mut new.policy, policy);
+        if policy.is_some() {
+            new.policy_principals.clone_from(policy_principals);
+        }
         set(&mut new.redrive_policy, redrive_policy);
         set(&mut new.redrive_allow_policy, redrive_allow_policy);
         set(&mut new.kms_master_key_id, kms_master_key_id);

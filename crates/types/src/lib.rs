@@ -26,7 +26,7 @@ pub mod service;
 
 pub use attributes::{
     AttributeChanges, AttributeConflict, DeduplicationScope, FifoAttributes, FifoThroughputLimit,
-    QueueAttributes,
+    PolicyPrincipal, QueueAttributes,
 };
 pub use caller::{AccountId, Attempt, Caller, Region};
 pub use clock::{Clock, Timestamp};

@@ -3,10 +3,10 @@
 use squorum_iam::{Policy, PolicyKind};
 use squorum_identities::named_principals::{self, BindError};
 use squorum_pipeline::{AccessError, Resource};
-use squorum_proto::identity::QueuePrincipals;
+use squorum_proto::identity::{NamedPrincipal, QueuePrincipals};
 use squorum_records::{Change, ChangeError, Record, RecordKey};
-use squorum_types::QueueName;
 use squorum_types::service::ServiceError;
+use squorum_types::{AUTHORIZATION_LEVEL, AccountId, PolicyPrincipal, QueueName};
 
 use super::context::Context;
 use super::error::ApiError;
@@ -17,40 +17,56 @@ const PRINCIPALS_KEPT_MAX: usize = 256;
 const INVALID: ApiError = ApiError::AttributeValueInvalid { name: "Policy" };
 
 impl<S: Backend> Context<'_, S> {
-    /// Like `note_principals`, but does nothing if the queue exists, which CreateQueue never changes.
-    pub(super) async fn note_principals_of_new(
+    /// Validates a queue's new policy, and returns the principals to store with it.
+    pub(super) async fn bind_principals(
         &self,
+        account: &AccountId,
         name: &QueueName,
         policy: Option<&str>,
-    ) -> Result<(), ApiError> {
-        if policy.is_none() || !self.call.requester().has_policies() {
-            return Ok(());
-        }
-        let caller = self.caller;
-        match self.service.find_queue(caller, &caller.account, name).await {
-            Ok(_) => Ok(()),
-            Err(ServiceError::QueueDoesNotExist) => {
-                let arn = Resource::queue_name(&caller.account, &caller.region, name.as_str()).arn;
-                self.note_principals(&arn, policy).await
-            }
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    /// Records the principals of a policy before the queue gets it.
-    pub(super) async fn note_principals(
-        &self,
-        queue: &str,
-        policy: Option<&str>,
-    ) -> Result<(), ApiError> {
+    ) -> Result<Vec<PolicyPrincipal>, ApiError> {
         let requester = self.call.requester();
         let Some(policy) = policy.filter(|_| requester.has_policies()) else {
-            return Ok(());
+            return Ok(Vec::new());
         };
         // If it were stored, an unreadable statement would allow nothing or deny everything.
         if requester.is_enforced() && Policy::parse(policy, PolicyKind::Resource).is_err() {
             return Err(INVALID);
         }
+        if self.service.feature_level() < AUTHORIZATION_LEVEL {
+            let arn = Resource::queue_name(account, &self.caller.region, name.as_str()).arn;
+            return self
+                .store_separately(&arn, policy)
+                .await
+                .map(|()| Vec::new());
+        }
+        let named = named_principals::bind(self.service, policy)?.into_iter();
+        Ok(named
+            .map(|NamedPrincipal { arn, id }| PolicyPrincipal { arn, id })
+            .collect())
+    }
+
+    /// Like `bind_principals`, but does nothing if the queue exists, which CreateQueue never changes.
+    pub(super) async fn bind_principals_of_new(
+        &self,
+        name: &QueueName,
+        policy: Option<&str>,
+    ) -> Result<Vec<PolicyPrincipal>, ApiError> {
+        if policy.is_none() || !self.call.requester().has_policies() {
+            return Ok(Vec::new());
+        }
+        let account = &self.caller.account;
+        match self.service.find_queue(self.caller, account, name).await {
+            Ok(_) => Ok(Vec::new()),
+            Err(ServiceError::QueueDoesNotExist) => {
+                self.bind_principals(account, name, policy).await
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Stores the principals where older nodes read them. The record remains if the command that sets
+    /// the policy is rejected; it is removed after the upgrade has finished.
+    async fn store_separately(&self, queue: &str, policy: &str) -> Result<(), ApiError> {
         let key = RecordKey::queue_principals(queue);
         let updated = self.service.update(|| {
             let named = named_principals::bind(self.service, policy)?;

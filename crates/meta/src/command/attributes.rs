@@ -26,6 +26,7 @@ fn first_common_difference(
         receive_message_wait_time_seconds: wait,
         visibility_timeout_seconds: visibility,
         policy,
+        policy_principals: _,
         redrive_policy: redrive,
         redrive_allow_policy: redrive_allow,
         kms_master_key_id: key,

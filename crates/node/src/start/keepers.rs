@@ -12,7 +12,7 @@ use crate::operations::{Gateway, Started};
 use crate::options::NodeOptions;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, Encrypter, KeyUses, LevelKeeper, Membership, Mover,
-    NodeLeaderships, Pump, Resealer, ServiceKeys, Watchdog,
+    NodeLeaderships, PrincipalSweeper, Pump, Resealer, ServiceKeys, Watchdog,
 };
 
 /// What looks after the groups once they run.
@@ -107,6 +107,11 @@ impl<S: Store> Keepers<'_, S> {
             store: self.parts.store.clone(),
         };
         tasks.spawn(key_uses.run(shutdown.clone()));
+        let sweeper = PrincipalSweeper {
+            meta: meta.clone(),
+            store: self.parts.store.clone(),
+        };
+        tasks.spawn(sweeper.run(shutdown.clone()));
         let resealer = Resealer {
             gateway: self.started.clone(),
             roster: self.members.roster.clone(),

@@ -2,14 +2,19 @@
 //!
 //! A token is random bytes and the subscription's ARN, in hexadecimal. Only its digest is kept.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use squorum_proto::topic::{ConfirmationToken, Notification, Subscription};
 use squorum_records::Change;
 use squorum_topics::notification::Confirmation;
-use squorum_topics::{Publication, Publish, Recipient, SubscriptionArn, SubscriptionId, records};
+use squorum_topics::{
+    Publication, Publish, Recipient, SubscriptionArn, SubscriptionId, TopicArn, records,
+};
 use squorum_types::QueueArn;
+use squorum_types::service::{Authorized, QueueInfo};
 
 use super::Answer;
 use crate::backend::Backend;
@@ -121,13 +126,8 @@ pub(super) async fn ask(
         .document(signer, version)
     });
     let document = document.await?;
-    let recipient = match context.recipient(&topic.arn, queue, true).await? {
-        Ok(recipient) => recipient,
-        Err(Obstacle::KeyRefused(refusal)) => {
-            let queue = queue.name.to_string();
-            return Err(SnsError::KeyRefused { refusal, queue });
-        }
-        Err(_) => return Ok(()),
+    let Some(recipient) = recipient(context, &topic.arn, queue).await? else {
+        return Ok(());
     };
     let fifo_id = if queue.name.is_fifo() {
         id.to_string()
@@ -158,6 +158,21 @@ pub(super) async fn ask(
     });
     context.service.publish(context.caller, publish).await?;
     Ok(())
+}
+
+/// Returns the queue if it accepts the topic's messages. Fails if the KMS rejects its key.
+pub(super) async fn recipient(
+    context: &Context<'_, impl Backend>,
+    topic: &TopicArn,
+    queue: &QueueArn,
+) -> Result<Option<Authorized<Arc<QueueInfo>>>, SnsError> {
+    match context.recipient(topic, queue, true).await? {
+        Err(Obstacle::KeyRefused(refusal)) => {
+            let queue = queue.name.to_string();
+            Err(SnsError::KeyRefused { refusal, queue })
+        }
+        recipient => Ok(recipient.ok()),
+    }
 }
 
 fn digest_of(token: &[u8]) -> Bytes {

@@ -38,6 +38,12 @@ pub(super) struct Request {
 }
 
 pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+    if let Some(queue) = QueueArn::parse(&request.endpoint)
+        && queue.account != context.caller.account
+    {
+        // A subscription must not remain if its confirmation cannot be encrypted.
+        confirmation::recipient(context, context.topic_arn()?, &queue).await?;
+    }
     let plan = || {
         let topic = context.topic()?;
         let queue = endpoint(&topic.arn, &request)?;

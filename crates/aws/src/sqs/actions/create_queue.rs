@@ -23,13 +23,14 @@ pub(super) async fn handle<S: Backend>(
     let name = required(&request.queue_name, "QueueName")?;
     let attributes = request.attributes.unwrap_or_default();
     let tags = request.tags.unwrap_or_default();
-    let create = validation::create_queue(&context.caller.region, name, &attributes, &tags)?;
+    let mut create = validation::create_queue(&context.caller.region, name, &attributes, &tags)?;
     if let Some(redrive) = &create.attributes.redrive_policy {
         context.authorize_destination(&redrive.target).await?;
     }
     let policy = create.attributes.policy.as_deref();
     context.check_tag_case(&create.tags, None)?;
-    context.note_principals_of_new(&create.name, policy).await?;
+    create.attributes.policy_principals =
+        context.bind_principals_of_new(&create.name, policy).await?;
     let create = allowed.map(|()| create);
     let created = context.service.create_queue(context.caller, create.clone());
     let queue = match created.await {

@@ -28,10 +28,8 @@ pub(super) async fn handle<S: Backend>(
         .await?;
     let info = &mut described.info;
     if context.call.requester().has_policies() {
-        let arn = info.arn().to_string();
-        let policy = info.attributes.policy.take();
-        let policy = policy.map(|policy| effective_for_queue(context.service, &arn, &policy));
-        info.attributes.policy = policy.transpose().map_err(AccessError::from)?;
+        let policy = effective_for_queue(context.service, info);
+        info.attributes.policy = policy.map_err(AccessError::from)?;
     }
     let attributes = names.into_iter().filter_map(|name| {
         let value = value_of(name, &described)?;

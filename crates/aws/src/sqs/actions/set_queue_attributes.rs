@@ -27,8 +27,8 @@ pub(super) async fn handle<S: Backend>(
         context.authorize_destination(&redrive.target).await?;
     }
     let policy = changes.policy.as_ref().and_then(Option::as_deref);
-    context
-        .note_principals(&queue.arn().to_string(), policy)
+    changes.policy_principals = context
+        .bind_principals(&queue.account, &queue.name, policy)
         .await?;
     let set = context
         .service

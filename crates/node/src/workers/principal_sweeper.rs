@@ -1,0 +1,87 @@
+//! Deletes the records of policy principals that no queue needs.
+//!
+//! Before feature level 6, the principals that a queue's policy names were stored in a record of
+//! their own. That record outlived the queue, and a rejected CreateQueue left one behind.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use squorum_cluster::stopped;
+use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
+use squorum_meta::{Command, QueueKey, read};
+use squorum_records::{RecordKey, RecordKind};
+use squorum_store::Store;
+use squorum_types::service::ServiceError;
+use squorum_types::{AUTHORIZATION_LEVEL, QueueArn};
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::error::failed_read;
+use crate::proposals::MetaHandle;
+
+const INTERVAL: Duration = Duration::from_secs(15);
+/// Maximum number of records that one round examines.
+const RECORDS_MAX: usize = 1024;
+
+pub(crate) struct PrincipalSweeper<S> {
+    pub(crate) meta: MetaHandle<S>,
+    pub(crate) store: S,
+}
+
+impl<S: Store> PrincipalSweeper<S> {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        let sweep = async {
+            let mut start = None;
+            loop {
+                // A node that has not seen level 6 yet may have written a record and be about to
+                // create its queue. That request has ended by the time the pause has.
+                let is_due = *self.meta.feature_level.borrow() >= AUTHORIZATION_LEVEL;
+                sleep(INTERVAL).await;
+                if is_due && self.meta.group.can_serve_locally() {
+                    start = self.round(start).await.unwrap_or_else(|error| {
+                        tracing::debug!(%error, "cannot delete unused policy principals");
+                        None
+                    });
+                }
+            }
+        };
+        tokio::select! {
+            () = sweep => {}
+            () = stopped(&mut shutdown) => {}
+        }
+    }
+
+    /// Returns the key at which the next round starts, or `None` to start over.
+    async fn round(&self, start: Option<Bytes>) -> Result<Option<Bytes>, ServiceError> {
+        let all = RecordKey::all_of(RecordKind::QueuePrincipals);
+        let start = start.unwrap_or_else(|| all.as_bytes().clone());
+        let rows = read::identities(&self.store, &start..&all.end(), RECORDS_MAX);
+        let rows = rows.map_err(failed_read)?;
+        let mut unused = Vec::new();
+        for row in &rows {
+            if !self.is_needed(&row.key[all.as_bytes().len()..])? {
+                unused.push((row.key.clone(), row.revision));
+            }
+        }
+        for unused in unused.chunks(IDENTITY_ROWS_MAX) {
+            let change = ChangeIdentities {
+                expected: unused.to_vec(),
+                puts: Vec::new(),
+                deletes: unused.iter().map(|(key, _)| key.clone()).collect(),
+            };
+            let command = Command::ChangeIdentities(Box::new(change));
+            self.meta.propose(&command).await?;
+        }
+        Ok(rows.get(RECORDS_MAX - 1).map(|last| last.key.clone()))
+    }
+
+    fn is_needed(&self, arn: &[u8]) -> Result<bool, ServiceError> {
+        let Some(arn) = str::from_utf8(arn).ok().and_then(QueueArn::parse) else {
+            return Ok(false);
+        };
+        let queue = self.meta.find_locally(&QueueKey::from(&arn))?;
+        Ok(queue.is_some_and(|queue| {
+            queue.attributes.policy.is_some() && queue.attributes.policy_principals.is_empty()
+        }))
+    }
+}
