@@ -1,7 +1,7 @@
 //! Conversions of move tasks.
 
 use squorum_types::service::{MoveFailure, MoveStatus, MoveTask};
-use squorum_types::{QueueArn, Timestamp};
+use squorum_types::{QueueArn, QueueId, Timestamp};
 
 use crate::{MalformedError, meta};
 
@@ -12,6 +12,7 @@ impl From<&MoveTask> for meta::MoveTask {
             number: task.number,
             destination_arn: task.destination.as_ref().map(QueueArn::to_string),
             messages_per_second_max: task.messages_per_second_max,
+            allowed_destinations: task.allowed_destinations.as_deref().map(Into::into),
             to_move: task.to_move,
             moved: task.moved,
             started_at_ms: task.started_at.0,
@@ -34,11 +35,25 @@ impl TryFrom<&meta::MoveTask> for MoveTask {
             number: task.number,
             destination: destination.transpose()?,
             messages_per_second_max: task.messages_per_second_max,
+            allowed_destinations: task.allowed_destinations.as_ref().map(Into::into),
             to_move: task.to_move,
             moved: task.moved,
             started_at: Timestamp(task.started_at_ms),
             status: task.status().try_into()?,
         })
+    }
+}
+
+impl From<&[QueueId]> for meta::QueueIds {
+    fn from(queues: &[QueueId]) -> Self {
+        let ids = queues.iter().map(|queue| queue.0).collect();
+        meta::QueueIds { ids }
+    }
+}
+
+impl From<&meta::QueueIds> for Vec<QueueId> {
+    fn from(queues: &meta::QueueIds) -> Self {
+        queues.ids.iter().copied().map(QueueId).collect()
     }
 }
 
@@ -51,6 +66,7 @@ impl From<MoveStatus> for meta::MoveStatus {
             MoveStatus::Cancelled => Self::Cancelled,
             MoveStatus::Failed(MoveFailure::NoSuchQueue) => Self::NoSuchQueue,
             MoveStatus::Failed(MoveFailure::NoSource) => Self::NoSource,
+            MoveStatus::Failed(MoveFailure::AccessDenied) => Self::AccessDenied,
         }
     }
 }
@@ -67,6 +83,7 @@ impl TryFrom<meta::MoveStatus> for MoveStatus {
             Format::Cancelled => MoveStatus::Cancelled,
             Format::NoSuchQueue => MoveStatus::Failed(MoveFailure::NoSuchQueue),
             Format::NoSource => MoveStatus::Failed(MoveFailure::NoSource),
+            Format::AccessDenied => MoveStatus::Failed(MoveFailure::AccessDenied),
             Format::Unspecified => return Err(MalformedError("task status")),
         })
     }

@@ -1,14 +1,16 @@
 //! Authorization beyond the queue that a request names, which the pipeline has already authorized.
 
 use squorum_types::limits::LIST_QUEUES_MAX;
-use squorum_types::service::{Page, QueueInfo, ServiceError};
-use squorum_types::{QueueArn, QueueTags};
+use squorum_types::service::{ListQueues, Page, QueueInfo, ServiceError};
+use squorum_types::{AUTHORIZATION_LEVEL, QueueArn, QueueId, QueueTags};
 
 use super::context::{Context, Queue};
 use super::error::ApiError;
 use super::generated::Action;
 use crate::backend::Backend;
 
+/// Maximum number of queues that a move task stores as destinations, apart from current sources.
+const DESTINATIONS_MAX: usize = 20_000;
 const TAG_CASE: &str = "Tag keys of a queue must differ in more than their case.";
 
 impl<S: Backend> Context<'_, S> {
@@ -28,27 +30,43 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Checks that the caller may send to every source of a dead-letter queue.
-    pub(super) async fn authorize_sources(&self, queue: &Queue) -> Result<(), ApiError> {
-        if !self.call.requester().has_policies() {
-            return Ok(());
+    /// Checks that the caller may send to every current source of a dead-letter queue.
+    ///
+    /// The queue can also hold messages of former sources, which only the running task discovers. This
+    /// therefore returns all queues that the caller may send to, or `None` if the task is not restricted.
+    pub(super) async fn authorize_sources(
+        &self,
+        queue: &Queue,
+    ) -> Result<Option<Vec<QueueId>>, ApiError> {
+        let requester = self.call.requester();
+        if !requester.has_policies() {
+            return Ok(None);
         }
-        let mut after = None;
+        let (mut allowed, arn, mut after) = (Vec::new(), queue.arn(), None);
         loop {
-            let count_max = LIST_QUEUES_MAX;
+            let (prefix, count_max) = (String::new(), LIST_QUEUES_MAX);
             let page = Page { after, count_max };
-            let sources = self
-                .service
-                .list_dead_letter_sources(self.caller, queue, page);
-            let sources = sources.await?;
-            after = sources.queues.last().map(|source| source.name.clone());
-            for source in &sources.queues {
-                self.authorize_send(source)?;
+            // Only the owning account can start a task, and sources are in the same account and region.
+            let list = queue.as_ref().map(|_| ListQueues { prefix, page });
+            let listed = self.service.list_queues(self.caller, list).await?;
+            for other in &listed.queues {
+                let redrive = other.attributes.redrive_policy.as_ref();
+                if redrive.is_some_and(|redrive| redrive.target == arn) {
+                    self.authorize_send(other)?;
+                    allowed.push(other.id);
+                } else if allowed.len() < DESTINATIONS_MAX && self.may_send(other)? {
+                    allowed.push(other.id);
+                }
             }
-            if !sources.more || after.is_none() {
-                return Ok(());
+            after = listed.queues.last().map(|last| last.name.clone());
+            if !listed.more || after.is_none() {
+                break;
             }
+            tokio::task::yield_now().await;
         }
+        let is_restricted =
+            requester.is_enforced() && self.service.feature_level() >= AUTHORIZATION_LEVEL;
+        Ok(is_restricted.then_some(allowed))
     }
 
     /// Authorizes a receive again after it has waited, because the caller's access key or the
@@ -82,6 +100,13 @@ impl<S: Backend> Context<'_, S> {
             true => Err(ApiError::ParameterRefused(TAG_CASE)),
             false => Ok(()),
         }
+    }
+
+    fn may_send(&self, queue: &QueueInfo) -> Result<bool, ApiError> {
+        let access = self.call.queue(queue)?.into();
+        Ok(self
+            .call
+            .allows(Action::SendMessage.permission(), &access)?)
     }
 
     fn authorize_send(&self, queue: &QueueInfo) -> Result<(), ApiError> {

@@ -42,6 +42,7 @@ async fn an_attempt_that_finds_no_queue_answers_what_another_has_done() {
         number: 1,
         destination: None,
         messages_per_second_max: None,
+        allowed_destinations: None,
         status: MoveStatus::Running,
         to_move: 5,
         moved: 2,

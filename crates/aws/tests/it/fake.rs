@@ -537,6 +537,7 @@ impl MoveTasks for Fake {
             number: 1,
             destination: start.destination,
             messages_per_second_max: start.messages_per_second_max,
+            allowed_destinations: None,
             status: MoveStatus::Running,
             to_move: 5,
             moved: 2,
@@ -552,12 +553,14 @@ impl MoveTasks for Fake {
         let start = StartMove {
             destination: None,
             messages_per_second_max: None,
+            allowed_destinations: None,
         };
         let running = self.start_move(caller, queue, start).await?;
         let failed = MoveTask {
             status: MoveStatus::Failed(MoveFailure::NoSuchQueue),
             destination: Some(queue.arn()),
             messages_per_second_max: Some(9),
+            allowed_destinations: None,
             ..running
         };
         Ok(vec![running, failed])

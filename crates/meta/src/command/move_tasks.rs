@@ -20,6 +20,8 @@ pub struct StartMove {
     /// `None`: each message goes back to the queue that it came from.
     pub destination: Option<QueueArn>,
     pub messages_per_second_max: Option<u32>,
+    /// See [`MoveTask::allowed_destinations`].
+    pub allowed_destinations: Option<Vec<QueueId>>,
     /// Messages in the queue when the task starts.
     pub to_move: u64,
     /// Becomes the task's id.
@@ -68,6 +70,7 @@ impl From<&StartMove> for proto::StartMove {
             queue: start.queue.0,
             destination_arn: start.destination.as_ref().map(QueueArn::to_string),
             messages_per_second_max: start.messages_per_second_max,
+            allowed_destinations: start.allowed_destinations.as_deref().map(Into::into),
             to_move: start.to_move,
             request_id: start.request_id.encode(),
         }
@@ -107,6 +110,7 @@ impl StartMove {
             queue: QueueId(start.queue),
             destination: destination.transpose()?,
             messages_per_second_max: start.messages_per_second_max,
+            allowed_destinations: start.allowed_destinations.as_ref().map(Into::into),
             to_move: start.to_move,
             request_id: RequestId::decode(&start.request_id)?,
         })
@@ -137,6 +141,7 @@ impl StartMove {
             number: tasks.first().map_or(0, |last| last.number) + 1,
             destination: self.destination,
             messages_per_second_max: self.messages_per_second_max,
+            allowed_destinations: self.allowed_destinations,
             status: MoveStatus::Running,
             to_move: self.to_move,
             moved: 0,
@@ -229,7 +234,9 @@ impl ReportMove {
             return Ok(());
         };
         task.moved = task.moved.max(self.moved);
-        task.status = self.end.unwrap_or(task.status);
+        if let Some(end) = self.end {
+            (task.status, task.allowed_destinations) = (end, None);
+        }
         rows::put_move_tasks(&mut context.txn, self.queue, &tasks);
         Ok(())
     }

@@ -228,6 +228,7 @@ fn a_task_is_cancelled_also_when_it_has_ended() {
         queue: QUEUE,
         destination: None,
         messages_per_second_max: None,
+        allowed_destinations: None,
         to_move: 1,
         request_id: request(3),
     }));

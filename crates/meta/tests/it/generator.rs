@@ -160,6 +160,7 @@ impl Generator {
                 queue,
                 destination: self.random.once_in(3).then(|| QueueArn::from(&self.key())),
                 messages_per_second_max: self.random.once_in(2).then_some(7),
+                allowed_destinations: None,
                 to_move: 11,
                 request_id: self.request(),
             })),

@@ -139,6 +139,7 @@ fn commands() -> Vec<Command> {
             queue: id(4),
             destination: Some(QueueArn::from(&default_key("more.fifo"))),
             messages_per_second_max: Some(5),
+            allowed_destinations: None,
             to_move: 300,
             request_id: request(10),
         })),

@@ -725,6 +725,7 @@ impl Model {
             number: tasks.len() as u64 + 1,
             destination: start.destination.clone(),
             messages_per_second_max: start.messages_per_second_max,
+            allowed_destinations: None,
             status: MoveStatus::Running,
             to_move: start.to_move,
             moved: 0,

@@ -26,6 +26,7 @@ impl<S: Store> Gateway<S> {
             queue: queue.id,
             destination: start.destination,
             messages_per_second_max: start.messages_per_second_max,
+            allowed_destinations: start.allowed_destinations,
             to_move,
             request_id: RequestId(MessageId::from_random(random).0),
         };

@@ -219,6 +219,7 @@ async fn start_move(client: &Client, queue: &Arc<QueueInfo>, rate: Option<u32>) 
     let start = StartMove {
         destination: None,
         messages_per_second_max: rate,
+        allowed_destinations: None,
     };
     client
         .0
@@ -327,6 +328,7 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
         let start = StartMove {
             destination: Some(destination.arn()),
             messages_per_second_max: Some(20),
+            allowed_destinations: None,
         };
         client
             .0

@@ -163,6 +163,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                 let start = StartMove {
                     destination: None,
                     messages_per_second_max: None,
+                    allowed_destinations: None,
                 };
                 match gateway
                     .start_move(&caller, &Authorized::new(queue), start)

@@ -1,4 +1,4 @@
-use crate::{QueueArn, Timestamp};
+use crate::{QueueArn, QueueId, Timestamp};
 
 /// A task that sends a dead-letter queue's messages on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -10,6 +10,8 @@ pub struct MoveTask {
     /// `None`: each message goes back to the queue that it came from.
     pub destination: Option<QueueArn>,
     pub messages_per_second_max: Option<u32>,
+    /// The queues that the task's creator may send to, while the task is active. `None` allows all.
+    pub allowed_destinations: Option<Vec<QueueId>>,
     pub status: MoveStatus,
     /// Messages there were when it started.
     pub to_move: u64,
@@ -33,6 +35,15 @@ pub enum MoveFailure {
     NoSuchQueue,
     /// A message was sent to the dead-letter queue directly, so there is nowhere it came from.
     NoSource,
+    /// The task's creator may not send to the queue that a message came from.
+    AccessDenied,
+}
+
+impl MoveTask {
+    pub fn may_send_to(&self, queue: QueueId) -> bool {
+        let allowed = self.allowed_destinations.as_ref();
+        allowed.is_none_or(|allowed| allowed.contains(&queue))
+    }
 }
 
 impl MoveStatus {
@@ -45,5 +56,7 @@ impl MoveStatus {
 #[derive(Clone, Debug)]
 pub struct StartMove {
     pub destination: Option<QueueArn>,
+    /// See [`MoveTask::allowed_destinations`]. It must be `None` below feature level 6.
+    pub allowed_destinations: Option<Vec<QueueId>>,
     pub messages_per_second_max: Option<u32>,
 }

@@ -39,6 +39,7 @@ fn entry(
     let failure = failure.map(|failure| match failure {
         MoveFailure::NoSuchQueue => "AWS.SimpleQueueService.NonExistentQueue",
         MoveFailure::NoSource => "CouldNotDetermineMessageSource",
+        MoveFailure::AccessDenied => "AccessDenied",
     });
     // Only a task that can be cancelled has a handle.
     let handle = (task.status == MoveStatus::Running)

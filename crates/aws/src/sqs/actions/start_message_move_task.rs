@@ -16,13 +16,13 @@ pub(super) async fn handle<S: Backend>(
     request: StartMessageMoveTaskRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let start = check_start_move(&request)?;
+    let mut start = check_start_move(&request)?;
     match &start.destination {
         Some(destination) => {
             check_destination(destination, &queue.arn())?;
             context.authorize_destination(destination).await?;
         }
-        None => context.authorize_sources(queue).await?,
+        None => start.allowed_destinations = context.authorize_sources(queue).await?,
     }
     let task = context.service.start_move(context.caller, queue, start);
     respond(&task.await?, &queue.arn())
@@ -41,6 +41,7 @@ pub(in crate::sqs) fn check_start_move(
     let destination = destination.map(|text| parse_arn(text, DESTINATION_ARN));
     Ok(StartMove {
         destination: destination.transpose()?,
+        allowed_destinations: None,
         messages_per_second_max: check_moves_per_second(request.max_number_of_messages_per_second)?,
     })
 }

@@ -134,9 +134,9 @@ impl<S: Store> Drive<'_, S> {
         pace.set_left(steps.iter().map(|(progress, _)| progress.left));
         for (progress, message) in &steps {
             if let Some(unrouted) = progress.unrouted
-                && !self.learn_origin(pace, unrouted, message.as_ref()).await?
+                && let Some(failure) = self.learn_origin(pace, unrouted, message.as_ref()).await?
             {
-                pace.failure = Some(MoveFailure::NoSource);
+                pace.failure = Some(failure);
             }
         }
         let figures = steps.iter().map(|(progress, _)| progress);

@@ -10,36 +10,39 @@ use squorum_meta::QueueKey;
 use squorum_proto::queue::{MessageEnvelope, Unrouted};
 use squorum_queue::StoredMessage;
 use squorum_store::Store;
-use squorum_types::service::{QueueInfo, ServiceError};
+use squorum_types::service::{MoveFailure, QueueInfo, ServiceError};
 use squorum_types::{QueueArn, QueueId};
 
 use super::Drive;
 use super::pace::Pace;
 
 impl<S: Store> Drive<'_, S> {
-    /// Takes note of a queue that messages came from; false if there is none.
+    /// Records a queue that messages came from, or returns why they cannot go back there.
     pub(super) async fn learn_origin(
         &self,
         pace: &mut Pace,
         unrouted: Unrouted,
         message: Option<&StoredMessage>,
-    ) -> Result<bool, ServiceError> {
+    ) -> Result<Option<MoveFailure>, ServiceError> {
         if unrouted.origin == 0 {
-            return Ok(false);
+            return Ok(Some(MoveFailure::NoSource));
         }
         // The shard remembers from step to step that there is such a message, and shows it only to
         // the step that finds it: one that may move something does.
         let Some(message) = message else {
-            return Ok(true);
+            return Ok(None);
         };
         let Some(name) = source_of(message) else {
-            return Ok(false);
+            return Ok(Some(MoveFailure::NoSource));
         };
-        let lives = self.named(&name).await?.is_some();
-        if lives {
-            pace.origins.insert(QueueId(unrouted.origin), name);
-        }
-        Ok(lives)
+        Ok(match self.named(&name).await? {
+            None => Some(MoveFailure::NoSource),
+            Some(queue) if !self.task.may_send_to(queue.id) => Some(MoveFailure::AccessDenied),
+            Some(_) => {
+                pace.origins.insert(QueueId(unrouted.origin), name);
+                None
+            }
+        })
     }
 
     /// The queue that has the name now.

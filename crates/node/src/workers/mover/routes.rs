@@ -31,11 +31,13 @@ impl<S: Store> Drive<'_, S> {
         let sources = self.meta.list_dead_letter_sources(&key, &page)?.queues;
         let mut routes: Vec<_> = sources
             .iter()
+            .filter(|source| self.task.may_send_to(source.id))
             .map(|source| self.route(source.id.0, source))
             .collect();
         for (origin, name) in &pace.origins {
             // Gone again? Then its messages have no route, and the task fails.
             let target = self.named(name).await?;
+            let target = target.filter(|target| self.task.may_send_to(target.id));
             routes.extend(target.map(|target| self.route(origin.0, &target)));
         }
         Ok(Ok(routes))
