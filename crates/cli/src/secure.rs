@@ -13,7 +13,7 @@ use squorum_types::AccountId;
 use crate::client::{self, AdminArguments, AskError};
 use crate::new_profile::{ProfileNames, comment, print, section};
 use crate::owner::read_owner_token;
-use crate::say::tell;
+use crate::say::{complain, tell};
 use crate::table;
 
 /// Longer than the node holds a request that it cannot decide, for each account with queues.
@@ -45,7 +45,7 @@ pub struct SecureArguments {
     #[arg(long, conflicts_with_all = ["check", "new_root_key"])]
     prepare: bool,
 
-    /// Show who would be refused, and which queue policies let strangers in
+    /// Show which clients and subscriptions would be denied, and which policies let anybody in
     #[arg(long, conflicts_with = "new_root_key")]
     check: bool,
 
@@ -99,6 +99,11 @@ fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
     let closes = !arguments.prepare && !arguments.new_root_key;
     if closes {
         node.take(&AccessStep::Close)?;
+        // The cluster is closed even if the report cannot be read.
+        let denied = node.get().map(|report| denied_subscriptions(&report));
+        if let Some(text) = denied.ok().filter(|text| !text.is_empty()) {
+            complain(format!("squorum: warning: {}", text.trim()));
+        }
     }
     if arguments.output == Output::Text && !arguments.new_root_key {
         // The note is not essential, and the reader may have stopped after the keys.
@@ -198,11 +203,38 @@ fn checked(report: &AccessReport) -> String {
             text += &format!("  {}: {}\n", policy.queue, policy.statement);
         }
     }
+    if !report.open_topic_policies.is_empty() {
+        text += "\nThese statements of topic policies let every account of the cluster in:\n";
+    }
+    for policy in &report.open_topic_policies {
+        text += &format!("  {}: {}\n", policy.topic, policy.statement);
+    }
+    text += &denied_subscriptions(report);
     if !report.silent_nodes.is_empty() {
         let nodes = report.silent_nodes.join(", ");
         text += &format!("\nThese nodes did not say whom they have served: {nodes}\n");
     }
     text
+}
+
+fn denied_subscriptions(report: &AccessReport) -> String {
+    if report.denied_subscriptions.is_empty() {
+        return String::new();
+    }
+    let mut rows = table::plain(&["TOPIC", "QUEUE", "USED AS"]);
+    for denied in &report.denied_subscriptions {
+        let role = if denied.is_dead_letter_queue {
+            "dead-letter queue"
+        } else {
+            "subscriber"
+        };
+        rows.add_row([denied.topic.as_str(), &denied.queue, role]);
+    }
+    format!(
+        "\nWith authentication on, these queues get no messages from their topics, although Publish succeeds.\n\
+         Give each a policy that allows sqs:SendMessage for the service sns.amazonaws.com:\n{}",
+        table::text(&rows)
+    )
 }
 
 fn refusals(refusals: &[WouldRefuse]) -> String {

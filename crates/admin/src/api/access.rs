@@ -39,6 +39,12 @@ pub struct AccessReport {
     pub open_policies: Vec<OpenPolicy>,
     /// Those that let anybody in who meets a condition, such as an address.
     pub conditional_policies: Vec<OpenPolicy>,
+    /// Statements of topic policies that let any account of the cluster in.
+    #[serde(default)]
+    pub open_topic_policies: Vec<OpenTopicPolicy>,
+    /// Subscriptions whose messages are dropped or dead-lettered once authentication is on.
+    #[serde(default)]
+    pub denied_subscriptions: Vec<DeniedSubscription>,
     /// Members that did not say whom they have served.
     pub silent_nodes: Vec<String>,
 }
@@ -60,4 +66,21 @@ pub struct OpenPolicy {
     pub queue: String,
     /// The statement's `Sid`, else its place.
     pub statement: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenTopicPolicy {
+    pub topic: String,
+    /// The statement's `Sid`, or its position if it has none.
+    pub statement: String,
+}
+
+/// A queue whose policy does not allow `sqs:SendMessage` for a topic.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeniedSubscription {
+    pub subscription: String,
+    pub topic: String,
+    pub queue: String,
+    /// True if `queue` is the subscription's dead-letter queue.
+    pub is_dead_letter_queue: bool,
 }

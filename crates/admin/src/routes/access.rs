@@ -10,11 +10,13 @@ use squorum_identities::{AccessState, Identities, SecuringError, close, new_root
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_records::{ChangeError, RecordError};
 use squorum_store::Store;
+use squorum_topics::TopicArn;
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
 use super::response::{json, refusal};
+use super::topic_access;
 use crate::api::access::{AccessReport, AccessStep, OpenPolicy, RootKey, RootKeys, WouldRefuse};
 use crate::state::AdminState;
 
@@ -67,7 +69,7 @@ async fn take<S: Store>(
     gateway.access().await?;
     match step {
         AccessStep::Prepare => {
-            let accounts = accounts(gateway).await.map_err(unavailable)?;
+            let accounts = accounts(gateway).await?;
             Ok(prepare(gateway, accounts).await?)
         }
         AccessStep::Close => Ok(close(gateway).await.map(|()| Vec::new())?),
@@ -87,11 +89,19 @@ fn unavailable(error: ServiceError) -> RecordError {
     }
 }
 
-/// Accounts that have queues.
-async fn accounts<S: Store>(gateway: &Gateway<S>) -> Result<BTreeSet<AccountId>, ServiceError> {
-    let overview = gateway.queues().await?;
-    let queues = overview.queues.into_iter();
-    Ok(queues.map(|queue| queue.queue.account.clone()).collect())
+/// Returns the accounts that own queues or topics.
+async fn accounts<S: Store>(gateway: &Gateway<S>) -> Result<BTreeSet<AccountId>, RecordError> {
+    let queues = gateway
+        .queues()
+        .await
+        .map_err(unavailable)?
+        .queues
+        .into_iter();
+    let mut accounts: BTreeSet<_> = queues.map(|queue| queue.queue.account.clone()).collect();
+    for topic in topic_access::all_topics(gateway) {
+        accounts.extend(TopicArn::parse(&topic?.arn).map(|arn| arn.account));
+    }
+    Ok(accounts)
 }
 
 fn shown(key: squorum_identities::RootKey) -> RootKey {
@@ -112,6 +122,10 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         (Err(error), _) => return refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
         (_, Err(error)) => return refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
+    let topics = match topic_access::examine(&running, access.revision).await {
+        Ok(topics) => topics,
+        Err(error) => return refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    };
     let (refusals, silent) = gateway.refusals().await;
     let refusals = refusals.into_iter().map(|refusal| WouldRefuse {
         access_key_id: refusal.access_key_id,
@@ -127,6 +141,8 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         refusals: refusals.collect(),
         open_policies: statements(&overview, Policy::lets_strangers_in),
         conditional_policies: statements(&overview, Policy::lets_strangers_in_on_condition),
+        open_topic_policies: topics.open_policies,
+        denied_subscriptions: topics.denied_subscriptions,
         silent_nodes: silent.iter().map(ToString::to_string).collect(),
     })
 }

@@ -12,6 +12,7 @@ mod request;
 mod response;
 mod route;
 mod status;
+mod topic_access;
 mod topics;
 mod upgrade;
 
