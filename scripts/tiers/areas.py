@@ -50,7 +50,7 @@ AREAS = {
     ),
     "cluster": Area(
         "consensus and membership; crashes, hangs, network partitions and wrong clocks",
-        crates=["admin", "cli", "cluster", "consensus", "node", "peer", "server"],
+        crates=["admin", "cli", "cluster", "consensus", "node", "peer", "records", "server"],
         tests=["cluster", "faults", "checker"],
     ),
     "simulation": Area(
@@ -66,6 +66,7 @@ AREAS = {
             "iam",
             "identities",
             "kms",
+            "pipeline",
             "sealing",
             "secret-file",
             "sigv4",

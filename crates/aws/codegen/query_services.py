@@ -74,6 +74,8 @@ class Table:
         self.title = f"botocore {botocore.__version__}, {service} {version}"
         self.shapes, self.operations = model["shapes"], model["operations"]
         self.actions = sorted(actions.split())
+        # Whether the code needs a list of all actions.
+        self.has_list = service != "sts"
 
     def members(self, name):
         shape = self.shapes[name]
@@ -134,7 +136,7 @@ class Table:
         out.append(f"use crate::protocol::query::model::{{{', '.join(used)}}};\n")
         actions = [(action, action) for action in self.actions]
         out.append(
-            enumeration("Action", "What a client can ask for.", actions)
+            enumeration("Action", "What a client can ask for.", actions, has_list=self.has_list)
         )
         out.append("\nimpl Action {\n    /// Of the request.\n")
         out.append("    pub(crate) fn members(self) -> &'static [Field] {\n")

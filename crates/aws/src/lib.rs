@@ -28,7 +28,7 @@ mod sts;
 pub use self::backend::Backend;
 pub use self::explain::{ExplainError, ExplainedAction};
 pub use self::hex::hex;
-pub use self::port::{ActionCounts, LIMITS, Server, ServerHandle, actions};
+pub use self::port::{ActionCounts, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
 pub use self::sns::{TopicCounters, TopicCounts, may_deliver};
 pub use self::sqs::{

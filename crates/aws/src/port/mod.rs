@@ -21,5 +21,4 @@ mod server;
 #[cfg(any(test, fuzzing))]
 pub(crate) use self::front_end::FrontEnd;
 pub use self::metrics::ActionCounts;
-pub use self::route::actions;
 pub use self::server::{LIMITS, Server, ServerHandle};

@@ -19,14 +19,6 @@ pub(super) enum Route {
     SigningCertificate,
 }
 
-/// Returns the declarations of all actions that the SQS port serves.
-pub fn actions() -> impl Iterator<Item = squorum_pipeline::Action<'static>> {
-    let sqs = sqs::Action::ALL.map(sqs::Action::declaration).into_iter();
-    sqs.chain(sns::Action::ALL.map(sns::Action::declaration))
-        .chain(iam::Action::ALL.map(iam::Action::declaration))
-        .chain(sts::Action::ALL.map(sts::Action::declaration))
-}
-
 impl Route {
     /// Returns the error response if the request names no known action.
     pub(super) fn of(

@@ -12,12 +12,6 @@ pub(crate) enum Action {
 }
 
 impl Action {
-    pub(crate) const ALL: [Action; 3] = [
-        Action::AssumeRole,
-        Action::GetCallerIdentity,
-        Action::GetSessionToken,
-    ];
-
     pub(crate) fn parse(text: &str) -> Option<Action> {
         match text {
             "AssumeRole" => Some(Action::AssumeRole),

@@ -32,6 +32,7 @@ fn all_changes() -> AttributeChanges {
         receive_message_wait_time_seconds: Some(2),
         visibility_timeout_seconds: Some(3),
         policy: Some(Some("{}".to_owned())),
+        policy_principals: Vec::new(),
         redrive_policy: Some(Some(RedrivePolicy {
             text: "text".to_owned(),
             target: QueueArn::from(&default_key("gone.fifo")),

@@ -1,5 +1,7 @@
 //! Which values are refused.
 
+use squorum_pipeline::AllowedHosts;
+
 use super::ServeArguments;
 use super::address::{has_host_and_port, is_url, service_address};
 use super::arguments::{

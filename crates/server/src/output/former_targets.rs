@@ -1,10 +1,12 @@
 //! Names that parts of Squorum had in `SQUORUM_LOG`: they still work.
 
-/// Modules by the names of the first release, and what they are called now.
-const FORMER: [(&str, &str); 19] = [
+/// The names that modules had in released versions, and their current names.
+const FORMER: [(&str, &str); 21] = [
     ("squorum::admin_answer", "squorum_admin::routes"),
     ("squorum::admin_peek", "squorum_admin::routes::messages"),
     ("squorum::admin_server", "squorum_http"),
+    ("squorum_aws::access", "squorum_pipeline"),
+    ("squorum_aws::front_end", "squorum_pipeline::call"),
     ("squorum_aws::server", "squorum_http"),
     ("squorum_node::cluster", "squorum_cluster"),
     (

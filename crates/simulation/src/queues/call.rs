@@ -21,7 +21,7 @@ pub(super) type PerMessage<T> = Vec<Result<T, MessageError>>;
 #[derive(Debug)]
 pub(super) enum Call {
     Create {
-        queue: QueuePlan,
+        queue: Box<QueuePlan>,
         answer: To<()>,
     },
     Send {
@@ -54,19 +54,11 @@ pub(super) enum Call {
         answer: To<PerMessage<()>>,
     },
     /// Sends a dead-letter queue's messages back to where they came from, unless that is under way.
-    StartMove {
-        queue: QueueName,
-        answer: To<()>,
-    },
+    StartMove { queue: QueueName, answer: To<()> },
     /// The cluster is to use all that the new program knows.
-    FinishUpgrade {
-        answer: To<()>,
-    },
+    FinishUpgrade { answer: To<()> },
     /// Messages of the queue in any state.
-    Count {
-        queue: QueueName,
-        answer: To<u64>,
-    },
+    Count { queue: QueueName, answer: To<u64> },
 }
 
 /// Works on a call until it is answered or its client has gone.

@@ -20,7 +20,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{MoveMessages, MoveProgress, MoveRoute, Refusal};
 use squorum_queue::StoredMessage;
 use squorum_store::Store;
-use squorum_types::service::{MoveFailure, MoveStatus, MoveTask, QueueInfo, ServiceError};
+use squorum_types::service::{MoveStatus, MoveTask, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, QueueId};
 use tokio::sync::watch;
 use tokio::time::Instant;

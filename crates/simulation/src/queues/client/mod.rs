@@ -189,7 +189,7 @@ impl Client {
     async fn create(&mut self, queue: &super::plan::QueuePlan) {
         loop {
             let make = |answer| Call::Create {
-                queue: queue.clone(),
+                queue: Box::new(queue.clone()),
                 answer,
             };
             if let (Seen::Done(()), _) = self.call(PATIENCE, make).await {
