@@ -35,8 +35,8 @@ def wait_for_meta_leader(cluster: Cluster) -> int:
     return settled(leader, "nobody leads meta")
 
 
-def settled(find: Callable[[], Found | None], otherwise: str) -> Found:
-    deadline = time.monotonic() + DEADLINE_SECONDS
+def settled(find: Callable[[], Found | None], otherwise: str, seconds: float = DEADLINE_SECONDS) -> Found:
+    deadline = time.monotonic() + seconds
     while (found := find()) is None:
         assert time.monotonic() < deadline, otherwise
         time.sleep(POLL_SECONDS)

@@ -7,6 +7,7 @@ import os
 import re
 import signal
 import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -14,11 +15,12 @@ from botocore import xform_name
 
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.every_action import calls
+from squorum_tests.sqs.every_action import calls, json_call
 from squorum_tests.sqs.identities import new_user, session_of
-from squorum_tests.sqs.policies import allow
+from squorum_tests.sqs.policies import allow, trust
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.topic import Topic, queue_arn
 
 DEADLINE_SECONDS = 10.0
 MARKER = "no-line-has-this"
@@ -172,3 +174,61 @@ def test_a_renamed_log_begins_anew_at_a_hang_up_signal(audited, log):
     sqs.delete_queue(QueueUrl=url)
     wait_for_events(log, "CreateQueue", "DeleteQueue")
     wait_for_events(old, "CreateQueue")
+
+
+def test_the_caller_cannot_choose_what_the_log_says(audited, log):
+    sqs = client.of_service("sqs", audited.endpoint, ROOT)
+    urls = [sqs.create_queue(QueueName=name)["QueueUrl"] for name in ("a", "b", "c")]
+    host = f"{audited.place.host}:{audited.port}"
+    extras = (f'"queueUrl":"{urls[2]}"', '"x":1e999')
+    for url, extra in zip(urls, extras, strict=False):
+        body = f'{{"QueueUrl":"{url}",{extra}}}'.encode()
+        request = replace(json_call(host, "DeleteQueue", {"QueueUrl": url}), body=body)
+        assert Signer(ROOT).sign(request).send().status == 200
+    by_path = replace(request, path=f"/{client.ACCOUNT}/c", body=b"{}")
+    assert Signer(ROOT).sign(by_path).send().status == 200
+    events = wait_for_events(log, *["CreateQueue"] * 3, *["DeleteQueue"] * 3)
+    parameters = [event["requestParameters"] for event in events[3:]]
+    assert parameters == [{"queueUrl": urls[0]}, {"queueUrl": urls[1]}, {}]
+    queue = {"accountId": client.ACCOUNT, "type": "AWS::SQS::Queue"}
+    expected = [[{**queue, "ARN": queue_arn(name)}] for name in "abcabc"]
+    assert [event.get("resources") for event in events] == expected
+
+
+def test_a_session_can_be_traced_to_its_creator(audited, log):
+    iam, sns = (client.of_service(name, audited.endpoint, ROOT) for name in ("iam", "sns"))
+    ana = new_user(iam, "ana")
+    trusted = trust(f"arn:aws:iam::{client.ACCOUNT}:user/ana", Action="sts:*")
+    role = iam.create_role(RoleName="r", AssumeRolePolicyDocument=trusted)["Role"]["Arn"]
+    sts = client.of_service("sts", audited.endpoint, ana)
+    session = session_of(sts.assume_role(RoleArn=role, RoleSessionName="work", SourceIdentity="ana"))
+    code_of(client.of_service("sqs", audited.endpoint, session).list_queues)
+    topic = Topic(sns, "t")
+    subscription = topic.subscribe(queue_arn("q"))
+    names = "CreateUser CreateAccessKey CreateRole AssumeRole ListQueues CreateTopic Subscribe"
+    _, key, _, assumed, used, _, subscribed = wait_for_events(log, *names.split())
+    assert key["responseElements"]["accessKey"]["accessKeyId"] == ana.id
+    assert assumed["responseElements"]["credentials"]["accessKeyId"] == session.id
+    assert used["userIdentity"]["accessKeyId"] == session.id
+    assert used["userIdentity"]["sessionContext"]["sourceIdentity"] == "ana"
+    assert subscribed["responseElements"] == {"subscriptionArn": subscription.arn}
+    resources = [(it["type"], it["ARN"]) for it in (*assumed["resources"], *subscribed["resources"])]
+    assert resources == [("AWS::IAM::Role", role), ("AWS::SNS::Topic", topic.arn)]
+    for secret in (ana.secret, session.secret, session.token):
+        assert secret not in log.read_text()
+
+
+def test_denials_and_failed_signatures_are_counted(audited):
+    ana = new_user(client.of_service("iam", audited.endpoint, ROOT), "ana")
+    for key, name, reason in (
+        (ana, "squorum_access_denied", "policy"),
+        (AccessKey(ana.id, "wrong"), "squorum_authentication_failures", "signature"),
+        (AccessKey("stranger", "x"), "squorum_authentication_failures", "unknown_key"),
+    ):
+        assert audited.metric(name, reason=reason) == 0
+        code_of(client.of_service("sqs", audited.endpoint, key).list_queues)
+        code_of(client.of_service("sns", audited.endpoint, key).list_topics)
+        code_of(client.of_service("iam", audited.endpoint, key).list_users)
+        request = Request("GET", f"{audited.place.host}:{audited.admin_port}", "/queues")
+        Signer(key, service="squorum").sign(request).send()
+        assert audited.metric(name, reason=reason) == 4

@@ -15,10 +15,10 @@ import pytest
 
 from squorum_tests.faults.wall_clock import WallClock
 from squorum_tests.nodes.node import Node
-from squorum_tests.repository import ROOT as REPOSITORY
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.client import REGION
+from squorum_tests.sqs.declared import IAM_VALUES, admin_routes, declared_actions
 from squorum_tests.sqs.every_action import (
     FORMS,
     as_form,
@@ -28,7 +28,7 @@ from squorum_tests.sqs.every_action import (
     query_call,
 )
 from squorum_tests.sqs.identities import new_user
-from squorum_tests.sqs.policies import allow, deny, document, trust
+from squorum_tests.sqs.policies import allow, deny
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.raw_http import Answer
 from squorum_tests.sqs.signatures import Request, Signer
@@ -113,12 +113,6 @@ def begin_session(node: Node) -> AccessKey:
     return AccessKey(found["AccessKeyId"], found["SecretAccessKey"], found["SessionToken"])
 
 
-def actions_of(source: str) -> set[str]:
-    """Of the enum that the code generator writes."""
-    text = (REPOSITORY / "crates/aws/src" / source).read_text()
-    return set(re.findall(r"\w+", text.split("enum Action {")[1].split("}")[0]))
-
-
 def code_of(answer: Answer) -> str:
     if "x-amzn-query-error" in answer.headers:
         return answer.headers["x-amzn-query-error"].split(";")[0]
@@ -141,7 +135,7 @@ def test_every_action_of_sqs(closed, unique, form):
     sqs = client.of_service("sqs", closed.node.endpoint, ROOT)
     sign = FORMS[form].sign
     asked = calls(sqs, unique())
-    assert asked.keys() == actions_of("sqs/generated/names.rs")
+    assert asked.keys() == declared_actions("sqs")
     for action, parameters in asked.items():
         request = FORMS[form].request(closed.host, action, parameters)
         for who, stranger in closed.strangers("sqs").items():
@@ -154,27 +148,6 @@ def test_every_action_of_sqs(closed, unique, form):
         assert answer.status == 200, f"{action}: {answer.body!r}"
 
 
-# What the members of requests of IAM and STS may be.
-VALUES = {
-    "AccessKeyId": "AKIAIOSFODNN7EXAMPLE",
-    "ActionNames": ["sqs:SendMessage"],
-    "AssumeRolePolicyDocument": trust("*"),
-    "Description": "x",
-    "PermissionsBoundary": "arn:aws:iam::000000000000:policy/x",
-    "PolicyArn": "arn:aws:iam::000000000000:policy/x",
-    "PolicyDocument": document(),
-    "PolicyInputList": [document()],
-    "PolicyName": "x",
-    "PolicySourceArn": "arn:aws:iam::000000000000:user/x",
-    "RoleArn": "arn:aws:iam::000000000000:role/x",
-    "RoleName": "x",
-    "RoleSessionName": "xx",
-    "Status": "Inactive",
-    "TagKeys": ["a"],
-    "Tags": [{"Key": "a", "Value": "b"}],
-    "UserName": "somebody",
-    "VersionId": "v1",
-}
 # Everybody may ask who he is, and begin a session of his own.
 FREE = {"GetCallerIdentity", "GetSessionToken"}
 
@@ -182,10 +155,10 @@ FREE = {"GetCallerIdentity", "GetSessionToken"}
 @pytest.mark.parametrize("service", ["iam", "sts"])
 def test_every_action_of_iam_and_sts(closed, service):
     model = client.of_service(service, closed.node.endpoint, ROOT).meta.service_model
-    for action in sorted(actions_of(f"{service}/generated.rs")):
+    for action in sorted(declared_actions(service)):
         operation = model.operation_model(action)
         members = operation.input_shape.required_members if operation.input_shape else []
-        parameters = {name: VALUES[name] for name in members}
+        parameters = {name: IAM_VALUES[name] for name in members}
         request = as_form(query_call(closed.host, operation, parameters))
         strangers = closed.strangers(service)
         # What another account names is its own.
@@ -220,17 +193,9 @@ ROUTES = {
 HEALTH = {("GET", "/health/live"), ("GET", "/health/ready")}
 
 
-def routes_of_the_admin_port() -> set[tuple[str, str]]:
-    text = (REPOSITORY / "crates/admin/src/port.rs").read_text()
-    found = re.findall(r'\.route\(\s*"([^"]+)",(.*)', text)
-    return {
-        (verb.upper(), path) for path, rest in found for verb in re.findall(r"(get|post)\(", rest)
-    }
-
-
 def test_every_route_of_the_admin_port(closed, unique):
     """SeaweedFS CVE-2026-72920 and MinIO CVE-2020-11012: a port for operators let everybody in."""
-    assert routes_of_the_admin_port() == ROUTES.keys() | HEALTH
+    assert admin_routes() == ROUTES.keys() | HEALTH
     name = unique()
     client.of_service("sqs", closed.node.endpoint, ROOT).create_queue(QueueName=name)
     host = f"{closed.node.place.host}:{closed.node.admin_port}"

@@ -18,8 +18,8 @@ use squorum_store::{Cursor, View};
 use squorum_types::service::{MoveFailure, MoveStatus};
 use squorum_types::{
     AccountId, Attempt, AttributeChanges, DeduplicationScope, FifoThroughputLimit, NodeId,
-    Permission, QueueArn, QueueId, QueueTags, RedriveAllowPolicy, RedrivePermission, RedrivePolicy,
-    ShardId,
+    Permission, PolicyPrincipal, QueueArn, QueueId, QueueTags, RedriveAllowPolicy,
+    RedrivePermission, RedrivePolicy, ShardId,
 };
 
 use crate::support::{apply, create, create_command, default_key, entry, found, request};
@@ -279,6 +279,48 @@ fn commands_of_attempts() -> Vec<proto::Command> {
     [vec![(&found).into()], attempts.into()].concat()
 }
 
+/// The fields that feature level 6 added.
+fn commands_of_level_6() -> Vec<Command> {
+    let policy = |id: &str| AttributeChanges {
+        policy: Some(Some("{}".to_owned())),
+        policy_principals: vec![PolicyPrincipal {
+            arn: "arn:aws:iam::000000000000:user/ana".to_owned(),
+            id: id.to_owned(),
+        }],
+        ..AttributeChanges::default()
+    };
+    let redrive = AttributeChanges {
+        redrive_policy: Some(Some(RedrivePolicy {
+            text: "text".to_owned(),
+            target: QueueArn::from(&default_key("dead")),
+            receives_max: 3,
+        })),
+        ..policy("AIDA1")
+    };
+    vec![
+        Command::Found(Found {
+            feature_level: FeatureLevel::at(6),
+            ..found()
+        }),
+        create_command("dead", AttributeChanges::default(), 1),
+        create_command("orders", redrive, 2),
+        Command::SetAttributes(Box::new(SetAttributes {
+            queue: QueueId(2),
+            changes: policy("AIDA2"),
+            request_id: request(3),
+            refuses_conflicts: true,
+        })),
+        Command::StartMove(Box::new(StartMove {
+            queue: QueueId(1),
+            destination: None,
+            messages_per_second_max: None,
+            allowed_destinations: Some([QueueId(2)].into()),
+            to_move: 1,
+            request_id: request(4),
+        })),
+    ]
+}
+
 fn formats(commands: Vec<proto::Command>) -> String {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
@@ -316,6 +358,10 @@ fn the_formats_are_what_they_were() {
         ),
         (commands_of_calls(), include_str!("golden_calls.txt")),
         (commands_of_attempts(), include_str!("golden_attempts.txt")),
+        (
+            without_calls(commands_of_level_6()),
+            include_str!("golden_level_6.txt"),
+        ),
     ] {
         let formats = formats(commands);
         assert!(formats == golden, "formats are now:\n{formats}");

@@ -1,0 +1,43 @@
+"""The actions and admin routes that the source declares."""
+
+import re
+
+from squorum_tests.repository import ROOT
+from squorum_tests.sqs.policies import document, trust
+
+# Valid values for the required members of IAM and STS requests.
+IAM_VALUES: dict[str, object] = {
+    "AccessKeyId": "AKIAIOSFODNN7EXAMPLE",
+    "ActionNames": ["sqs:SendMessage"],
+    "AssumeRolePolicyDocument": trust("*"),
+    "Description": "x",
+    "PermissionsBoundary": "arn:aws:iam::000000000000:policy/x",
+    "PolicyArn": "arn:aws:iam::000000000000:policy/x",
+    "PolicyDocument": document(),
+    "PolicyInputList": [document()],
+    "PolicyName": "x",
+    "PolicySourceArn": "arn:aws:iam::000000000000:user/x",
+    "RoleArn": "arn:aws:iam::000000000000:role/x",
+    "RoleName": "x",
+    "RoleSessionName": "xx",
+    "Status": "Inactive",
+    "TagKeys": ["a"],
+    "Tags": [{"Key": "a", "Value": "b"}],
+    "UserName": "somebody",
+    "VersionId": "v1",
+}
+
+
+def declared_actions(service: str) -> set[str]:
+    """Returns the variants of the enum that the code generator writes."""
+    source = "sqs/generated/names.rs" if service == "sqs" else f"{service}/generated.rs"
+    text = (ROOT / "crates/aws/src" / source).read_text()
+    return set(re.findall(r"\w+", text.split("enum Action {")[1].split("}")[0]))
+
+
+def admin_routes() -> set[tuple[str, str]]:
+    """Returns the method and the path of every route."""
+    text = (ROOT / "crates/admin/src/routes/mod.rs").read_text()
+    found = re.findall(r'Route::(\w+)[^(]*\(\s*"([^"]+)"', text)
+    assert len(found) == text.count("Route::")
+    return {(method.upper(), path) for method, path in found}

@@ -1,0 +1,289 @@
+"""Every action of every service, and every admin route, against each way to allow or deny it.
+
+The lists of actions and routes come from the source, so a new one fails here until it has a case.
+The expected permissions do not: they follow AWS's rule that an action needs its own name.
+"""
+
+import json
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import pytest
+
+from squorum_tests.nodes.node import Node
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
+from squorum_tests.sqs.client import ACCOUNT
+from squorum_tests.sqs.declared import IAM_VALUES, admin_routes, declared_actions
+from squorum_tests.sqs.every_action import as_form, calls, json_call, query_call
+from squorum_tests.sqs.identities import new_user, set_policy
+from squorum_tests.sqs.policies import allow, deny, document, trust
+from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.topic import Topic, envelope_in
+
+TAG = {"zone": "locked"}
+TAGS = [{"Key": "zone", "Value": "locked"}]
+TAGGED = {"StringEquals": {"aws:ResourceTag/zone": "locked"}}
+# Background work can also change the metadata, but not during every one of these attempts.
+ATTEMPTS = 3
+
+
+@dataclass
+class Case:
+    name: str
+    request: Request
+    needs: list[str]
+    is_tagged: bool = False
+    # Adds statements to the resource's own policy, in place of those that it added before.
+    set_resource_policy: Callable[..., object] | None = None
+
+
+class Matrix:
+    def __init__(self, node: Node, service: str):
+        self.node, self.host = node, f"{node.place.host}:{node.port}"
+        self.sqs, self.sns, self.iam = (
+            client.of_service(name, node.endpoint, ROOT) for name in ("sqs", "sns", "iam")
+        )
+        self.signer = Signer(new_user(self.iam, "caller"), service=service)
+        self.arn = f"arn:aws:iam::{ACCOUNT}:user/caller"
+        self.wrong = []
+
+    def check(self, case: Case):
+        """The allowed request comes last, so it may delete its resource."""
+        self.expect_denial(case, "no permission", allow("s3:*"))
+        for needed in case.needs:
+            others = {"Effect": "Allow", "NotAction": needed, "Resource": "*"}
+            self.expect_denial(case, f"everything but {needed}", others)
+            self.expect_denial(case, f"a Deny of {needed}", allow("*"), deny(needed))
+        if case.is_tagged:
+            self.expect_denial(case, "a Deny by tag", allow("*"), deny("*", Condition=TAGGED))
+        if case.set_resource_policy:
+            case.set_resource_policy({"Effect": "Deny", "Principal": {"AWS": self.arn}})
+            self.expect_denial(case, "a Deny by the resource's policy", allow("*"))
+            case.set_resource_policy()
+        only_tagged = {"Condition": TAGGED} if case.is_tagged else {}
+        set_policy(self.iam, "caller", allow(case.needs, **only_tagged))
+        answer = self.signer.sign(case.request).send()
+        if answer.status in (401, 403) or answer.status >= 500:
+            self.wrong.append(f"{case.name} with exactly {case.needs}: {answer.body!r}")
+
+    def expect_denial(self, case: Case, why: str, *statements: dict):
+        set_policy(self.iam, "caller", *statements)
+        for _ in range(ATTEMPTS):
+            before = self.metadata_index()
+            answer = self.signer.sign(case.request).send()
+            if answer.status != 403 or b"is not authorized to perform" not in answer.body:
+                self.wrong.append(f"{case.name} with {why}: {answer.status} {answer.body!r}")
+                return
+            if self.metadata_index() == before:
+                return
+        self.wrong.append(f"{case.name} with {why} changed the metadata")
+
+    def metadata_index(self) -> int:
+        """The metadata and its digest can only change when this index of the log does."""
+        (group,) = (it for it in self.node.status()["groups"] if it["name"] == "meta")
+        return group["replicas"][0]["applied"]
+
+    def form(self, service: str, action: str, parameters: dict) -> Request:
+        model = client.of_service(service, self.node.endpoint, ROOT).meta.service_model
+        return as_form(query_call(self.host, model.operation_model(action), parameters))
+
+    def queue_policy(self, url: str) -> Callable[..., object]:
+        def set_statements(*statements):
+            whole = [{**it, "Action": "*", "Resource": "*"} for it in statements]
+            Queue(self.sqs, url).set(Policy=document(*whole) if whole else "")
+
+        self.sqs.tag_queue(QueueUrl=url, Tags=TAG)
+        return set_statements
+
+
+@pytest.fixture
+def matrix(make_node):
+    made = []
+
+    def make(service):
+        node = make_node()
+        node.found_closed()
+        node.start()
+        made.append(Matrix(node, service))
+        return made[0]
+
+    return make
+
+
+def test_the_index_shows_a_change_at_once(matrix):
+    """Otherwise the checks for unchanged metadata would prove nothing."""
+    m = matrix("sqs")
+    before = m.metadata_index()
+    for number in range(1, 21):
+        m.iam.create_user(UserName=f"user{number}")
+        assert m.metadata_index() >= before + number
+
+
+def test_sqs(matrix):
+    m = matrix("sqs")
+    asked = calls(m.sqs, "q")
+    assert asked.keys() == declared_actions("sqs")
+    for url in m.sqs.list_queues()["QueueUrls"]:
+        m.sqs.tag_queue(QueueUrl=url, Tags=TAG)
+    sources = {
+        "CancelMessageMoveTask": "q-0-dead",
+        "ListMessageMoveTasks": "q-0-dead",
+        "StartMessageMoveTask": "q-1-dead",
+    }
+    # The running task reports its progress, which would change the metadata, so it ends first.
+    for action in sorted(asked, key=lambda action: action != "CancelMessageMoveTask"):
+        needs = [f"sqs:{action.removesuffix('Batch')}"]
+        if action == "StartMessageMoveTask":
+            moving = ("ReceiveMessage", "DeleteMessage", "GetQueueAttributes", "SendMessage")
+            needs += [f"sqs:{name}" for name in moving]
+        case = Case(action, json_call(m.host, action, asked[action]), needs)
+        if action not in ("CreateQueue", "ListQueues"):
+            url = f"{m.node.endpoint}/{ACCOUNT}/{sources.get(action, 'q-0')}"
+            case.is_tagged, case.set_resource_policy = True, m.queue_policy(url)
+        m.check(case)
+    tagged = json_call(m.host, "CreateQueue", {"QueueName": "tagged", "tags": TAG})
+    m.check(Case("CreateQueue with tags", tagged, ["sqs:CreateQueue", "sqs:TagQueue"]))
+    assert m.wrong == []
+
+
+def test_sns(matrix):
+    m = matrix("sns")
+    theirs = client.of_service("sqs", m.node.endpoint, root_of(OTHER_ACCOUNTS[0]))
+    inbox = Queue(theirs, theirs.create_queue(QueueName="inbox")["QueueUrl"])
+    for action in sorted(declared_actions("sns")):
+        topic = Topic(m.sns, action)
+        m.sns.tag_resource(ResourceArn=topic.arn, Tags=TAGS)
+        values = {
+            "Name": topic.name,
+            "TopicArn": topic.arn,
+            "ResourceArn": topic.arn,
+            "SubscriptionArn": topic.subscribe(f"arn:aws:sqs:us-east-1:{ACCOUNT}:q").arn,
+            "AWSAccountId": [OTHER_ACCOUNTS[0]],
+            "ActionName": ["Publish"],
+            "Tags": [{"Key": "a", "Value": "b"}],
+            "TagKeys": ["a"],
+            "PublishBatchRequestEntries": [{"Id": "1", "Message": "m"}],
+            "Attributes": {"a": "b"},
+        }
+        if action == "ConfirmSubscription":
+            topic.may_send_to(inbox)
+            topic.subscribe(inbox)
+            values["Token"] = envelope_in(inbox)["Token"]
+        shape = m.sns.meta.service_model.operation_model(action).input_shape
+        names = [name for name in shape.members if name in (*shape.required_members, "TopicArn")]
+        parameters = {name: values.get(name, "x") for name in names}
+        needs = [f"sns:{action.removesuffix('Batch')}"]
+        case = Case(action, m.form("sns", action, parameters), needs)
+        if topic.arn in str(parameters) or action == "CreateTopic":
+            original = topic.attributes()["Policy"]
+
+            def set_statements(*statements, topic=topic, original=original):
+                whole = [{**it, "Action": "sns:*", "Resource": "*"} for it in statements]
+                topic.set(Policy=document(*whole) if whole else original)
+
+            case.is_tagged, case.set_resource_policy = True, set_statements
+        m.check(case)
+    tagged = m.form("sns", "CreateTopic", {"Name": "tagged", "Tags": TAGS})
+    m.check(Case("CreateTopic with tags", tagged, ["sns:CreateTopic", "sns:TagResource"]))
+    assert m.wrong == []
+
+
+def test_iam(matrix):
+    m = matrix("iam")
+    anything = document(allow("sqs:*"))
+    for action in sorted(declared_actions("iam")):
+        m.iam.create_user(UserName=action, Tags=TAGS)
+        m.iam.create_role(RoleName=action, AssumeRolePolicyDocument=trust("*"), Tags=TAGS)
+        policy = m.iam.create_policy(PolicyName=action, PolicyDocument=anything, Tags=TAGS)
+        is_new = action in ("CreateUser", "CreateRole", "CreatePolicy")
+        values = {
+            **IAM_VALUES,
+            **dict.fromkeys(("UserName", "RoleName", "PolicyName"), "new" if is_new else action),
+            "PolicyArn": policy["Policy"]["Arn"],
+            "PolicySourceArn": f"arn:aws:iam::{ACCOUNT}:user/{action}",
+            "AccessKeyId": m.iam.create_access_key(UserName=action)["AccessKey"]["AccessKeyId"],
+        }
+        shape = m.iam.meta.service_model.operation_model(action).input_shape
+        names = [name for name in shape.members if name in (*shape.required_members, "UserName")]
+        parameters = {name: values[name] for name in names}
+        subjects = {"UserName", "RoleName", "PolicyArn", "AccessKeyId", "PolicySourceArn"}
+        is_tagged = not is_new and not subjects.isdisjoint(parameters)
+        m.check(Case(action, m.form("iam", action, parameters), [f"iam:{action}"], is_tagged))
+        if is_new:
+            needs = [f"iam:{action}", f"iam:Tag{action.removeprefix('Create')}"]
+            request = m.form("iam", action, {**parameters, "Tags": TAGS})
+            m.check(Case(f"{action} with tags", request, needs))
+    assert m.wrong == []
+
+
+def test_sts(matrix):
+    m = matrix("sts")
+    assert declared_actions("sts") == {"AssumeRole", "GetCallerIdentity", "GetSessionToken"}
+    trusted = {"Effect": "Allow", "Principal": {"AWS": ACCOUNT}, "Action": "sts:*"}
+    role = m.iam.create_role(RoleName="r", AssumeRolePolicyDocument=document(trusted), Tags=TAGS)
+
+    def set_statements(*statements):
+        whole = [{**it, "Action": "sts:*"} for it in statements]
+        m.iam.update_assume_role_policy(RoleName="r", PolicyDocument=document(trusted, *whole))
+
+    plain = {"RoleArn": role["Role"]["Arn"], "RoleSessionName": "work"}
+    for more, needs in (
+        ({}, []),
+        ({"Tags": [{"Key": "a", "Value": "b"}]}, ["sts:TagSession"]),
+        ({"SourceIdentity": "ana"}, ["sts:SetSourceIdentity"]),
+    ):
+        request = m.form("sts", "AssumeRole", {**plain, **more})
+        name = f"AssumeRole with {list(more)}"
+        m.check(Case(name, request, ["sts:AssumeRole", *needs], True, set_statements))
+    assert m.wrong == []
+    # As on AWS, no policy can deny the other two.
+    set_policy(m.iam, "caller", deny("*"))
+    for action in ("GetCallerIdentity", "GetSessionToken"):
+        assert m.signer.sign(m.form("sts", action, {})).send().status == 200
+
+
+# None: no policy applies, because the route is public or needs the node's owner.
+ADMIN = {
+    ("GET", "/health/live"): None,
+    ("GET", "/health/ready"): None,
+    ("GET", "/access"): None,
+    ("POST", "/access"): None,
+    ("GET", "/metrics"): "GetMetrics",
+    ("GET", "/status"): "GetStatus",
+    ("GET", "/status/queue"): "GetStatus",
+    ("GET", "/queues"): "GetStatus",
+    ("GET", "/queues/{account}/{name}"): "GetStatus",
+    ("GET", "/queues/{account}/{name}/messages"): "PeekMessages",
+    ("GET", "/topics"): "GetStatus",
+    ("GET", "/topics/{account}/{name}"): "GetStatus",
+    ("GET", "/policy/explain"): "ExplainPolicy",
+    ("GET", "/keys"): "GetStatus",
+    ("POST", "/keys"): "RotateKeys",
+    ("POST", "/nodes"): "ChangeMembers",
+    ("POST", "/upgrade"): "ChangeMembers",
+}
+
+
+def test_admin_routes(matrix):
+    m = matrix("squorum")
+    assert ADMIN.keys() == admin_routes()
+    url = m.sqs.create_queue(QueueName="q")["QueueUrl"]
+    host = f"{m.node.place.host}:{m.node.admin_port}"
+    body = json.dumps({"step": "finish", "account": ACCOUNT}).encode()
+    for (method, route), permission in ADMIN.items():
+        path = route.format(account=ACCOUNT, name="q")
+        request = Request(method, host, path)
+        if method == "POST":
+            request = Request(method, host, path, (), {"content-type": "application/json"}, body)
+        if permission is None:
+            set_policy(m.iam, "caller", allow("*") if path == "/access" else deny("*"))
+            assert m.signer.sign(request).send().status == (403 if path == "/access" else 200)
+            continue
+        case = Case(f"{method} {route}", request, [f"squorum:{permission}"])
+        if re.match("/queues/.", route):
+            case.is_tagged, case.set_resource_policy = True, m.queue_policy(url)
+        m.check(case)
+    assert m.wrong == []

@@ -1,0 +1,226 @@
+"""Indirect ways to read or write messages are authorized like the direct ones."""
+
+import json
+from urllib.parse import urlencode
+
+import pytest
+
+from squorum_tests.nodes import keys
+from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.nodes.leaders import settled
+from squorum_tests.nodes.securing import root_keys, secure
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
+from squorum_tests.sqs.client import ACCOUNT
+from squorum_tests.sqs.every_action import json_call
+from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.policies import allow, deny, document
+from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.redrive import dead_letter, send_dead_letters
+from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.topic import Topic, envelope_in, follow, queue_at, sns_at
+
+OTHER = OTHER_ACCOUNTS[0]
+
+
+def arn_of_user(name):
+    return f"arn:aws:iam::{ACCOUNT}:user/{name}"
+
+
+def recreate(iam, user, name, key):
+    iam.delete_access_key(UserName=name, AccessKeyId=key.id)
+    iam.delete_user(UserName=name)
+    return user(name=name)
+
+
+def as_user(node, key, queue):
+    return Queue(client.of_service("sqs", node.endpoint, key), queue.url)
+
+
+def explain(node, **parameters):
+    status, text = node.admin_get(f"/policy/explain?{urlencode(parameters)}")
+    assert status == 200, text
+    return json.loads(text)
+
+
+def finished_move(sqs, dead):
+    arn = dead.arn
+    sqs.start_message_move_task(SourceArn=arn)
+
+    def ended():
+        task = sqs.list_message_move_tasks(SourceArn=arn)["Results"][0]
+        return task if task["Status"] != "RUNNING" else None
+
+    return settled(ended, "the move task did not end")
+
+
+@pytest.mark.parametrize("source", ["dropped its policy", "was recreated"])
+def test_a_move_task_does_not_reach_a_former_source(make_node, source):
+    node = make_node(arguments=("--immediate-recreate-and-purge",))
+    node.found_closed()
+    node.start()
+    sqs, iam = (client.of_service(it, node.endpoint, ROOT) for it in ("sqs", "iam"))
+    pay, dead, other = (Queue(sqs, sqs.create_queue(QueueName=it)["QueueUrl"]) for it in "pdo")
+    send_dead_letters(pay, dead)
+    send_dead_letters(other, dead)
+    pay.send()
+    dead_letter(pay, dead)
+    if source == "was recreated":
+        pay.delete_queue()
+        sqs.create_queue(QueueName="p")
+    else:
+        pay.set(RedrivePolicy="")
+    denied, allowed = (
+        client.of_service("sqs", node.endpoint, new_user(iam, name, allow("sqs:*"), statement))
+        for name, statement in (("a", deny("sqs:*", pay.arn)), ("b", deny("sns:*")))
+    )
+    task = finished_move(denied, dead)
+    assert (task["Status"], task.get("FailureReason")) == ("FAILED", "AccessDenied")
+    assert (pay.counters()[0], dead.counters()[0]) == (0, 1)
+    assert finished_move(allowed, dead)["Status"] == "COMPLETED"
+    assert pay.bodies() == ["body"]
+
+
+@pytest.mark.parametrize("by", ["queue policy", "tag", "identity policy"])
+def test_a_peek_needs_that_receiving_is_not_denied(node, sqs, queue, user, unique, by):
+    (pay := queue()).send("secret")
+    sqs.tag_queue(QueueUrl=pay.url, Tags={"Zone": "locked"})
+    tagged = {"StringEquals": {"aws:ResourceTag/zone": "locked"}}
+    own = {"tag": [deny("sqs:*", Condition=tagged)], "identity policy": [deny("sqs:Receive*")]}
+    peeks = allow("squorum:PeekMessages")
+    denied, allowed = user(peeks, *own.get(by, []), name=(name := unique())), user(peeks)
+    if by == "queue policy":
+        pay.set(Policy=document(deny("sqs:*", Principal={"AWS": arn_of_user(name)})))
+    host = f"{node.place.host}:{node.admin_port}"
+    peek = Request("GET", host, f"/queues/{ACCOUNT}/{pay.name}/messages")
+    answer = Signer(denied, service="squorum").sign(peek).send()
+    assert (answer.status, b"explicit deny" in answer.body) == (403, True), answer
+    assert b"secret" in Signer(allowed, service="squorum").sign(peek).send().body
+
+
+def test_conditions_ignore_the_case_of_any_tag_key(node, sqs, queue, user):
+    sqs.tag_queue(QueueUrl=(pay := queue()).url, Tags={"Ärger": "yes"})
+    tagged = {"StringEquals": {"aws:ResourceTag/Ärger": "yes"}}
+    key = user(allow("sqs:*"), deny("sqs:*", Condition=tagged))
+    assert code_of(as_user(node, key, pay).send) == "AccessDenied"
+
+
+def test_only_a_kms_key_keeps_anonymous_callers_out(node, queue):
+    def status(action, **parameters):
+        host = f"{node.place.host}:{node.port}"
+        return json_call(host, action, {"QueueUrl": public.url, **parameters}).send().status
+
+    (public := queue()).set(Policy=document(allow("sqs:*", Principal="*")))
+    batch = [{"Id": "1", "MessageBody": "x"}]
+    for attributes, expected in (
+        ({"SqsManagedSseEnabled": "true"}, 200),
+        ({"KmsMasterKeyId": "alias/aws/sqs"}, 403),
+    ):
+        public.set(**attributes)
+        assert status("SendMessage", MessageBody="x") == expected
+        assert status("SendMessageBatch", Entries=batch) == expected
+        assert status("ReceiveMessage") == expected
+        assert status("GetQueueAttributes") == 200
+        explained = explain(node, anonymous="", action="SendMessage", queue=public.name)
+        assert (explained["verdict"] == "allowed") == (expected == 200)
+
+
+def foreign_subscription(node, topic):
+    """Returns the UnsubscribeURL of a new subscription that an unsigned link has confirmed."""
+    sqs = client.of_service("sqs", node.endpoint, root_of(OTHER))
+    topic.may_send_to(inbox := Queue(sqs, sqs.create_queue(QueueName=topic.name)["QueueUrl"]))
+    topic.subscribe(inbox)
+    assert follow(envelope_in(inbox)["SubscribeURL"])[0] == 200
+    topic.publish()
+    return envelope_in(inbox)["UnsubscribeURL"]
+
+
+def test_an_unsigned_unsubscribe_needs_its_token(node, sns, topic, unique):
+    link = foreign_subscription(node, topic)
+    bare, _, token = link.partition("&Token=")
+    of_another = foreign_subscription(node, Topic(sns, unique())).partition("&Token=")[2]
+    for forged in (bare, f"{bare}&Token=", f"{bare}&Token={of_another}", link[:-1]):
+        assert follow(forged)[0] == 403, forged
+    assert len(token) >= 22
+    original = topic.attributes()["Policy"]
+    topic.set(Policy=document(deny("sns:*", Principal="*")))
+    assert follow(link)[0] == 403
+    topic.set(Policy=original)
+    assert len(topic.subscriptions()) == 1
+    assert follow(link)[0] == 200
+    assert topic.subscriptions() == []
+
+
+def test_old_links_work_with_a_setting(make_node):
+    node = make_node(arguments=("--allow-unsigned-unsubscribe",))
+    node.found_closed()
+    node.start()
+    topic = Topic(client.of_service("sns", node.endpoint, ROOT), "t")
+    assert follow(foreign_subscription(node, topic).partition("&Token=")[0])[0] == 200
+    assert topic.subscriptions() == []
+
+
+def test_explain_agrees_with_the_request_for_a_recreated_user(node, iam, queue, user, unique):
+    key = user(name=(name := unique()))
+    named = allow("sqs:SendMessage", Principal={"AWS": arn_of_user(name)})
+    (pay := queue()).set(Policy=document(named))
+    for expected, code in (("allowed", None), ("not-allowed", "AccessDenied")):
+        assert code_of(as_user(node, key, pay).send) == code
+        assert explain(node, user=name, action="SendMessage", queue=pay.name)["verdict"] == expected
+        key = recreate(iam, user, name, key)
+
+
+def test_explain_knows_topics_and_further_permissions(node, topic, queue, user, unique):
+    user(allow(["sns:*", "sqs:StartMessageMoveTask"]), name=(name := unique()))
+    actions = ("Publish", "sns:Unsubscribe", "UntagResource", "ConfirmSubscription", "CreateTopic")
+    for expected in ("allowed", "denied"):
+        for action in actions:
+            assert explain(node, user=name, action=action, topic=topic.name)["verdict"] == expected
+        topic.set(Policy=document(deny("sns:*", Principal="*", Sid="Nobody")))
+    assert explain(node, user=name, action="ListTopics")["verdict"] == "allowed"
+    assert node.admin_get(f"/policy/explain?user={name}&action=Publish&topic=none")[0] == 404
+    explained = explain(node, user=name, action="StartMessageMoveTask", queue=queue().name)
+    assert (explained["verdict"], explained["action"]) == ("not-allowed", "sqs:ReceiveMessage")
+
+
+def test_a_rejected_change_does_not_bind_a_policy_to_a_new_user(node, iam, queue, user, unique):
+    key = user(name=(name := unique()))
+    policy = document(allow("sqs:SendMessage", Principal={"AWS": arn_of_user(name)}))
+    (pay := queue()).set(Policy=policy)
+    key = recreate(iam, user, name, key)
+    missing = json.dumps({"deadLetterTargetArn": pay.arn + "x", "maxReceiveCount": 1})
+    assert code_of(lambda: pay.set(Policy=policy, RedrivePolicy=missing)) is not None
+    assert code_of(as_user(node, key, pay).send) == "AccessDenied"
+    pay.set(Policy=policy)
+    assert code_of(as_user(node, key, pay).send) is None
+
+
+def test_a_rejected_create_queue_stores_no_record(node, sqs, user, unique):
+    user(name=(name := unique()))
+    arn = f"arn:aws:sqs:us-east-1:{ACCOUNT}:{name}"
+    attributes = {
+        "Policy": document(allow("sqs:*", Principal={"AWS": arn_of_user(name)})),
+        "RedrivePolicy": json.dumps({"deadLetterTargetArn": f"{arn}x", "maxReceiveCount": 1}),
+    }
+    assert code_of(lambda: sqs.create_queue(QueueName=name, Attributes=attributes)) is not None
+    # Such a record's key is the byte 8 and the queue's ARN.
+    assert keys.files_with(node.data_dir, b"\x08" + arn.encode()) == []
+
+
+def test_secure_reports_what_topics_would_lose(own_node):
+    cluster, topic = Cluster([own_node]), Topic(sns_at(own_node.endpoint), "t")
+    denied, allowed, dead = (queue_at(own_node.endpoint, name) for name in ("no", "yes", "dead"))
+    topic.may_send_to(allowed)
+    topic.subscribe(denied)
+    topic.subscribe(allowed, RedrivePolicy={"deadLetterTargetArn": dead.arn})
+    public = Topic(sns_at(own_node.endpoint, OTHER), "public")
+    public.set(Policy=document(allow("sns:Publish", Principal="*", Sid="All")))
+    report = secure(cluster, "--check")
+    assert report["open_topic_policies"] == [{"topic": public.arn, "statement": "All"}]
+    found = {(it["queue"], it["is_dead_letter_queue"]) for it in report["denied_subscriptions"]}
+    arns = denied.arn, dead.arn
+    assert found == {(arns[0], False), (arns[1], True)}
+    assert OTHER in root_keys(secure(cluster, "--prepare"))
+    closed = cluster.command(0, "secure", "--data-dir", str(own_node.data_dir))
+    assert closed.returncode == 0
+    assert all(arn in closed.stderr for arn in arns), closed.stderr
