@@ -113,8 +113,20 @@ fn subject(
             None => Subject::of_arn(context.credential.principal.arn()),
         },
         _ if has("PolicyArn") => existing_policy(context, text("PolicyArn").unwrap_or_default())?,
-        _ => Subject::of_arn(text("PolicySourceArn").unwrap_or("*").to_owned()),
+        _ => simulated(context, text("PolicySourceArn").unwrap_or("*"))?,
     })
+}
+
+/// Describes the user or role whose policies a simulation reads.
+fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
+    let name = arn.rsplit('/').next().unwrap_or_default();
+    let found = match arn.split([':', '/']).nth(5) {
+        Some("user") => Some(existing::<User>(context, name)?),
+        Some("role") => Some(existing::<Role>(context, name)?),
+        _ => None,
+    };
+    let found = found.filter(|found| found.arn == arn);
+    Ok(found.unwrap_or_else(|| Subject::of_arn(arn.to_owned())))
 }
 
 /// Describes a user or role that does not exist yet.

@@ -9,7 +9,16 @@ use super::assume_role::AssumedRole;
 use super::{Action, NAMESPACE, SERVICE, session_token};
 use crate::iam::{self, Context, IamError, Subject, parse};
 use crate::protocol::Response;
-use crate::protocol::query::{Notation, Parameter, model};
+use crate::protocol::query::{Layout, Member, Notation, Parameter, model};
+
+/// The members of GetCallerIdentity's result, in the order in which AWS returns them.
+const CALLER_IDENTITY: Layout =
+    Layout::Structure(&[scalar("Arn"), scalar("UserId"), scalar("Account")]);
+
+const fn scalar(name: &'static str) -> Member {
+    let layout = &Layout::Scalar;
+    Member { name, layout }
+}
 
 impl Action {
     /// An action that is missing here does not compile.
@@ -118,13 +127,14 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     }
 
     fn encode(&self, request_id: &str, result: Result<Value, IamError>) -> Response {
-        iam::encode(
-            self.notation,
-            NAMESPACE,
-            self.action.as_str(),
-            request_id,
-            result,
-        )
+        let name = self.action.as_str();
+        match result {
+            Ok(identity) if self.action == Action::GetCallerIdentity => {
+                let result = Some((&CALLER_IDENTITY, &identity));
+                self.notation.respond(NAMESPACE, name, result, request_id)
+            }
+            result => iam::encode(self.notation, NAMESPACE, name, request_id, result),
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use squorum_cluster::stopped;
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
-use squorum_meta::{Command, QueueKey, read};
+use squorum_meta::{Command, Outcome, QueueKey, read};
 use squorum_records::{RecordKey, RecordKind};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
@@ -70,7 +70,11 @@ impl<S: Store> PrincipalSweeper<S> {
                 deletes: unused.iter().map(|(key, _)| key.clone()).collect(),
             };
             let command = Command::ChangeIdentities(Box::new(change));
-            self.meta.propose(&command).await?;
+            let outcome = self.meta.propose(&command).await?;
+            if !matches!(outcome, Outcome::Refused(_)) {
+                let count = unused.len();
+                tracing::info!(count, "deleted unused records of policy principals");
+            }
         }
         Ok(rows.get(RECORDS_MAX - 1).map(|last| last.key.clone()))
     }

@@ -97,8 +97,8 @@ pub(crate) struct ServeArguments {
     #[serde(default)]
     pub(super) require_tls: bool,
 
-    /// Host names under which clients without credentials may address the node, and web pages that may
-    /// call it; IP addresses, localhost and the host of --public-url are always accepted as addresses
+    /// Host names that requests without verified credentials may use in their Host and Origin headers;
+    /// IP addresses, localhost and the host of --public-url are always accepted in Host
     #[arg(
         long,
         env = "SQUORUM_ALLOWED_HOSTS",
