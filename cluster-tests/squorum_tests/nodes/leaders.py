@@ -35,7 +35,9 @@ def wait_for_meta_leader(cluster: Cluster) -> int:
     return settled(leader, "nobody leads meta")
 
 
-def settled(find: Callable[[], Found | None], otherwise: str, seconds: float = DEADLINE_SECONDS) -> Found:
+def settled(
+    find: Callable[[], Found | None], otherwise: str, seconds: float = DEADLINE_SECONDS
+) -> Found:
     deadline = time.monotonic() + seconds
     while (found := find()) is None:
         assert time.monotonic() < deadline, otherwise

@@ -201,7 +201,9 @@ def test_a_session_can_be_traced_to_its_creator(audited, log):
     trusted = trust(f"arn:aws:iam::{client.ACCOUNT}:user/ana", Action="sts:*")
     role = iam.create_role(RoleName="r", AssumeRolePolicyDocument=trusted)["Role"]["Arn"]
     sts = client.of_service("sts", audited.endpoint, ana)
-    session = session_of(sts.assume_role(RoleArn=role, RoleSessionName="work", SourceIdentity="ana"))
+    session = session_of(
+        sts.assume_role(RoleArn=role, RoleSessionName="work", SourceIdentity="ana")
+    )
     code_of(client.of_service("sqs", audited.endpoint, session).list_queues)
     topic = Topic(sns, "t")
     subscription = topic.subscribe(queue_arn("q"))
@@ -212,7 +214,9 @@ def test_a_session_can_be_traced_to_its_creator(audited, log):
     assert used["userIdentity"]["accessKeyId"] == session.id
     assert used["userIdentity"]["sessionContext"]["sourceIdentity"] == "ana"
     assert subscribed["responseElements"] == {"subscriptionArn": subscription.arn}
-    resources = [(it["type"], it["ARN"]) for it in (*assumed["resources"], *subscribed["resources"])]
+    resources = [
+        (it["type"], it["ARN"]) for it in (*assumed["resources"], *subscribed["resources"])
+    ]
     assert resources == [("AWS::IAM::Role", role), ("AWS::SNS::Topic", topic.arn)]
     for secret in (ana.secret, session.secret, session.token):
         assert secret not in log.read_text()

@@ -54,7 +54,9 @@ def may_send(node, queue):
 
 
 def test_session_tags_override_the_tags_of_the_role(role, assume, may_send):
-    arn = role({"aws:PrincipalTag/team": "a", "aws:PrincipalTag/site": "x"}, Tags=tags(Team="b", site="x"))
+    arn = role(
+        {"aws:PrincipalTag/team": "a", "aws:PrincipalTag/site": "x"}, Tags=tags(Team="b", site="x")
+    )
     assert not may_send(assume(arn))
     response = assume(arn, Tags=tags(TEAM="a"))
     assert may_send(response)
@@ -82,9 +84,21 @@ def test_only_transitive_tags_and_the_source_identity_pass_on(role, assume, may_
 @pytest.mark.parametrize(
     ("condition", "allowed", "denied"),
     [
-        ({"StringEquals": {"aws:RequestTag/team": "a"}}, {"Tags": tags(team="a")}, {"Tags": tags(team="b")}),
-        ({"ForAllValues:StringEquals": {"aws:TagKeys": "team"}}, {"Tags": tags(team="a")}, {"Tags": tags(site="a")}),
-        ({"StringLike": {"sts:SourceIdentity": "a*"}}, {"SourceIdentity": "ana"}, {"SourceIdentity": "bob"}),
+        (
+            {"StringEquals": {"aws:RequestTag/team": "a"}},
+            {"Tags": tags(team="a")},
+            {"Tags": tags(team="b")},
+        ),
+        (
+            {"ForAllValues:StringEquals": {"aws:TagKeys": "team"}},
+            {"Tags": tags(team="a")},
+            {"Tags": tags(site="a")},
+        ),
+        (
+            {"StringLike": {"sts:SourceIdentity": "a*"}},
+            {"SourceIdentity": "ana"},
+            {"SourceIdentity": "bob"},
+        ),
         (
             {"Null": {"sts:TransitiveTagKeys": "true"}},
             {"Tags": tags(team="a")},

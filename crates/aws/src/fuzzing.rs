@@ -9,7 +9,6 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use crate::backend::Backend;
 use bytes::Bytes;
 use http::Request;
 use http::request::Parts;
@@ -18,17 +17,9 @@ use squorum_audit::AuditLog;
 use squorum_pipeline::Pipeline;
 use squorum_types::{Entropy, ReceiptHandle, ReceiptHandleKey};
 
+use crate::backend::Backend;
 use crate::port::FrontEnd;
 use crate::sqs::Action;
-
-#[cfg(test)]
-#[allow(
-    dead_code,
-    clippy::unwrap_used,
-    reason = "shared with the tests over connections"
-)]
-#[path = "../tests/it/fake.rs"]
-pub(crate) mod fake;
 
 /// A front end without connections, before a service that should answer at once.
 #[allow(missing_debug_implementations, reason = "only tests have one")]
@@ -180,7 +171,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::fuzzing::fake::{Counting, Fake};
+    use crate::fake::{Counting, Fake};
 
     /// Runs a target with every input that is kept for it.
     fn replay(target: &str, run: impl Fn(&Subject<Fake>, &[u8])) {

@@ -13,6 +13,14 @@
 
 mod backend;
 mod explain;
+#[cfg(test)]
+#[allow(
+    dead_code,
+    clippy::unwrap_used,
+    reason = "shared with the tests over connections"
+)]
+#[path = "../tests/it/fake.rs"]
+mod fake;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod hex;

@@ -19,7 +19,7 @@ use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
 
 use super::FrontEnd;
-use crate::fuzzing::fake::{Counting, Fake};
+use crate::fake::{Counting, Fake};
 use crate::{iam, sts};
 
 const NOW_MS: u64 = 1_767_323_045_000;
