@@ -20,7 +20,7 @@ REJECTED = 20
 
 
 @pytest.mark.long("the first sweep starts up to 30 seconds after the upgrade")
-def test_only_unused_records_are_deleted_after_an_upgrade(make_node):
+def test_only_unused_records_are_deleted_after_an_upgrade(make_node, monkeypatch):
     node = make_node()
     node.found_closed()
     node.program = RELEASE.binary()
@@ -39,7 +39,8 @@ def test_only_unused_records_are_deleted_after_an_upgrade(make_node):
     assert node.stop() == 0
     node.program = None
     node.start()
-    finished = Cluster([node]).command(0, "upgrade", "finish", "--data-dir", str(node.data_dir))
+    monkeypatch.setenv("SQUORUM_DATA_DIR", str(node.data_dir))
+    finished = Cluster([node]).command(0, "upgrade", "finish")
     assert finished.returncode == 0, finished.stderr
 
     def deleted():

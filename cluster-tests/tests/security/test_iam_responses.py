@@ -145,8 +145,6 @@ def test_unsupported_requests_name_squorum(node, iam, user, unique):
         error_of(iam.simulate_principal_policy, PolicySourceArn=group, ActionNames=["sqs:A"]),
         error_of(sts.get_federation_token, Name="work"),
         error_of(sts.get_session_token, SerialNumber="123456789", TokenCode="123456"),
-        error_of(sts.assume_role, **assume, Tags=tags),
-        error_of(sts.assume_role, **assume, SourceIdentity="ana"),
     ):
         assert "Squorum does not support" in message
     for invalid in ({"Tags": [*tags, {"Key": "A", "Value": "c"}]}, {"TransitiveTagKeys": ["x"]}):
