@@ -41,8 +41,8 @@ impl<S: Store> MetaHandle<S> {
     pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
         let begun = Instant::now();
         let (request, deadline) = (ConfirmMetaRequest { by_lease: false }, begun + HOLD);
-        self.until(deadline, || self.confirm_once(request, deadline))
-            .await?;
+        // Boxed, so that the futures of requests that rarely get here stay small.
+        Box::pin(self.until(deadline, || self.confirm_once(request, deadline))).await?;
         self.confirmed.note(begun);
         Ok(())
     }

@@ -118,8 +118,8 @@ impl<S: Store> MetaHandle<S> {
         command: &squorum_proto::meta::Command,
     ) -> Result<Outcome, ServiceError> {
         let deadline = Instant::now() + HOLD;
-        self.until(deadline, || self.propose_once(command, deadline))
-            .await
+        // Boxed, so that the futures of requests that rarely get here stay small.
+        Box::pin(self.until(deadline, || self.propose_once(command, deadline))).await
     }
 
     async fn propose_once(
