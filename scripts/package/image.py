@@ -77,7 +77,7 @@ def packed(release: Release) -> bytes:
             add(layer, name, text.encode())
         add(layer, CA_BUNDLE, ca_certificates())
         data = tarfile.TarInfo(DATA)
-        data.type, data.mode = tarfile.DIRTYPE, 0o755
+        data.type, data.mode = tarfile.DIRTYPE, 0o700
         data.uid = data.gid = USER
         layer.addfile(data)
     return file.getvalue()

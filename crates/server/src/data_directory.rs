@@ -29,9 +29,9 @@ pub(crate) struct DataDirectory {
 }
 
 impl DataDirectory {
-    /// Creates the directory if it is not there.
+    /// Creates the directory, with mode 700, if it does not exist.
     pub(crate) fn open(path: &Path) -> anyhow::Result<DataDirectory> {
-        fs::create_dir_all(path)
+        crate::directory_mode::create_private(path)
             .with_context(|| format!("cannot create the data directory {}", path.display()))?;
         let path = path.canonicalize()?;
         Ok(DataDirectory { path })

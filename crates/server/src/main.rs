@@ -8,6 +8,7 @@ mod config_command;
 mod configuration;
 mod damage;
 mod data_directory;
+mod directory_mode;
 mod ending;
 mod entropy;
 mod failure;

@@ -108,6 +108,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = DataDirectory::open(&configuration.data_dir)?;
+    crate::directory_mode::warn_if_public(directory.path());
     file_system::warn_if_unsupported(directory.path());
     let mut start = raft.spawn(start(configuration.clone(), Arc::clone(&entropy), progress));
     let (node, log, store) = tokio::select! {

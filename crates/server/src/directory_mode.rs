@@ -1,0 +1,41 @@
+//! Keeps other users of the machine out of the data directory.
+
+use std::fs::{self, DirBuilder, Permissions};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
+use std::path::Path;
+
+const PRIVATE: u32 = 0o700;
+const OTHERS: u32 = 0o007;
+
+/// Creates the directory with mode 700, or gives that mode to an existing empty one.
+///
+/// A directory that has content keeps its mode, because a backup job may depend on it.
+pub(crate) fn create_private(path: &Path) -> io::Result<()> {
+    // Missing parents get the default mode.
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent)?;
+    }
+    DirBuilder::new()
+        .recursive(true)
+        .mode(PRIVATE)
+        .create(path)?;
+    let mut entries = fs::read_dir(path)?;
+    if entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == "lost+found")) {
+        // This fails on a volume that another user owns. `warn_if_public` reports the result.
+        let _ = fs::set_permissions(path, Permissions::from_mode(PRIVATE));
+    }
+    Ok(())
+}
+
+/// Access for the directory's group is taken to be deliberate.
+pub(crate) fn warn_if_public(path: &Path) {
+    let mode = fs::metadata(path).map_or(PRIVATE, |it| it.permissions().mode() & 0o777);
+    if mode & OTHERS != 0 {
+        let path = path.display();
+        tracing::warn!(
+            "the data directory has mode {mode:o}, so every user of this machine can access it; run \
+             `chmod 700 {path}`"
+        );
+    }
+}
