@@ -11,10 +11,11 @@ const FORMATS: [&str; 4] = [
     "squorum/topic.proto",
 ];
 /// Messages that hold secrets: nothing that prints them may print those.
-const SECRETS: [&str; 7] = [
+const SECRETS: [&str; 8] = [
     ".squorum.identity.AccessKey",
     ".squorum.identity.Access",
     ".squorum.identity.AccountKey",
+    ".squorum.identity.ClusterKey",
     ".squorum.identity.SessionToken",
     ".squorum.meta.IdentityPut",
     ".squorum.meta.IdentityRow",

@@ -10,6 +10,8 @@
 //!    │
 //! session           session tokens, which no node stores
 //! access_key        generates ids and secrets
+//! cluster_keys      the cluster's own keys, and their rotation
+//! exposure          whether a secret was ever stored in plaintext
 //! ```
 //!
 //! They are stored in `squorum-records`, and `squorum-iam` evaluates their policies.
@@ -17,8 +19,10 @@
 mod access_key;
 mod arn;
 mod aws_managed;
+pub mod cluster_keys;
 mod credential;
 mod credentials_file;
+pub mod exposure;
 pub mod named_principals;
 mod refusals;
 mod resolve;

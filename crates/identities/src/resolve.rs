@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use squorum_iam::{AttachedPolicy, Identity, Policy, PolicyKind, Principal};
 use squorum_proto::identity::{
-    Access, AccessKey, Entity, InlinePolicy, KeyHolder, ManagedPolicy, Role, Root, SessionToken,
-    Tag, User,
+    AccessKey, Entity, InlinePolicy, KeyHolder, ManagedPolicy, Role, Root, SessionToken, Tag, User,
 };
 use squorum_types::{AccountId, Timestamp};
 use thiserror::Error;
 
+use crate::cluster_keys::{self, KeyPurpose};
 use crate::{AwsManaged, Credential, role_arn, user_arn};
 use squorum_records::{RecordError, RecordKey, Records};
 
@@ -66,9 +66,10 @@ fn of_session(
     access_key_id: &str,
     token: &str,
 ) -> Result<Credential, CredentialError> {
-    let access = identities.get::<Access>(&RecordKey::access())?;
-    let key = access.ok_or(CredentialError::Unknown)?.value.session_key;
-    let (token, secret) = crate::open_token(&key, token).ok_or(CredentialError::Unknown)?;
+    let ring = cluster_keys::load(identities, KeyPurpose::Session)?.value;
+    let opened = cluster_keys::all_keys(&ring)
+        .find_map(|key| Some((key, crate::open_token(&key.secret, token)?)));
+    let (key, (token, secret)) = opened.ok_or(CredentialError::Unknown)?;
     if token.access_key_id != access_key_id {
         return Err(CredentialError::Unknown);
     }
@@ -95,7 +96,8 @@ fn of_session(
         let policies = attached(identities, &inline, &managed_policies)?;
         principal.session_policies = Some(policies);
     }
-    let expires_at = Some(Timestamp(token.expires_at_ms));
+    // A token that was forged with a leaked key must not outlive that key.
+    let expires_at = Some(Timestamp(token.expires_at_ms).min(cluster_keys::valid_until(key)));
     let id = token.access_key_id;
     Ok(Credential::new(id, secret, account, principal, expires_at))
 }

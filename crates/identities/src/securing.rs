@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use squorum_proto::identity::{Access, AccessKey, AccessState, KeyHolder, Root};
 use squorum_types::{AccountId, Entropy, Timestamp};
 use thiserror::Error;
 
+use crate::cluster_keys::random_secret;
+use crate::exposure::is_always_encrypted;
 use crate::{AccessKeyKind, Profile, new_access_key_id, new_secret};
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
 
@@ -52,13 +53,12 @@ pub async fn prepare(
         }
     }
     // Last: until then nobody takes the keys, and whoever prepares again makes new ones.
-    let mut session_key = [0; 32];
-    identities.entropy().fill(&mut session_key);
     let access = Access {
         state: AccessState::Prepared.into(),
-        session_key: Bytes::copy_from_slice(&session_key),
+        session_key: random_secret(identities.entropy()),
         prepared_at_ms: identities.now().0,
         closed_at_ms: 0,
+        is_always_encrypted: is_always_encrypted(identities)?,
     };
     let change = Change::default().put(&RecordKey::access(), &Record::new(access));
     match identities.commit(change).await {
@@ -89,13 +89,16 @@ pub async fn new_root_key(
     identities: &impl Records,
     account: AccountId,
 ) -> Result<RootKey, SecuringError> {
-    let entropy = identities.entropy();
-    let key = RootKey {
-        access_key_id: new_access_key_id(AccessKeyKind::Lasting, &account, entropy),
-        secret: new_secret(entropy),
-        account,
-    };
-    let stored = identities.update(|| Ok((with_root_key(identities, &key)?, key.clone())));
+    let stored = identities.update(|| {
+        // A rejected attempt may have put its secret into the log in plaintext, so none is reused.
+        let entropy = identities.entropy();
+        let key = RootKey {
+            access_key_id: new_access_key_id(AccessKeyKind::Lasting, &account, entropy),
+            secret: new_secret(entropy),
+            account: account.clone(),
+        };
+        Ok((with_root_key(identities, &key)?, key))
+    });
     stored.await
 }
 
@@ -112,7 +115,10 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
             change = change.delete(&holder, revision);
         }
     }
-    root.value.access_keys.push(access_key(key, now));
+    root.value.access_keys.push(AccessKey {
+        is_always_encrypted: is_always_encrypted(identities)?,
+        ..access_key(key, now)
+    });
     let new = RecordKey::key_holder(&key.access_key_id);
     let change = change.put(&record, &root);
     Ok(change.put(&new, &Record::new(holder(&key.account))))
@@ -135,13 +141,12 @@ pub fn founding_change(
     entropy: &dyn Entropy,
     now: Timestamp,
 ) -> Change {
-    let mut session_key = [0; 32];
-    entropy.fill(&mut session_key);
     let access = Access {
         state: AccessState::Closed.into(),
-        session_key: Bytes::copy_from_slice(&session_key),
+        session_key: random_secret(entropy),
         prepared_at_ms: now.0,
         closed_at_ms: now.0,
+        is_always_encrypted: false,
     };
     let mut change = Change::default().put(&RecordKey::access(), &Record::new(access));
     let accounts: BTreeSet<&AccountId> = keys.iter().map(|(account, _)| account).collect();
@@ -177,6 +182,7 @@ fn access_key(key: &RootKey, now: Timestamp) -> AccessKey {
         secret: key.secret.clone(),
         is_active: true,
         created_at_ms: now.0,
+        is_always_encrypted: false,
     }
 }
 

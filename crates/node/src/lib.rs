@@ -42,11 +42,12 @@ pub use squorum_cluster::{
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::QueueKey;
 pub use squorum_meta::command::ChangeIdentities;
+pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
 
 pub use self::administration::{
-    AdministrationError, KeyOverview, KmsKeyUse, MessageScan, NeededKmsKeys, NodeKeys,
-    UpgradeError, certificate_finding,
+    AdministrationError, ClusterKeyInfo, ExposureReport, KeyOverview, KmsKeyUse, MessageScan,
+    NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
 };
 pub use self::ballast::Ballast;
 pub use self::error::NodeError;

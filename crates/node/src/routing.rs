@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Configure, DeadLetters, QueueSettings, TransferTarget};
+use squorum_sealing::DigestKey;
 use squorum_types::service::QueueInfo;
 use squorum_types::{DeduplicationHash, PartitionId};
 
@@ -14,9 +15,11 @@ pub(crate) fn partitions(queue: &QueueInfo) -> impl Iterator<Item = PartitionId>
     })
 }
 
-/// What a FIFO queue tells duplicates by; empty for a standard queue.
+/// Returns the digest that identifies duplicates in a FIFO queue; empty for a standard queue. `key` is
+/// the queue's deduplication key, if it has one.
 pub(crate) fn deduplication_hash(
     queue: &QueueInfo,
+    key: Option<&DigestKey>,
     group_id: &str,
     deduplication_id: &str,
 ) -> Bytes {
@@ -24,7 +27,20 @@ pub(crate) fn deduplication_hash(
         return Bytes::new();
     }
     let scope = queue.deduplicates_by_group.then_some(group_id);
-    Bytes::copy_from_slice(&DeduplicationHash::new(scope, deduplication_id).0)
+    stored_digest(
+        key,
+        queue.id.0.into(),
+        DeduplicationHash::new(scope, deduplication_id),
+    )
+}
+
+/// Returns a digest as it is stored for the queue or topic with the id `owner`.
+pub(crate) fn stored_digest(
+    key: Option<&DigestKey>,
+    owner: u128,
+    hash: DeduplicationHash,
+) -> Bytes {
+    Bytes::copy_from_slice(&key.map_or(hash.0, |key| key.apply(owner, hash.0)))
 }
 
 /// Tells a shard of a queue's current settings. `target` is its dead-letter queue, if that is there.

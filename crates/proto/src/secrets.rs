@@ -18,6 +18,7 @@ hide! {
     identity::AccessKey, "AccessKey";
     identity::Access, "Access";
     identity::AccountKey, "AccountKey";
+    identity::ClusterKey, "ClusterKey";
     identity::SessionToken, "SessionToken";
     meta::IdentityPut, "IdentityPut";
     meta::IdentityRow, "IdentityRow";

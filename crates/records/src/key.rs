@@ -24,16 +24,18 @@ pub enum RecordKind {
     Subscription = 14,
     OwnedSubscription = 15,
     SigningKey = 16,
+    KeyRing = 17,
 }
 
 impl RecordKind {
     /// The kinds that contain secrets. They are encrypted on disk once the cluster has a master key.
-    pub const SECRET: [RecordKind; 5] = [
+    pub const SECRET: [RecordKind; 6] = [
         RecordKind::Access,
         RecordKind::Root,
         RecordKind::User,
         RecordKind::AccountKey,
         RecordKind::SigningKey,
+        RecordKind::KeyRing,
     ];
 
     /// The kinds that belong to topics.

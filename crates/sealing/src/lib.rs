@@ -15,6 +15,7 @@
 mod account_key;
 mod aead;
 mod data_key;
+mod digest_key;
 mod key;
 mod key_file;
 mod master_key_ring;
@@ -23,6 +24,7 @@ mod master_keys;
 pub use self::account_key::AccountKey;
 pub use self::aead::SealError;
 pub use self::data_key::DataKey;
+pub use self::digest_key::DigestKey;
 pub use self::key::Key;
 pub use self::key_file::{add_master_key, unused_master_key_id};
 pub use self::master_key_ring::MasterKeyRing;

@@ -35,6 +35,8 @@ pub trait Topics: Send + Sync + 'static {
 pub struct Publish {
     /// It chooses the shard that orders and deduplicates.
     pub topic_id: u128,
+    /// The number of the key for the topic's deduplication digests, or 0 if they are unkeyed.
+    pub deduplication_key: u32,
     pub publications: Vec<Publication>,
 }
 
@@ -49,7 +51,7 @@ pub struct Publication {
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,
-    /// What a FIFO topic tells duplicates by.
+    /// Identifies duplicates in a FIFO topic. The node applies the topic's key before storing it.
     pub deduplication_hash: Option<DeduplicationHash>,
     pub recipients: Vec<Recipient>,
 }

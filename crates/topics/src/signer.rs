@@ -47,17 +47,23 @@ impl Signer {
         Ok(SigningKey {
             certificate: parameters.self_signed(&key).map_err(failed)?.pem(),
             private_key: key.serialize_der().into(),
+            is_always_encrypted: false,
         })
     }
 
+    /// Returns the path at which the SQS port serves a certificate.
+    pub fn path_of(certificate: &str) -> String {
+        let name = u128::from_be_bytes(Md5::digest(certificate).into());
+        format!("{}{name:032x}.pem", Signer::PATH_PREFIX)
+    }
+
     pub fn new(key: &SigningKey) -> Result<Signer, SigningError> {
-        let name = u128::from_be_bytes(Md5::digest(&key.certificate).into());
         let private_key = rsa::PrivateKey::from_pkcs8_der(&key.private_key).map_err(failed)?;
         Ok(Signer {
             with_sha1: rsa::pkcs1v15::SigningKey::new(private_key),
             with_sha256: RsaKeyPair::from_pkcs8(&key.private_key).map_err(failed)?,
             certificate: key.certificate.clone(),
-            certificate_path: format!("{}{name:032x}.pem", Signer::PATH_PREFIX),
+            certificate_path: Signer::path_of(&key.certificate),
         })
     }
 

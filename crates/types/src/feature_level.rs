@@ -8,7 +8,9 @@
 /// 5. Messages get new identifiers when they move between queues, shards defer messages that cannot be
 ///    decrypted, and meta stores the members' names.
 /// 6. Queues store the principals that their policies name, move tasks store the destinations that
-///    their creators may send to, and sessions carry tags and a source identity.
+///    their creators may send to, and sessions carry tags and a source identity. The cluster's signing
+///    keys can be rotated, secrets record whether they were always encrypted, and new FIFO queues and
+///    topics use keyed deduplication digests.
 ///
 /// A program knows its own level and all below. How they are switched on, and how to ask: `FeatureLevel`
 /// of `squorum-meta`.

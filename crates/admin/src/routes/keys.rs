@@ -4,11 +4,12 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
-use squorum_node::{KeyOverview, NeededKmsKeys, NodeKeys};
+use squorum_node::{KeyOverview, NeededKmsKeys, Node, NodeKeys};
 use squorum_records::{ChangeError, RecordError};
 use squorum_store::Store;
 use squorum_types::AccountId;
 
+use super::cluster_keys::{self, shown_exposure, shown_key};
 use super::request::JsonBody;
 use super::response::{json, refusal};
 use crate::api::keys::{
@@ -35,7 +36,13 @@ pub(crate) async fn show<S: Store>(
         Ok(overview) => {
             let needed = running.node.needed_kms_keys(&overview, query.messages);
             let needed = needed.await;
-            json(&shown(overview, needed))
+            let own_keys = running.node.cluster_keys().unwrap_or_default();
+            let exposure = running.node.exposure_report().await;
+            json(&ShownKeys {
+                cluster_keys: own_keys.into_iter().map(shown_key).collect(),
+                exposure: exposure.ok().map(shown_exposure),
+                ..shown(overview, needed)
+            })
         }
         Err(error) => refused(&error.into()),
     }
@@ -48,10 +55,21 @@ pub(crate) async fn rotate<S: Store>(
     let Some(running) = state.running() else {
         return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
-    let Some(account) = AccountId::parse(&rotation.account) else {
+    match (rotation.account, rotation.keys.is_empty(), rotation.revoke) {
+        (Some(account), true, false) => rotate_account_key(&running.node, &account).await,
+        (None, false, revoke) => cluster_keys::rotate(&running.node, &rotation.keys, revoke).await,
+        _ => {
+            let reason = "the body must have either `account`, or `keys` and optionally `revoke`";
+            refusal(StatusCode::BAD_REQUEST, reason)
+        }
+    }
+}
+
+async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response {
+    let Some(account) = AccountId::parse(account) else {
         return refusal(StatusCode::BAD_REQUEST, "an account has twelve digits");
     };
-    match running.node.rotate_account_key(&account).await {
+    match node.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
         Err(ChangeError::NotYet) => {
             let reason = "nothing is sealed yet: all nodes need the same --master-key-file first";
@@ -61,7 +79,7 @@ pub(crate) async fn rotate<S: Store>(
     }
 }
 
-fn refused(error: &ChangeError) -> Response {
+pub(super) fn refused(error: &ChangeError) -> Response {
     let status = match error {
         ChangeError::Conflict | ChangeError::NotYet => StatusCode::CONFLICT,
         ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
@@ -86,6 +104,8 @@ fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
     let account_keys = overview.account_keys.into_iter();
     let secrets = overview.secrets.into_iter();
     ShownKeys {
+        cluster_keys: Vec::new(),
+        exposure: None,
         kms_keys: kms_keys.collect(),
         message_scan: needed.messages.map(|scan| ShownMessageScan {
             is_complete: scan.is_complete,

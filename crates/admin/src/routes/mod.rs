@@ -1,6 +1,7 @@
 //! The table of routes, and one file for each group of handlers.
 
 mod access;
+mod cluster_keys;
 mod health;
 mod keys;
 mod messages;

@@ -1,5 +1,6 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
+use squorum_identities::exposure::is_always_encrypted;
 use squorum_identities::{AccessKeyKind, new_access_key_id, new_secret};
 use squorum_proto::identity::{AccessKey, KeyHolder, KeyUse, Root, User};
 use squorum_records::{Change, Record, RecordKey, Records};
@@ -101,6 +102,7 @@ pub(super) async fn create(
             id: new_access_key_id(AccessKeyKind::Lasting, context.account(), entropy),
             secret: new_secret(entropy),
             is_active: true,
+            is_always_encrypted: is_always_encrypted(context.identities)?,
             created_at_ms: context.now_ms(),
         };
         let holder = Record::new(KeyHolder {

@@ -278,6 +278,7 @@ fn service() -> Instantly {
         version: 1,
         attributes: QueueAttributes::standard(),
         deduplicates_by_group: false,
+        deduplication_key: 0,
         partition_count: 1,
         created_at: Timestamp(0),
         modified_at: Timestamp(0),

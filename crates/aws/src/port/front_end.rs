@@ -194,7 +194,7 @@ impl<S: Backend> Port for Exchange<'_, S> {
                 call.run(sts::Operation::new(action, notation, parameters))
                     .await
             }
-            Route::SigningCertificate => call.run(sns::GetCertificate(sns)).await,
+            Route::SigningCertificate => call.run(sns::GetCertificate).await,
         }
     }
 

@@ -1,31 +1,32 @@
-//! Serves the certificate with which subscribers verify the signatures of notifications.
+//! Serves the certificates with which subscribers verify the signatures of notifications.
 
 use http::request::Parts;
 use http::{HeaderValue, Method};
 use serde_json::Value;
 use squorum_iam::Authorized;
+use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_pipeline::{
     AccessRequest, Action, Call, Category, Operation, Permission, Resource, Signature,
 };
 use squorum_topics::Signer;
 
 use super::error::SnsError;
-use super::{SERVICE, Sns, xml};
+use super::{SERVICE, xml};
 use crate::backend::Backend;
 use crate::protocol::Response;
 
 const PEM: HeaderValue = HeaderValue::from_static("text/plain");
 
 /// The certificate is public, as it is on AWS.
-pub(crate) struct GetCertificate<'r>(pub(crate) &'r Sns);
+pub(crate) struct GetCertificate;
 
-impl GetCertificate<'_> {
+impl GetCertificate {
     pub(crate) fn matches(head: &Parts) -> bool {
         head.method == Method::GET && head.uri.path().starts_with(Signer::PATH_PREFIX)
     }
 }
 
-impl<S: Backend> Operation<S> for GetCertificate<'_> {
+impl<S: Backend> Operation<S> for GetCertificate {
     type Input = ();
     type Target = ();
     type Output = Response;
@@ -71,12 +72,14 @@ impl<S: Backend> Operation<S> for GetCertificate<'_> {
         _: Authorized<()>,
     ) -> Result<Response, SnsError> {
         let path = call.request.head.uri.path();
-        Ok(match self.0.signing.known(call.backend)? {
-            Some(signer) if signer.certificate_path == path => {
-                Response::success(PEM, signer.certificate.clone().into())
-            }
-            _ => Response::unknown_operation(),
-        })
+        let ring = cluster_keys::load(call.backend, KeyPurpose::Sns)?.value;
+        let mut keys = cluster_keys::valid_keys(&ring, call.backend.now());
+        Ok(
+            match keys.find(|key| Signer::path_of(&key.certificate) == path) {
+                Some(key) => Response::success(PEM, key.certificate.clone().into()),
+                None => Response::unknown_operation(),
+            },
+        )
     }
 
     fn response_elements(&self, _: &Response) -> Option<Value> {

@@ -1,9 +1,12 @@
-//! The key that signs notifications. The first node that needs it makes it; it never changes.
+//! The key that signs notifications. The first node that needs it generates it.
 
 use std::num::NonZero;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_identities::cluster_keys::{self, KeyPurpose};
+use squorum_identities::exposure::is_always_encrypted;
+use squorum_proto::topic::SigningKey;
 use squorum_records::{Change, ChangeError, Record, Records};
 use squorum_topics::{Signer, SigningError, records};
 use tokio::sync::{Mutex, Semaphore};
@@ -18,7 +21,8 @@ const TURN_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(super) struct Signing {
-    signer: OnceLock<Arc<Signer>>,
+    /// The key that was used last, parsed.
+    signer: parking_lot::Mutex<Option<Arc<Signer>>>,
     /// Held by the request that makes the key.
     making: Mutex<()>,
     /// A signature takes a core for a millisecond or more, and so does not run where requests are read.
@@ -29,7 +33,7 @@ impl Default for Signing {
     fn default() -> Signing {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         Signing {
-            signer: OnceLock::new(),
+            signer: parking_lot::Mutex::default(),
             making: Mutex::default(),
             cores: Arc::new(Semaphore::new(cores)),
         }
@@ -42,33 +46,43 @@ impl Signing {
         service: &impl Backend,
         sign: impl FnOnce(&Signer) -> Result<T, SigningError> + Send + 'static,
     ) -> Result<T, SnsError> {
-        if self.known(service)?.is_none() {
+        let mut signer = self.current(service)?;
+        if signer.is_none() {
             Box::pin(self.make_key(service)).await?;
+            signer = self.current(service)?;
         }
-        let signer = self
-            .known(service)?
-            .ok_or_else(|| internal("the signing key is not there"))?;
+        let signer = signer.ok_or_else(|| internal("the signing key is missing"))?;
         self.on_a_core(move || sign(&signer)).await
     }
 
-    pub(super) fn known(&self, records: &impl Records) -> Result<Option<Arc<Signer>>, SnsError> {
-        if self.signer.get().is_none()
-            && let Some(record) = records.get(&records::signing_key())?
+    fn current(&self, records: &impl Records) -> Result<Option<Arc<Signer>>, SnsError> {
+        let mut ring = cluster_keys::load(records, KeyPurpose::Sns)?.value;
+        let Some(key) = ring.keys.pop() else {
+            return Ok(None);
+        };
+        let mut cached = self.signer.lock();
+        if cached
+            .as_ref()
+            .is_none_or(|signer| signer.certificate != key.certificate)
         {
-            let signer = Signer::new(&record.value)?;
-            self.signer.get_or_init(|| Arc::new(signer));
+            *cached = Some(Arc::new(Signer::new(&SigningKey {
+                private_key: key.secret,
+                certificate: key.certificate,
+                is_always_encrypted: key.is_always_encrypted,
+            })?));
         }
-        Ok(self.signer.get().cloned())
+        Ok(cached.clone())
     }
 
     async fn make_key(&self, service: &impl Backend) -> Result<(), SnsError> {
         let _making = timeout(TURN_TIMEOUT, self.making.lock())
             .await
             .map_err(|_| throttled())?;
-        if self.known(service)?.is_some() {
+        if self.current(service)?.is_some() {
             return Ok(());
         }
-        let key = Record::new(self.on_a_core(Signer::generate).await?);
+        let mut key = Record::new(self.on_a_core(Signer::generate).await?);
+        key.value.is_always_encrypted = is_always_encrypted(service)?;
         match service
             .commit(Change::default().put(&records::signing_key(), &key))
             .await

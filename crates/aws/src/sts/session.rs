@@ -1,6 +1,7 @@
 //! What the sessions of roles and of users have in common.
 
 use serde_json::{Value, json};
+use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_identities::{AccessKeyKind, new_access_key_id, seal_token};
 use squorum_proto::identity::{Access, SessionToken};
 use squorum_records::{RecordKey, Records};
@@ -16,10 +17,8 @@ pub(super) fn begin(
     token: SessionToken,
 ) -> Result<Value, IamError> {
     let access = context.get::<Access>(&RecordKey::access())?;
-    let key = access.map(|access| access.session_key).unwrap_or_default();
-    if key.is_empty() {
-        return Err(IamError::NotSecured);
-    }
+    let ring = cluster_keys::load(context.identities, KeyPurpose::Session)?.value;
+    let key = access.and(ring.keys.last()).ok_or(IamError::NotSecured)?;
     let now_ms = context.now_ms();
     let entropy = context.identities.entropy();
     let token = SessionToken {
@@ -29,7 +28,7 @@ pub(super) fn begin(
         expires_at_ms: now_ms + 1000 * u64::from(seconds),
         ..token
     };
-    let session = seal_token(&key, &token);
+    let session = seal_token(&key.secret, &token);
     Ok(json!({
         "AccessKeyId": session.access_key_id,
         "SecretAccessKey": session.secret,

@@ -179,6 +179,7 @@ impl Queues for Fake {
             version: 1,
             attributes: request.attributes,
             deduplicates_by_group: false,
+            deduplication_key: 0,
             partition_count: 1,
             created_at: Timestamp(1_700_000_000_123),
             modified_at: Timestamp(1_700_000_000_123),

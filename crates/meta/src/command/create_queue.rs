@@ -30,6 +30,8 @@ pub struct CreateQueue {
     pub tags: QueueTags,
     /// The name may be used again at once after its queue was deleted, instead of after 60 s.
     pub allows_recent_deletion: bool,
+    /// See [`QueueInfo::deduplication_key`]. Must be 0 below feature level 6.
+    pub deduplication_key: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +63,7 @@ impl From<&CreateQueue> for proto::CreateQueue {
             request_id: create.request_id.encode(),
             tags: encode_tags(&create.tags),
             allows_recent_deletion: create.allows_recent_deletion,
+            deduplication_key: create.deduplication_key,
         }
     }
 }
@@ -93,6 +96,7 @@ impl CreateQueue {
             request_id: RequestId::decode(&create.request_id)?,
             tags: decode_tags(&create.tags)?,
             allows_recent_deletion: create.allows_recent_deletion,
+            deduplication_key: create.deduplication_key,
         })
     }
 
@@ -205,6 +209,7 @@ impl CreateQueue {
                 name,
                 version: 1,
                 deduplicates_by_group: deduplicates_by_group(&self.attributes),
+                deduplication_key: self.deduplication_key,
                 attributes: self.attributes.clone(),
                 partition_count: self.partition_count,
                 created_at: now,

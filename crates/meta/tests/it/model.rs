@@ -780,6 +780,7 @@ fn new_queue(create: &CreateQueue, id: QueueId, clock: u64) -> SeenQueue {
             version: 1,
             attributes: policies::normalized(create.attributes.clone()),
             deduplicates_by_group: by_group,
+            deduplication_key: create.deduplication_key,
             partition_count: create.partition_count,
             created_at: Timestamp(clock),
             modified_at: Timestamp(clock),

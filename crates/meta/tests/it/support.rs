@@ -64,6 +64,7 @@ pub(crate) fn create(key: QueueKey, given: AttributeChanges, request_id: Request
         request_id,
         tags: QueueTags::default(),
         allows_recent_deletion: false,
+        deduplication_key: 0,
     }
 }
 

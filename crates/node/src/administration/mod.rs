@@ -1,8 +1,10 @@
 //! What operators ask of a node, beside how it is.
 
 mod access;
+mod cluster_keys;
 mod disks;
 mod encryption;
+mod exposure;
 mod keys;
 mod kms_findings;
 mod kms_keys;
@@ -10,7 +12,9 @@ mod members;
 mod upgrade;
 
 pub(crate) use self::access::access_finding;
+pub use self::cluster_keys::ClusterKeyInfo;
 pub use self::encryption::certificate_finding;
+pub use self::exposure::{ExposureReport, Secret};
 pub use self::keys::{KeyOverview, NodeKeys};
 pub use self::kms_keys::{KmsKeyUse, MessageScan, NeededKmsKeys};
 pub use self::members::AdministrationError;

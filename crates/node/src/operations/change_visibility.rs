@@ -20,7 +20,7 @@ impl<S: Store> Gateway<S> {
         entries: &[ChangeVisibilityEntry],
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
         let handles = entries.iter().map(|entry| entry.handle.as_str());
-        let (by_partition, results) = self.sort_handles(queue, handles);
+        let (by_partition, results) = self.sort_handles(queue, handles)?;
         let calls = by_partition
             .into_iter()
             .map(|(partition, sorted)| async move {

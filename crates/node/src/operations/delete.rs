@@ -26,7 +26,7 @@ impl<S: Store> Gateway<S> {
         handles: &[String],
     ) -> Result<Results, ServiceError> {
         let handles = handles.iter().map(String::as_str);
-        let (by_partition, results) = self.sort_handles(queue, handles);
+        let (by_partition, results) = self.sort_handles(queue, handles)?;
         let calls = by_partition
             .into_iter()
             .map(|(partition, entries)| async move {
@@ -52,13 +52,13 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
         handles: impl Iterator<Item = &'a str>,
-    ) -> (ByPartition, Results) {
+    ) -> Result<(ByPartition, Results), ServiceError> {
+        let keys = self.receipt_handle_keys()?;
         let mut by_partition = ByPartition::new();
         let mut results = Vec::new();
         for (position, text) in handles.enumerate() {
-            let handle = ReceiptHandle::decode(text, &self.cluster.receipt_handle_key);
-            match handle {
-                Ok(handle) if handle.partition.queue == queue.id => {
+            match keys.decode(text, || self.meta.wall()) {
+                Some(handle) if handle.partition.queue == queue.id => {
                     let ReceiptHandle {
                         partition,
                         seq,
@@ -74,11 +74,13 @@ impl<S: Store> Gateway<S> {
                         .push((position, delivery));
                     results.push(Ok(()));
                 }
-                Ok(handle) => results.push(Err(self.foreign_handle(queue, handle.partition.queue))),
-                Err(_) => results.push(Err(MessageError::ReceiptHandleInvalid)),
+                Some(handle) => {
+                    results.push(Err(self.foreign_handle(queue, handle.partition.queue)))
+                }
+                None => results.push(Err(MessageError::ReceiptHandleInvalid)),
             }
         }
-        (by_partition, results)
+        Ok((by_partition, results))
     }
 
     /// Returns the error for a receipt handle that `issuer` issued instead of `queue`.

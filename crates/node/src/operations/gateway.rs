@@ -9,6 +9,7 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 
 use super::capacity::Capacity;
+use super::cluster_keys::ClusterKeyCache;
 use super::receive::BoardTrust;
 use super::send::DiskRoom;
 use crate::figures::Figures;
@@ -33,6 +34,7 @@ pub struct Gateway<S> {
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) sealer: Sealer,
+    pub(crate) cluster_keys: ClusterKeyCache,
     pub(crate) disks: DiskRoom<S>,
     pub(crate) board_trust: BoardTrust,
     pub(crate) capacity: Capacity,

@@ -10,6 +10,7 @@ mod attempts;
 mod call;
 mod capacity;
 mod change_visibility;
+mod cluster_keys;
 mod delete;
 mod gateway;
 mod identities;

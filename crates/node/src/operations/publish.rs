@@ -41,12 +41,14 @@ impl<S: Store> Gateway<S> {
             ));
         }
         let home = self.home(publish);
+        let key = self.deduplication_key(publish.deduplication_key)?;
+        let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
         let mut command = proto::Publish::default();
         for publication in &publish.publications {
             let hash = publication.deduplication_hash;
             command.publications.push(proto::Publication {
                 id: Bytes::copy_from_slice(&publication.id.0),
-                deduplication_hash: hash.map_or_else(Bytes::new, |hash| hash.0.to_vec().into()),
+                deduplication_hash: hash.map_or_else(Bytes::new, stored),
                 parcels: self.parcels(publication, home).await?,
             });
         }
@@ -84,6 +86,7 @@ impl<S: Store> Gateway<S> {
         let Publish {
             topic_id,
             publications,
+            ..
         } = publish;
         if publications
             .iter()
@@ -115,7 +118,7 @@ impl<S: Store> Gateway<S> {
         for recipient in &publication.recipients {
             self.admit_to_disks(recipient.queue.id, bytes)?;
             let key = self.sealing_key(&recipient.queue).await?;
-            let recipient = self.address(publication, recipient, home);
+            let recipient = self.address(publication, recipient, home)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
                 .iter_mut()
@@ -149,7 +152,7 @@ impl<S: Store> Gateway<S> {
         publication: &Publication,
         recipient: &Recipient,
         home: usize,
-    ) -> proto::Recipient {
+    ) -> Result<proto::Recipient, ServiceError> {
         let Publication {
             id,
             group_id,
@@ -173,14 +176,16 @@ impl<S: Store> Gateway<S> {
             let chosen = routing::partitions(queue).min_by_key(offset);
             chosen.expect("a queue has at least one partition")
         };
-        proto::Recipient {
+        let key = self.deduplication_key(queue.deduplication_key)?;
+        let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
+        Ok(proto::Recipient {
             partition: Some(partition.into()),
             shard: partition.shard(shard_count).0.into(),
             subscription: Bytes::copy_from_slice(&recipient.subscription.0),
             is_raw: recipient.is_raw,
             id: Bytes::copy_from_slice(&recipient.subscription.copy_of(*id).0),
-            deduplication_hash: routing::deduplication_hash(queue, group_id, deduplication_id),
-        }
+            deduplication_hash: hash,
+        })
     }
 }
 

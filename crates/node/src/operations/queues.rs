@@ -48,6 +48,10 @@ impl<S: Store> Gateway<S> {
         let node_count = u16::try_from(node_count).unwrap_or(u16::MAX);
         let partition_count =
             plan::partition_count(&attributes, shard_count, node_count, self.cores);
+        let deduplication_key = match attributes.is_fifo() {
+            true => self.current_deduplication_key().await?,
+            false => 0,
+        };
         let command = Command::CreateQueue(Box::new(CreateQueueCommand {
             key: QueueKey {
                 account,
@@ -60,6 +64,7 @@ impl<S: Store> Gateway<S> {
             request_id: self.request_id(),
             tags,
             allows_recent_deletion: self.immediate_recreate_and_purge,
+            deduplication_key,
         }));
         let outcome = match self.meta.propose_for(caller, &command).await? {
             Outcome::CreateQueue(outcome) => outcome,

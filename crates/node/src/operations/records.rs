@@ -155,6 +155,14 @@ impl<S: Store> Gateway<S> {
         Ok(stored)
     }
 
+    /// Returns when no member can serve a request without the records that this node has, even while
+    /// authentication is off.
+    pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
+        self.every_member_knows(age_max(self.access_now()?.state))
+            .await;
+        Ok(())
+    }
+
     /// Returns when the others have applied what this node has, or judge nobody by what they knew before.
     async fn every_member_knows(&self, age_max: Duration) {
         let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());

@@ -1,4 +1,4 @@
-//! The records that a new cluster starts with: its root access keys and its master key.
+//! The records that a new cluster starts with: its root access keys, its master key and its key rings.
 //!
 //! They are part of the command that creates the cluster. A cluster that is configured to encrypt
 //! therefore never stores a message or a secret in plaintext, and does not exist until it can encrypt.
@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterRecord, ClusterView};
+use squorum_identities::cluster_keys::{KeyPurpose, new_encrypted_ring};
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
-use squorum_proto::identity::{Sealing, ServiceKeys};
+use squorum_proto::identity::{EncryptionStart, Sealing, ServiceKeys};
 use squorum_records::{Change, Record, RecordKey};
 use squorum_sealing::{MasterKeyRing, MasterKeys};
-use squorum_types::{Clock, Entropy};
+use squorum_types::{AUTHORIZATION_LEVEL, Clock, Entropy};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -81,20 +82,37 @@ impl FirstRecords<'_> {
         ring: &MasterKeyRing,
     ) -> Result<ChangeIdentities, String> {
         let (keys, change) = self.master_key(ring).await?;
-        let sealing = Record::new(Sealing {
+        let mut sealing = Sealing {
             master_key: keys.newest().to_owned(),
             begun_at_ms: self.clock.now().0,
-        });
-        let change = change.put(&RecordKey::sealing(), &sealing);
+            ..Sealing::default()
+        };
+        let mut rings = Change::default();
+        if self.record.feature_level >= AUTHORIZATION_LEVEL {
+            sealing.set_start(EncryptionStart::AtCreation);
+            // The receipt-handle key in the cluster's row is in plaintext, so it is never used.
+            for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
+                rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
+            }
+        }
+        let change = change.put(&RecordKey::sealing(), &Record::new(sealing));
         let mut records = root_keys.unwrap_or_default();
+        // The largest credentials files fill the command without the rings. The deduplication key is then
+        // created later, and `squorum keys` reports the receipt-handle key.
+        let room = IDENTITY_ROWS_MAX.saturating_sub(records.puts.len() + change.puts.len());
+        let added = change
+            .puts
+            .into_iter()
+            .chain(rings.puts.into_iter().take(room));
+        records
+            .puts
+            .extend(added.map(|(key, value)| (key, value.0)));
         for (key, value) in &mut records.puts {
             if is_secret(key) {
                 let sealed = seal_row(&keys, keys.newest(), self.entropy, key, value);
                 *value = sealed.map_err(|error| error.to_string())?;
             }
         }
-        let added = change.puts.into_iter().map(|(key, value)| (key, value.0));
-        records.puts.extend(added);
         if records.puts.len() > IDENTITY_ROWS_MAX {
             return Err("--root-credentials-file has too many accounts; remove one".to_owned());
         }

@@ -161,6 +161,7 @@ impl<S: Store> Starting<S> {
         let (ring, service) = (options.master_keys.clone(), options.key_service.clone());
         let gateway = Arc::new(Gateway {
             sealer: Sealer::new(ring, service, cluster.id),
+            cluster_keys: Default::default(),
             cluster,
             roster: members.roster.clone(),
             view: members.view.clone(),

@@ -13,6 +13,7 @@ fn queue(id: u64, name: &str) -> QueueInfo {
         version: 1,
         attributes: QueueAttributes::standard(),
         deduplicates_by_group: false,
+        deduplication_key: 0,
         partition_count: 1,
         created_at: Timestamp(0),
         modified_at: Timestamp(0),

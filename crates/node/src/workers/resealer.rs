@@ -1,10 +1,11 @@
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, RosterWatch, stopped};
+use squorum_identities::exposure::with_master_key;
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX, IdentitiesOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity::Sealing;
-use squorum_records::{Change, Record, RecordError, RecordKey, RecordKind, Records};
+use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
@@ -83,17 +84,15 @@ impl<S: Store> Resealer<S> {
             return Ok(());
         }
         let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
-        let mut sealing = sealing.unwrap_or_else(|| Record::new(Sealing::default()));
         let newest = keys.newest();
-        let current = &sealing.value.master_key;
+        let mut current = sealing.as_ref().map_or("", |it| &it.value.master_key);
         // A node without the current key cannot tell whether its own is newer, or just wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
         if has_current && current != newest && self.all_have(newest) {
-            sealing.value = Sealing {
-                master_key: newest.to_owned(),
-                begun_at_ms: gateway.meta.wall().0,
-            };
-            let change = Change::default().put(&RecordKey::sealing(), &sealing);
+            let (now, level) = (gateway.now(), gateway.feature_level());
+            let changed = with_master_key(sealing.as_ref(), newest, now, level);
+            let change = Change::default().put(&RecordKey::sealing(), &changed);
+            current = newest;
             match gateway.commit(change).await {
                 Ok(()) => tracing::info!(
                     master_key = newest,
@@ -105,14 +104,16 @@ impl<S: Store> Resealer<S> {
                 }
             }
         }
-        let current = &sealing.value.master_key;
+        if let Err(error) = gateway.current_deduplication_key().await {
+            tracing::debug!(%error, "cannot create the deduplication key yet");
+        }
         if current.is_empty() || done == current {
             return Ok(());
         }
         for kind in RecordKind::SECRET {
             self.reseal(kind, current).await?;
         }
-        done.clone_from(current);
+        current.clone_into(done);
         Ok(())
     }
 

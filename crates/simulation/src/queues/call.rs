@@ -110,6 +110,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                     });
                 }
                 let publish = Publish {
+                    deduplication_key: 0,
                     topic_id,
                     publications: vec![*publication],
                 };

@@ -13,6 +13,8 @@ pub struct QueueInfo {
     pub attributes: QueueAttributes,
     /// Fixed at creation: whether deduplication looks at each message group alone.
     pub deduplicates_by_group: bool,
+    /// Fixed at creation: the number of the key for deduplication digests, or 0 if they are unkeyed.
+    pub deduplication_key: u32,
     /// Fixed at creation for FIFO queues, because it pins message groups.
     pub partition_count: u16,
     pub created_at: Timestamp,

@@ -154,6 +154,7 @@ pub(super) async fn ask(
     }];
     let publish = context.target.as_ref().map(|_| Publish {
         topic_id: topic.id(),
+        deduplication_key: topic.record.value.deduplication_key,
         publications,
     });
     context.service.publish(context.caller, publish).await?;

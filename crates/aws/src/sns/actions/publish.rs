@@ -161,6 +161,7 @@ async fn publish(
     }
     let publish = audience.clone().map(|it| Publish {
         topic_id: it.topic.id(),
+        deduplication_key: it.topic.record.value.deduplication_key,
         publications,
     });
     let sent = context.service.publish(context.caller, publish).await?;

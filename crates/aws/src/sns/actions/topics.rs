@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::Value;
+use squorum_identities::cluster_keys::current_deduplication_key;
 use squorum_identities::named_principals;
 use squorum_proto::topic as proto;
 use squorum_records::{Change, Record};
@@ -56,10 +57,15 @@ pub(in crate::sns) fn new_topic_arn(
 pub(super) async fn create(context: &Context<'_, impl Backend>, mut request: Creation) -> Answer {
     request.attributes.remove("FifoTopic");
     let arn = context.topic_arn()?;
+    let deduplication_key = match arn.is_fifo() {
+        true => Box::pin(current_deduplication_key(context.service)).await?,
+        false => 0,
+    };
     let plan = || {
         let existing = context.find_topic()?;
-        let new = new_topic(context, arn, &request)?;
+        let mut new = new_topic(context, arn, &request)?;
         let Some(existing) = existing else {
+            new.record.value.deduplication_key = deduplication_key;
             return Ok((new.change(), ()));
         };
         let is_same = |name: &String| {

@@ -8,7 +8,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_queue::StoredMessage;
 use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError};
-use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, Timestamp};
+use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, ReceiptHandleKey, Timestamp};
 
 use super::Wanted;
 use crate::error::internal;
@@ -45,7 +45,15 @@ impl<S: Store> Gateway<S> {
         let receive = receive.ok_or_else(|| internal("a receive has no number"))?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
-        let opened = self.open_all(queue, partition, wanted, delivered, stored);
+        let keys = match self.receipt_handle_keys() {
+            Ok(keys) => keys,
+            Err(error) => {
+                // Undoes the receive.
+                drop(Delivery::new(Vec::new(), receive));
+                return Err(error);
+            }
+        };
+        let opened = self.open_all(queue, partition, wanted, delivered, stored, &keys.current);
         let opened = opened.await;
         // From here on, returning an error undoes the receive unless it is confirmed.
         let delivery = Delivery::new(opened.readable, receive);
@@ -79,6 +87,7 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
         deliveries: &[proto::DeliveredMessage],
         stored: Vec<StoredMessage>,
+        handle_key: &ReceiptHandleKey,
     ) -> Opened {
         let mut stored: BTreeMap<u64, StoredMessage> = stored
             .into_iter()
@@ -109,7 +118,7 @@ impl<S: Store> Gateway<S> {
                         seq,
                         delivery_number,
                     };
-                    let handle = handle.encode(&self.cluster.receipt_handle_key);
+                    let handle = handle.encode(handle_key);
                     let message = received_message(handle, delivered, envelope, sent_at, fifo);
                     opened.readable.push(message);
                 }

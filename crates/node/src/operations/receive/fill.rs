@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use squorum_store::Store;
+use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo};
-use squorum_types::{PartitionId, ReceiptHandle};
 use tokio::time::timeout;
 
 use super::Wanted;
@@ -35,10 +35,12 @@ impl<S: Store> Gateway<S> {
         };
         // The partition that was asked has given what it had, and with a visibility timeout of zero
         // would give it again.
-        let key = &self.cluster.receipt_handle_key;
-        let asked = ReceiptHandle::decode(&first.receipt_handle, key);
-        let asked = asked.map(|handle| handle.partition).ok();
-        let others = routing::partitions(queue).filter(|partition| Some(*partition) != asked);
+        let keys = self.receipt_handle_keys().ok();
+        let first = keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.meta.wall()));
+        let Some(asked) = first.map(|handle| handle.partition) else {
+            return;
+        };
+        let others = routing::partitions(queue).filter(|partition| *partition != asked);
         let groups = others.filter_map(|partition| {
             let board = &self.shard_of(partition).ok()?.board;
             Some((partition, board.status(partition).deliverable))

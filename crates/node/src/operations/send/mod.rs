@@ -186,13 +186,16 @@ impl<S: Store> Gateway<S> {
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
         let sends = &self.shard_of(partition)?.sends;
         let _under_way = sends.enter(prepared.len(), bytes);
+        let key = self.deduplication_key(queue.deduplication_key)?;
         let make = |queue: &QueueInfo| {
             let taken = prepared.iter();
             let taken = taken.filter(|message| message.check(queue, now).is_ok());
             Operation::Send(proto::Send {
                 partition: Some(partition.into()),
                 version: queue.version,
-                messages: taken.map(|message| message.message(queue)).collect(),
+                messages: taken
+                    .map(|message| message.message(queue, key.as_deref()))
+                    .collect(),
             })
         };
         let terms = Terms {

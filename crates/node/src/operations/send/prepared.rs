@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use prost::Message;
 use squorum_proto::queue as proto;
+use squorum_sealing::DigestKey;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry};
 use squorum_types::{Caller, MessageEnvelope, MessageId, Timestamp, tenant_of};
 
@@ -109,12 +110,17 @@ impl Prepared {
     }
 
     /// The message as this version of the queue has it.
-    pub(super) fn message(&self, queue: &QueueInfo) -> proto::NewMessage {
+    pub(super) fn message(&self, queue: &QueueInfo, key: Option<&DigestKey>) -> proto::NewMessage {
         let attributes = &queue.attributes;
         let delay_seconds = self.delay_seconds.unwrap_or(attributes.delay_seconds);
         proto::NewMessage {
             delay_ms: u64::from(delay_seconds) * 1000,
-            deduplication_hash: deduplication_hash(queue, self.group_id(), &self.deduplication_id),
+            deduplication_hash: deduplication_hash(
+                queue,
+                key,
+                self.group_id(),
+                &self.deduplication_id,
+            ),
             ..self.message.clone()
         }
     }

@@ -1,5 +1,7 @@
 //! `squorum keys`: by which keys what is stored is sealed.
 
+mod overview;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -7,17 +9,20 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use squorum_admin::api::keys::{KeyRotated, KeyRotation, ShownKeys};
+use squorum_admin::api::keys::{
+    ClusterKeyKind, ClusterKeysRotated, KeyRotated, KeyRotation, ShownKeys,
+};
 use squorum_sealing::{add_master_key, unused_master_key_id};
 use squorum_types::AccountId;
 use time::OffsetDateTime;
 
 use crate::client::{self, AdminArguments, AskError, NodeResponse};
 use crate::say::tell;
-use crate::table;
 
 /// Longer than the node holds a request that it cannot decide.
 const TIMEOUT: Duration = Duration::from_secs(15);
+/// A rotation can wait twice for a member that is down.
+const ROTATION_TIMEOUT: Duration = Duration::from_secs(45);
 
 const ROTATION: &str = "\
 To replace the master key:
@@ -33,7 +38,7 @@ pub struct KeysArguments {
     admin: AdminArguments,
 
     /// How to show them
-    #[arg(short, long, value_enum, default_value = "table")]
+    #[arg(short, long, value_enum, default_value = "table", global = true)]
     output: Output,
 
     #[command(subcommand)]
@@ -51,11 +56,41 @@ enum KeysCommand {
         #[arg(long)]
         id: Option<String>,
     },
-    /// Seal an account's messages by a new key from now on. Older messages open as before.
+    /// Replace the cluster's own keys, or the key that encrypts an account's new messages.
     Rotate {
-        #[arg(long, default_value = AccountId::DEFAULT)]
+        /// The cluster keys to replace; without any, the key of --account is replaced
+        #[arg(value_name = "KEY", value_enum)]
+        keys: Vec<ClusterKey>,
+        /// Reject everything that the old keys signed, instead of accepting it until it expires
+        #[arg(long, requires = "keys", conflicts_with = "account")]
+        revoke: bool,
+        /// The account whose new messages get a new key; its older messages remain readable
+        #[arg(long, default_value = AccountId::DEFAULT, conflicts_with = "keys")]
         account: String,
     },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum ClusterKey {
+    /// Signs the sessions of AssumeRole and GetSessionToken
+    Session,
+    /// Signs receipt handles
+    ReceiptHandle,
+    /// Signs SNS notifications
+    Sns,
+    /// Keys the deduplication digests of new FIFO queues and topics
+    Deduplication,
+}
+
+impl From<&ClusterKey> for ClusterKeyKind {
+    fn from(key: &ClusterKey) -> ClusterKeyKind {
+        match key {
+            ClusterKey::Session => ClusterKeyKind::Session,
+            ClusterKey::ReceiptHandle => ClusterKeyKind::ReceiptHandle,
+            ClusterKey::Sns => ClusterKeyKind::Sns,
+            ClusterKey::Deduplication => ClusterKeyKind::Deduplication,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -68,7 +103,12 @@ pub(crate) fn run(arguments: &KeysArguments) -> ExitCode {
     let text = match &arguments.command {
         None => overview(arguments),
         Some(KeysCommand::New { out, id }) => make(out, id.as_deref()),
-        Some(KeysCommand::Rotate { account }) => rotate(arguments, account),
+        Some(KeysCommand::Rotate { keys, account, .. }) if keys.is_empty() => {
+            rotate(arguments, account)
+        }
+        Some(KeysCommand::Rotate { keys, revoke, .. }) => {
+            rotate_cluster_keys(arguments, keys, *revoke)
+        }
     };
     tell(text)
 }
@@ -77,19 +117,38 @@ fn overview(arguments: &KeysArguments) -> Result<String, AskError> {
     let response = client::get(&arguments.admin, "/keys?messages=true", TIMEOUT)?;
     let keys: ShownKeys = read(&response)?;
     match arguments.output {
-        Output::Table => Ok(shown(&keys)),
+        Output::Table => Ok(overview::shown(&keys)),
         Output::Json => json(&keys),
     }
 }
 
 fn rotate(arguments: &KeysArguments, account: &str) -> Result<String, AskError> {
     let rotation = KeyRotation {
-        account: account.to_owned(),
+        account: Some(account.to_owned()),
+        ..KeyRotation::default()
     };
     let answer = client::post(&arguments.admin, "/keys", &rotation, TIMEOUT)?;
     let rotated: KeyRotated = read(&answer)?;
     match arguments.output {
         Output::Table => Ok(format!("{} seals from now on.", rotated.account_key)),
+        Output::Json => json(&rotated),
+    }
+}
+
+fn rotate_cluster_keys(
+    arguments: &KeysArguments,
+    keys: &[ClusterKey],
+    revoke: bool,
+) -> Result<String, AskError> {
+    let rotation = KeyRotation {
+        account: None,
+        keys: keys.iter().map(ClusterKeyKind::from).collect(),
+        revoke,
+    };
+    let response = client::post(&arguments.admin, "/keys", &rotation, ROTATION_TIMEOUT)?;
+    let rotated: ClusterKeysRotated = read(&response)?;
+    match arguments.output {
+        Output::Table => Ok(overview::cluster_keys(&rotated.cluster_keys)),
         Output::Json => json(&rotated),
     }
 }
@@ -112,67 +171,4 @@ fn read<T: DeserializeOwned>(answer: &NodeResponse) -> Result<T, AskError> {
 
 fn json(value: &impl Serialize) -> Result<String, AskError> {
     serde_json::to_string_pretty(value).map_err(|error| AskError::Unusable(error.to_string()))
-}
-
-fn shown(keys: &ShownKeys) -> String {
-    let mut nodes = table::plain(&["NODE", "NAME", "MASTER KEYS", "CAN OPEN"]);
-    for node in &keys.nodes {
-        let master_keys = match node.master_keys.is_empty() {
-            true => "none".to_owned(),
-            false => node.master_keys.join(" "),
-        };
-        let can_open = if node.can_open { "yes" } else { "NO" };
-        nodes.add_row([&node.node, &node.name, &master_keys, can_open]);
-    }
-    let heading = match &keys.master_key {
-        Some(key) => format!("Messages and secrets are sealed; {key} seals the keys."),
-        None => "Nothing is sealed: messages and secrets lie readable on disk.".to_owned(),
-    };
-    let mut text = format!("{heading}\n\n{}", table::text(&nodes));
-    if !keys.account_keys.is_empty() {
-        let names = keys.account_keys.iter().map(|key| key.name.as_str());
-        text += &format!(
-            "\nKeys of accounts: {}\n",
-            names.collect::<Vec<_>>().join(", ")
-        );
-    }
-    for secrets in &keys.secrets {
-        let by = match &secrets.master_key {
-            Some(key) => format!("sealed by {key}"),
-            None => "readable".to_owned(),
-        };
-        text += &format!("Records with secrets, {by}: {}\n", secrets.records);
-    }
-    text + &needed_kms_keys(keys)
-}
-
-fn needed_kms_keys(keys: &ShownKeys) -> String {
-    if keys.kms_keys.is_empty() {
-        return String::new();
-    }
-    let mut needed = table::plain(&["KMS KEY", "MASTER KEYS", "MESSAGES"]);
-    for key in &keys.kms_keys {
-        let master_keys = match key.master_keys.is_empty() {
-            true => "none".to_owned(),
-            false => key.master_keys.join(" "),
-        };
-        let messages = key.messages.unwrap_or_default().to_string();
-        needed.add_row([&key.key, &master_keys, &messages]);
-    }
-    let mut text = format!(
-        "\nKMS keys that are still needed:\n{}",
-        table::text(&needed)
-    );
-    if let Some(scan) = keys.message_scan {
-        if scan.unidentified > 0 {
-            text += &format!(
-                "Messages that need a disabled or inaccessible KMS key, which may not be listed above: {}\n",
-                scan.unidentified
-            );
-        }
-        if !scan.is_complete {
-            text += "Not all messages were examined, so other KMS keys may be needed too.\n";
-        }
-    }
-    text
 }

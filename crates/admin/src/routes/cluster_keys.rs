@@ -1,0 +1,91 @@
+//! The parts of `/keys` that concern the cluster's own keys and exposed secrets.
+
+use std::collections::BTreeSet;
+
+use axum::http::StatusCode;
+use axum::response::Response;
+use squorum_identities::cluster_keys::{KeyPurpose, RotationError};
+use squorum_identities::exposure::Exposure;
+use squorum_node::{ClusterKeyInfo, EncryptionStart, ExposureReport, Node, Secret};
+use squorum_store::Store;
+
+use super::keys::refused;
+use super::response::{json, refusal};
+use crate::api::keys::{
+    ClusterKeyKind, ClusterKeysRotated, ExposedSecret, Plaintext, ShownClusterKey, ShownExposure,
+};
+
+pub(super) async fn rotate<S: Store>(
+    node: &Node<S>,
+    kinds: &BTreeSet<ClusterKeyKind>,
+    revoke: bool,
+) -> Response {
+    let purposes = KeyPurpose::ALL.into_iter();
+    let purposes = purposes
+        .filter(|it| kinds.contains(&kind_of(*it)))
+        .collect();
+    let rotated = Box::pin(node.rotate_cluster_keys(&purposes, revoke)).await;
+    match rotated.and_then(|()| Ok(node.cluster_keys()?)) {
+        Ok(keys) => {
+            let keys = keys.into_iter().map(shown_key);
+            let cluster_keys = keys.filter(|key| kinds.contains(&key.kind)).collect();
+            json(&ClusterKeysRotated { cluster_keys })
+        }
+        Err(RotationError::Change(error)) => refused(&error),
+        Err(error @ RotationError::NotRevocable) => {
+            refusal(StatusCode::BAD_REQUEST, &error.to_string())
+        }
+        Err(error) => refusal(StatusCode::CONFLICT, &error.to_string()),
+    }
+}
+
+fn kind_of(purpose: KeyPurpose) -> ClusterKeyKind {
+    match purpose {
+        KeyPurpose::Session => ClusterKeyKind::Session,
+        KeyPurpose::ReceiptHandle => ClusterKeyKind::ReceiptHandle,
+        KeyPurpose::Sns => ClusterKeyKind::Sns,
+        KeyPurpose::Deduplication => ClusterKeyKind::Deduplication,
+    }
+}
+
+pub(super) fn shown_key(key: ClusterKeyInfo) -> ShownClusterKey {
+    ShownClusterKey {
+        kind: kind_of(key.purpose),
+        number: key.number,
+        is_current: key.is_current,
+        expires_at_ms: key.expires_at.map(|at| at.0),
+    }
+}
+
+pub(super) fn shown_exposure(report: ExposureReport) -> ShownExposure {
+    ShownExposure {
+        plaintext_messages: match report.encryption_start {
+            None | Some(EncryptionStart::Later) => Plaintext::Yes,
+            Some(EncryptionStart::Unknown) => Plaintext::Possibly,
+            Some(EncryptionStart::AtCreation) => Plaintext::No,
+        },
+        secrets: report.secrets.into_iter().map(shown_secret).collect(),
+        secret_count: report.secret_count,
+        unkeyed_digests: report.unkeyed_digests,
+        unkeyed_digest_count: report.unkeyed_digest_count,
+    }
+}
+
+fn shown_secret((secret, exposure): (Secret, Exposure)) -> ExposedSecret {
+    let (kind, name, owner) = match secret {
+        Secret::AccessKey { id, owner } => ("access-key", id, Some(owner)),
+        Secret::ClusterKey { purpose, number } => {
+            let kind = kind_of(purpose).name();
+            (kind, format!("{kind}/{number}"), None)
+        }
+    };
+    ExposedSecret {
+        kind: kind.to_owned(),
+        name,
+        owner,
+        plaintext: match exposure {
+            Exposure::Certain => Plaintext::Yes,
+            Exposure::Possible => Plaintext::Possibly,
+        },
+    }
+}

@@ -1,0 +1,164 @@
+//! The text output of `squorum keys`.
+
+use squorum_admin::api::keys::{Plaintext, ShownClusterKey, ShownExposure, ShownKeys};
+use time::OffsetDateTime;
+
+use crate::table;
+
+pub(super) fn shown(keys: &ShownKeys) -> String {
+    let mut nodes = table::plain(&["NODE", "NAME", "MASTER KEYS", "CAN OPEN"]);
+    for node in &keys.nodes {
+        let master_keys = match node.master_keys.is_empty() {
+            true => "none".to_owned(),
+            false => node.master_keys.join(" "),
+        };
+        let can_open = if node.can_open { "yes" } else { "NO" };
+        nodes.add_row([&node.node, &node.name, &master_keys, can_open]);
+    }
+    let heading = match &keys.master_key {
+        Some(key) => format!("Messages and secrets are sealed; {key} seals the keys."),
+        None => "Nothing is sealed: messages and secrets lie readable on disk.".to_owned(),
+    };
+    let mut text = format!("{heading}\n\n{}", table::text(&nodes));
+    if !keys.account_keys.is_empty() {
+        let names = keys.account_keys.iter().map(|key| key.name.as_str());
+        text += &format!(
+            "\nKeys of accounts: {}\n",
+            names.collect::<Vec<_>>().join(", ")
+        );
+    }
+    for secrets in &keys.secrets {
+        let by = match &secrets.master_key {
+            Some(key) => format!("sealed by {key}"),
+            None => "readable".to_owned(),
+        };
+        text += &format!("Records with secrets, {by}: {}\n", secrets.records);
+    }
+    if !keys.cluster_keys.is_empty() {
+        text += &format!("\n{}", cluster_keys(&keys.cluster_keys));
+    }
+    text += &needed_kms_keys(keys);
+    match &keys.exposure {
+        _ if keys.master_key.is_none() => text,
+        Some(exposure) => text + &exposed_secrets(exposure) + &exposed_messages(exposure),
+        None => {
+            text + "\nThis node cannot report exposed secrets. It lacks the master key, or runs an older version."
+        }
+    }
+}
+
+pub(super) fn cluster_keys(keys: &[ShownClusterKey]) -> String {
+    let mut rows = table::plain(&["CLUSTER KEY", "STATE"]);
+    for key in keys {
+        let state = match key.expires_at_ms {
+            _ if key.is_current => "current".to_owned(),
+            Some(at_ms) => format!("verifies until {}", utc_minute(at_ms)),
+            None => "valid".to_owned(),
+        };
+        rows.add_row([format!("{}/{}", key.kind.name(), key.number), state]);
+    }
+    table::text(&rows)
+}
+
+fn utc_minute(at_ms: u64) -> String {
+    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at_ms) * 1_000_000);
+    let at = at.unwrap_or(OffsetDateTime::UNIX_EPOCH);
+    format!("{} {:02}:{:02} UTC", at.date(), at.hour(), at.minute())
+}
+
+fn exposed_secrets(exposure: &ShownExposure) -> String {
+    if exposure.secrets.is_empty() {
+        return "\nNo valid key was ever stored in plaintext.\n".to_owned();
+    }
+    let mut rows = table::plain(&["KEY", "OWNER", "STORED IN PLAINTEXT"]);
+    for secret in &exposure.secrets {
+        let plaintext = match secret.plaintext {
+            Plaintext::Yes => "yes",
+            Plaintext::Possibly => "possibly",
+            Plaintext::No => "no",
+        };
+        let owner = secret.owner.as_deref().unwrap_or("the cluster");
+        rows.add_row([&secret.name, owner, plaintext]);
+    }
+    let mut text = format!(
+        "\nEXPOSED: old files and backups can reveal these keys without the master key:\n{}{}",
+        table::text(&rows),
+        omitted(exposure.secret_count, exposure.secrets.len())
+    );
+    let secrets = exposure.secrets.iter();
+    let own_keys = secrets.clone().filter(|secret| secret.owner.is_none());
+    let mut kinds: Vec<_> = own_keys.map(|secret| secret.kind.as_str()).collect();
+    kinds.dedup();
+    if !kinds.is_empty() {
+        text += &format!(
+            "Run `squorum keys rotate {}`. The old keys stay listed until they expire, unless you add --revoke.\n",
+            kinds.join(" ")
+        );
+    }
+    if secrets.into_iter().any(|secret| secret.owner.is_some()) {
+        text += "Replace the access keys with `squorum user new-key` or `squorum secure --new-root-key`, and delete the old ones.\n";
+    }
+    text
+}
+
+fn exposed_messages(exposure: &ShownExposure) -> String {
+    let mut text = match exposure.plaintext_messages {
+        Plaintext::No => String::new(),
+        Plaintext::Yes | Plaintext::Possibly => {
+            "\nAny messages from before encryption began can still be in plaintext on disk.\n"
+                .to_owned()
+        }
+    };
+    if !exposure.unkeyed_digests.is_empty() {
+        text += "\nThe deduplication digests of these queues and topics can confirm a guessed body or id until they are recreated:\n";
+        text.extend(
+            exposure
+                .unkeyed_digests
+                .iter()
+                .map(|arn| format!(" {arn}\n")),
+        );
+        text += &omitted(
+            exposure.unkeyed_digest_count,
+            exposure.unkeyed_digests.len(),
+        );
+    }
+    text
+}
+
+fn omitted(count: usize, listed: usize) -> String {
+    match count.saturating_sub(listed) {
+        0 => String::new(),
+        more => format!(" and {more} more\n"),
+    }
+}
+
+fn needed_kms_keys(keys: &ShownKeys) -> String {
+    if keys.kms_keys.is_empty() {
+        return String::new();
+    }
+    let mut needed = table::plain(&["KMS KEY", "MASTER KEYS", "MESSAGES"]);
+    for key in &keys.kms_keys {
+        let master_keys = match key.master_keys.is_empty() {
+            true => "none".to_owned(),
+            false => key.master_keys.join(" "),
+        };
+        let messages = key.messages.unwrap_or_default().to_string();
+        needed.add_row([&key.key, &master_keys, &messages]);
+    }
+    let mut text = format!(
+        "\nKMS keys that are still needed:\n{}",
+        table::text(&needed)
+    );
+    if let Some(scan) = keys.message_scan {
+        if scan.unidentified > 0 {
+            text += &format!(
+                "Messages that need a disabled or inaccessible KMS key, which may not be listed above: {}\n",
+                scan.unidentified
+            );
+        }
+        if !scan.is_complete {
+            text += "Not all messages were examined, so other KMS keys may be needed too.\n";
+        }
+    }
+    text
+}

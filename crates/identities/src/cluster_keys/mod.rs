@@ -1,0 +1,138 @@
+//! The keys that the cluster generates for its own use.
+//!
+//! Each purpose has a *key ring*: the current key, the retired keys that still verify, and during a
+//! rotation the pending key. Until its first rotation, a signing key may have no ring record. It is then
+//! read from where it was originally stored, and counts as key 1.
+
+mod rotation;
+#[cfg(test)]
+mod tests;
+
+use bytes::Bytes;
+use squorum_proto::identity::{Access, ClusterKey, KeyRing};
+use squorum_proto::topic::SigningKey;
+use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, RecordKind, Records};
+use squorum_types::{Entropy, Timestamp};
+
+pub use self::rotation::{RotationError, activate, stage};
+use crate::exposure::is_always_encrypted;
+
+/// The values are part of the stored format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[repr(u8)]
+pub enum KeyPurpose {
+    /// Signs session tokens and derives their secrets.
+    Session = 1,
+    /// Signs receipt handles.
+    ReceiptHandle = 2,
+    /// Signs SNS notifications.
+    Sns = 3,
+    /// Keys the deduplication digests of FIFO queues and topics.
+    Deduplication = 4,
+}
+
+impl KeyPurpose {
+    pub const ALL: [KeyPurpose; 4] = [
+        KeyPurpose::Session,
+        KeyPurpose::ReceiptHandle,
+        KeyPurpose::Sns,
+        KeyPurpose::Deduplication,
+    ];
+
+    pub fn record_key(self) -> RecordKey {
+        RecordKey::new(RecordKind::KeyRing, &[&[self as u8]])
+    }
+}
+
+/// Reads a ring. It has no keys if the cluster has not needed one yet.
+///
+/// The original receipt-handle key is not a record, so the node adds that one itself.
+pub fn load(records: &impl Records, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
+    let stored = records.get::<KeyRing>(&purpose.record_key())?;
+    let mut ring = stored.unwrap_or_else(|| Record::new(KeyRing::default()));
+    if ring.value.keys.is_empty() {
+        ring.value.keys.extend(original_key(records, purpose)?);
+    }
+    Ok(ring)
+}
+
+fn original_key(
+    records: &impl Records,
+    purpose: KeyPurpose,
+) -> Result<Option<ClusterKey>, RecordError> {
+    Ok(match purpose {
+        KeyPurpose::Session => {
+            let access = records.get::<Access>(&RecordKey::access())?;
+            access.map(|it| first_key(it.value.session_key, it.value.is_always_encrypted))
+        }
+        KeyPurpose::Sns => {
+            let key = records.get::<SigningKey>(&RecordKey::all_of(RecordKind::SigningKey))?;
+            key.map(|it| ClusterKey {
+                certificate: it.value.certificate,
+                ..first_key(it.value.private_key, it.value.is_always_encrypted)
+            })
+        }
+        KeyPurpose::ReceiptHandle | KeyPurpose::Deduplication => None,
+    })
+}
+
+/// Returns a key with the number 1.
+pub fn first_key(secret: Bytes, is_always_encrypted: bool) -> ClusterKey {
+    ClusterKey {
+        number: 1,
+        secret,
+        is_always_encrypted,
+        ..ClusterKey::default()
+    }
+}
+
+/// Generates a 256-bit secret.
+pub fn random_secret(entropy: &dyn Entropy) -> Bytes {
+    let mut secret = vec![0; 32];
+    entropy.fill(&mut secret);
+    secret.into()
+}
+
+/// Returns a ring with one new key. The caller must store it encrypted.
+pub fn new_encrypted_ring(entropy: &dyn Entropy) -> Record<KeyRing> {
+    Record::new(KeyRing {
+        keys: vec![first_key(random_secret(entropy), true)],
+        pending: None,
+    })
+}
+
+/// Returns all keys of a ring, including expired ones. The current key comes first.
+pub fn all_keys(ring: &KeyRing) -> impl Iterator<Item = &ClusterKey> {
+    ring.keys.iter().rev().chain(&ring.pending)
+}
+
+/// Returns the keys that verify at `now`.
+pub fn valid_keys(ring: &KeyRing, now: Timestamp) -> impl Iterator<Item = &ClusterKey> {
+    all_keys(ring).filter(move |key| now < valid_until(key))
+}
+
+/// Returns the time at which a key stops verifying.
+pub fn valid_until(key: &ClusterKey) -> Timestamp {
+    match key.expires_at_ms {
+        0 => Timestamp(u64::MAX),
+        at_ms => Timestamp(at_ms),
+    }
+}
+
+/// Returns the number of the deduplication key for a new FIFO queue or topic, and creates the first such
+/// key if necessary. Returns 0 if the cluster cannot store a key encrypted.
+pub async fn current_deduplication_key(records: &impl Records) -> Result<u32, ChangeError> {
+    if !is_always_encrypted(records)? {
+        return Ok(0);
+    }
+    let purpose = KeyPurpose::Deduplication;
+    let number = records.update(|| {
+        let mut ring = load(records, purpose)?;
+        if let Some(current) = ring.value.keys.last() {
+            return Ok((Change::default(), current.number));
+        }
+        ring.value.keys = new_encrypted_ring(records.entropy()).value.keys;
+        Ok((Change::default().put(&purpose.record_key(), &ring), 1))
+    });
+    number.await
+}

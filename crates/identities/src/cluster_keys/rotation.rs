@@ -1,0 +1,119 @@
+//! Rotates a key in two steps, so that no node sees a token whose key it does not know.
+//!
+//! [`stage`] adds the new key for verification only. Once every node knows it, [`activate`] makes it the
+//! current key and retires or revokes the older ones.
+
+use bytes::Bytes;
+use squorum_proto::identity::{ClusterKey, KeyRing};
+use squorum_records::{ChangeError, RecordError};
+use squorum_types::Timestamp;
+use thiserror::Error;
+
+use super::{KeyPurpose, valid_until};
+
+const HOUR_MS: u64 = 60 * 60 * 1000;
+/// Covers nodes that sign with the old key until they have applied the rotation.
+const MARGIN_MS: u64 = 60 * 1000;
+/// Bounds the keys that a token is checked against.
+const SIGNING_KEYS_MAX: usize = 64;
+/// Deduplication keys are never removed.
+const DEDUPLICATION_KEYS_MAX: usize = 1024;
+
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum RotationError {
+    #[error("rotating these keys requires feature level 6; run `squorum upgrade finish` first")]
+    AwaitsUpgrade,
+    #[error(
+        "{SIGNING_KEYS_MAX} earlier keys are still valid; wait until one expires, or use --revoke"
+    )]
+    TooManySigningKeys,
+    #[error("the cluster already has {DEDUPLICATION_KEYS_MAX} deduplication keys")]
+    TooManyDeduplicationKeys,
+    #[error("deduplication keys cannot be revoked, because existing queues and topics need them")]
+    NotRevocable,
+    #[error("a deduplication key requires encryption; give every node the master key first")]
+    NotEncrypted,
+    #[error("another rotation of the same key started in the meantime")]
+    Superseded,
+    #[error(transparent)]
+    Change(#[from] ChangeError),
+}
+
+impl From<RecordError> for RotationError {
+    fn from(error: RecordError) -> RotationError {
+        RotationError::Change(error.into())
+    }
+}
+
+/// Returns how long the tokens of a key can remain in use, or `None` if there is no limit.
+fn token_lifetime_ms(purpose: KeyPurpose) -> Option<u64> {
+    match purpose {
+        KeyPurpose::Session => Some(36 * HOUR_MS),
+        // A standard queue accepts a handle for as long as it retains the message.
+        KeyPurpose::ReceiptHandle => Some(14 * 24 * HOUR_MS),
+        // The maximum retention period, once in a queue and once more after a move.
+        KeyPurpose::Sns => Some(28 * 24 * HOUR_MS),
+        KeyPurpose::Deduplication => None,
+    }
+}
+
+/// Makes `key` the pending key, replacing any that an interrupted rotation left, and removes expired keys.
+pub fn stage(
+    ring: &mut KeyRing,
+    purpose: KeyPurpose,
+    key: &ClusterKey,
+    revoke: bool,
+    now: Timestamp,
+) -> Result<(), RotationError> {
+    ring.keys.retain(|key| now < valid_until(key));
+    match purpose {
+        KeyPurpose::Deduplication if revoke => return Err(RotationError::NotRevocable),
+        KeyPurpose::Deduplication if !key.is_always_encrypted => {
+            return Err(RotationError::NotEncrypted);
+        }
+        KeyPurpose::Deduplication if ring.keys.len() >= DEDUPLICATION_KEYS_MAX => {
+            return Err(RotationError::TooManyDeduplicationKeys);
+        }
+        KeyPurpose::Deduplication => {}
+        _ if !revoke && ring.keys.len() >= SIGNING_KEYS_MAX => {
+            return Err(RotationError::TooManySigningKeys);
+        }
+        _ => {}
+    }
+    ring.pending = Some(ClusterKey {
+        number: next_number(ring),
+        ..key.clone()
+    });
+    Ok(())
+}
+
+/// Makes the staged `key` the current key.
+pub fn activate(
+    ring: &mut KeyRing,
+    purpose: KeyPurpose,
+    key: &ClusterKey,
+    revoke: bool,
+    now: Timestamp,
+) -> Result<(), RotationError> {
+    let pending = ring.pending.take_if(|pending| pending.secret == key.secret);
+    let mut pending = pending.ok_or(RotationError::Superseded)?;
+    // The first key may have been created since this one was staged.
+    pending.number = next_number(ring);
+    if revoke {
+        ring.keys.clear();
+    }
+    if let Some((previous, lifetime_ms)) = ring.keys.last_mut().zip(token_lifetime_ms(purpose)) {
+        previous.expires_at_ms = now.plus_ms(lifetime_ms + MARGIN_MS).0;
+        if purpose == KeyPurpose::Sns {
+            previous.secret = Bytes::new();
+        }
+    }
+    ring.keys.push(pending);
+    Ok(())
+}
+
+fn next_number(ring: &KeyRing) -> u32 {
+    ring.keys
+        .last()
+        .map_or(1, |key| key.number.saturating_add(1))
+}

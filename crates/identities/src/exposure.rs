@@ -1,0 +1,144 @@
+//! Decides whether a secret was ever stored in plaintext.
+//!
+//! Encrypting a record does not erase its earlier versions from log segments, SST files or backups, so
+//! such a secret stays exposed until it is replaced.
+
+use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionStart, Sealing};
+use squorum_records::{Record, RecordError, RecordKey, Records};
+use squorum_types::{AUTHORIZATION_LEVEL, Timestamp};
+
+use crate::cluster_keys::KeyPurpose;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exposure {
+    Certain,
+    /// Encryption began before feature level 6, and the secret may be older than that.
+    Possible,
+}
+
+/// Returns the `is_always_encrypted` flag for a secret that is generated now.
+///
+/// Encryption never ends, so every later write of the secret is encrypted too, including rejected ones,
+/// which also reach the log. The flag must not be computed again when a write is retried.
+pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
+    let has_flag = records.feature_level() >= AUTHORIZATION_LEVEL;
+    Ok(has_flag && records.read(&RecordKey::sealing())?.is_some())
+}
+
+/// Returns the record that turns encryption on in a running cluster, or changes its master key.
+pub fn with_master_key(
+    previous: Option<&Record<Sealing>>,
+    master_key: &str,
+    now: Timestamp,
+    feature_level: u32,
+) -> Record<Sealing> {
+    let mut value = Sealing {
+        master_key: master_key.to_owned(),
+        begun_at_ms: now.0,
+        ..Sealing::default()
+    };
+    match previous {
+        _ if feature_level < AUTHORIZATION_LEVEL => {}
+        None => value.set_start(EncryptionStart::Later),
+        Some(previous) => {
+            value.start = previous.value.start;
+            (value.first_revision, value.first_begun_at_ms) = encrypted_since(previous);
+        }
+    }
+    let revision = previous.map_or(0, |previous| previous.revision);
+    Record { revision, value }
+}
+
+/// Returns the earliest revision and time at which encryption is known to have been on.
+fn encrypted_since(encryption: &Record<Sealing>) -> (u64, u64) {
+    match encryption.value.first_revision {
+        0 => (encryption.revision, encryption.value.begun_at_ms),
+        revision => (revision, encryption.value.first_begun_at_ms),
+    }
+}
+
+fn of_unflagged_secret(encryption: Option<&Record<Sealing>>) -> Option<Exposure> {
+    match encryption.map(|encryption| encryption.value.start()) {
+        None | Some(EncryptionStart::Later) => Some(Exposure::Certain),
+        Some(EncryptionStart::Unknown) => Some(Exposure::Possible),
+        Some(EncryptionStart::AtCreation) => None,
+    }
+}
+
+/// Returns `None` if the key was always encrypted.
+pub fn of_cluster_key(
+    encryption: Option<&Record<Sealing>>,
+    purpose: KeyPurpose,
+    key: &ClusterKey,
+) -> Option<Exposure> {
+    match purpose {
+        _ if key.is_always_encrypted => None,
+        // The original key is in the cluster's row, which is never encrypted.
+        KeyPurpose::ReceiptHandle => Some(Exposure::Certain),
+        _ => of_unflagged_secret(encryption),
+    }
+}
+
+/// Returns `None` if the secret was always encrypted. `holder_revision` is the revision of the key's
+/// `KeyHolder` record, which is written when the key is created and when its user is renamed.
+pub fn of_access_key(
+    encryption: Option<&Record<Sealing>>,
+    key: &AccessKey,
+    holder_revision: u64,
+) -> Option<Exposure> {
+    let is_newer = |(revision, at_ms)| {
+        // The time rules out an old key of a renamed user.
+        holder_revision == revision || (holder_revision > revision && key.created_at_ms > at_ms)
+    };
+    match of_unflagged_secret(encryption)? {
+        _ if key.is_always_encrypted => None,
+        Exposure::Possible if encryption.map(encrypted_since).is_some_and(is_newer) => None,
+        exposure => Some(exposure),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn stored(revision: u64, record: Record<Sealing>) -> Record<Sealing> {
+        Record { revision, ..record }
+    }
+
+    fn created_at(created_at_ms: u64) -> AccessKey {
+        AccessKey {
+            created_at_ms,
+            ..AccessKey::default()
+        }
+    }
+
+    #[test]
+    fn an_unflagged_key_must_be_newer_by_revision_and_by_time() {
+        let first = stored(10, with_master_key(None, "one", Timestamp(100), 4));
+        let second = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
+        let third = stored(
+            30,
+            with_master_key(Some(&second), "three", Timestamp(300), 6),
+        );
+        for encryption in [&first, &second, &third] {
+            let exposure =
+                |at_ms, revision| of_access_key(Some(encryption), &created_at(at_ms), revision);
+            assert_eq!(exposure(101, 11), None);
+            assert_eq!(exposure(101, 9), Some(Exposure::Possible));
+            assert_eq!(exposure(99, 11), Some(Exposure::Possible));
+        }
+    }
+
+    #[test]
+    fn only_the_flag_counts_if_encryption_began_at_level_6() {
+        let first = stored(10, with_master_key(None, "one", Timestamp(100), 6));
+        let encryption = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
+        let mut key = created_at(300);
+        assert_eq!(
+            of_access_key(Some(&encryption), &key, 30),
+            Some(Exposure::Certain)
+        );
+        (key.is_always_encrypted, key.created_at_ms) = (true, 0);
+        assert_eq!(of_access_key(Some(&encryption), &key, 30), None);
+    }
+}

@@ -1,0 +1,99 @@
+//! Lists and rotates the keys that the cluster generates for its own use.
+
+use std::collections::BTreeSet;
+
+use squorum_identities::cluster_keys::{self, KeyPurpose, RotationError, activate, stage};
+use squorum_identities::exposure::is_always_encrypted;
+use squorum_proto::identity::{ClusterKey, KeyRing};
+use squorum_records::{Change, RecordError, Records};
+use squorum_store::Store;
+use squorum_topics::Signer;
+use squorum_types::{AUTHORIZATION_LEVEL, Timestamp};
+
+use crate::node::Node;
+
+/// [`stage`] or [`activate`].
+type Step = fn(&mut KeyRing, KeyPurpose, &ClusterKey, bool, Timestamp) -> Result<(), RotationError>;
+
+/// Describes a key that is still valid, without its secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClusterKeyInfo {
+    pub purpose: KeyPurpose,
+    pub number: u32,
+    pub is_current: bool,
+    pub expires_at: Option<Timestamp>,
+}
+
+impl<S: Store> Node<S> {
+    /// Fails on a node that lacks the master key.
+    pub fn cluster_keys(&self) -> Result<Vec<ClusterKeyInfo>, RecordError> {
+        let (gateway, mut keys) = (self.gateway(), Vec::new());
+        for purpose in KeyPurpose::ALL {
+            let ring = gateway.key_ring(purpose)?.value;
+            let valid = cluster_keys::valid_keys(&ring, gateway.now());
+            keys.extend(valid.map(|key| ClusterKeyInfo {
+                purpose,
+                number: key.number,
+                is_current: ring.keys.last() == Some(key),
+                expires_at: (key.expires_at_ms > 0).then_some(Timestamp(key.expires_at_ms)),
+            }));
+        }
+        Ok(keys)
+    }
+
+    /// Replaces the keys of all `purposes` atomically. With `revoke`, the earlier keys stop verifying
+    /// before this returns.
+    pub async fn rotate_cluster_keys(
+        &self,
+        purposes: &BTreeSet<KeyPurpose>,
+        revoke: bool,
+    ) -> Result<(), RotationError> {
+        let gateway = self.gateway();
+        if gateway.feature_level() < AUTHORIZATION_LEVEL {
+            return Err(RotationError::AwaitsUpgrade);
+        }
+        let mut keys = Vec::new();
+        for purpose in purposes {
+            keys.push((*purpose, self.generate_key(*purpose).await?));
+        }
+        let plan = |step: Step| {
+            let mut change = Change::default();
+            for (purpose, key) in &keys {
+                let mut ring = gateway.key_ring(*purpose)?;
+                step(&mut ring.value, *purpose, key, revoke, gateway.now())?;
+                change = change.put(&purpose.record_key(), &ring);
+            }
+            Ok::<_, RotationError>((change, ()))
+        };
+        gateway.update(|| plan(stage)).await?;
+        gateway.await_propagation().await?;
+        gateway.update(|| plan(activate)).await?;
+        if revoke {
+            gateway.await_propagation().await?;
+        }
+        tracing::info!(?purposes, revoke, "rotated the cluster's keys");
+        Ok(())
+    }
+
+    async fn generate_key(&self, purpose: KeyPurpose) -> Result<ClusterKey, RecordError> {
+        let gateway = &**self.gateway();
+        let mut key = ClusterKey {
+            is_always_encrypted: is_always_encrypted(gateway)?,
+            ..ClusterKey::default()
+        };
+        if purpose == KeyPurpose::Sns {
+            let generated = tokio::task::spawn_blocking(Signer::generate).await;
+            let generated = generated.map_err(failed)?.map_err(failed)?;
+            (key.secret, key.certificate) = (generated.private_key, generated.certificate);
+        } else {
+            key.secret = cluster_keys::random_secret(gateway.entropy());
+        }
+        Ok(key)
+    }
+}
+
+pub(super) fn failed(error: impl std::fmt::Display) -> RecordError {
+    RecordError::Internal {
+        reason: error.to_string(),
+    }
+}

@@ -1,0 +1,143 @@
+//! Caches the cluster's receipt-handle and deduplication keys.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use squorum_identities::cluster_keys::{self, KeyPurpose, current_deduplication_key};
+use squorum_proto::identity::KeyRing;
+use squorum_records::{ChangeError, Record, RecordError};
+use squorum_sealing::DigestKey;
+use squorum_store::Store;
+use squorum_types::service::ServiceError;
+use squorum_types::{ReceiptHandle, ReceiptHandleKey, Timestamp};
+
+use crate::error::{internal, unavailable};
+use crate::operations::{Gateway, service_error};
+
+#[derive(Debug, Default)]
+pub(crate) struct ClusterKeyCache {
+    /// With the revision of the record store at which they were read.
+    receipt_handles: Mutex<Option<(u64, Arc<ReceiptHandleKeys>)>>,
+    /// By number. These keys never change, and the size of their ring bounds the map.
+    deduplication: Mutex<BTreeMap<u32, Arc<DigestKey>>>,
+}
+
+#[derive(Debug)]
+pub(super) struct ReceiptHandleKeys {
+    pub(super) current: ReceiptHandleKey,
+    /// Retired and pending keys, with the times at which they stop verifying.
+    others: Vec<(ReceiptHandleKey, Timestamp)>,
+}
+
+impl ReceiptHandleKeys {
+    fn new(ring: &KeyRing) -> Option<ReceiptHandleKeys> {
+        let mut keys = cluster_keys::all_keys(ring).map(|key| {
+            let secret = key.secret.as_ref().try_into().ok()?;
+            Some((ReceiptHandleKey(secret), cluster_keys::valid_until(key)))
+        });
+        Some(ReceiptHandleKeys {
+            current: keys.next()??.0,
+            others: keys.collect::<Option<_>>()?,
+        })
+    }
+
+    /// Returns `None` unless a valid key signed the handle. The clock is read only for old handles.
+    pub(super) fn decode(
+        &self,
+        text: &str,
+        now: impl FnOnce() -> Timestamp,
+    ) -> Option<ReceiptHandle> {
+        ReceiptHandle::decode(text, &self.current).ok().or_else(|| {
+            let now = now();
+            let mut valid = self.others.iter().filter(|(_, until)| now < *until);
+            valid.find_map(|(key, _)| ReceiptHandle::decode(text, key).ok())
+        })
+    }
+}
+
+impl<S: Store> Gateway<S> {
+    /// Like [`cluster_keys::load`], but includes the original receipt-handle key.
+    pub(crate) fn key_ring(&self, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
+        let mut ring = cluster_keys::load(self, purpose)?;
+        if purpose == KeyPurpose::ReceiptHandle && ring.value.keys.is_empty() {
+            let original = Bytes::copy_from_slice(&self.cluster.receipt_handle_key.0);
+            ring.value.keys = vec![cluster_keys::first_key(original, false)];
+        }
+        Ok(ring)
+    }
+
+    pub(super) fn receipt_handle_keys(&self) -> Result<Arc<ReceiptHandleKeys>, ServiceError> {
+        let revision = self.meta.identities.revision();
+        let cache = &self.cluster_keys.receipt_handles;
+        if let Some((read_at, keys)) = &*cache.lock()
+            && *read_at == revision
+        {
+            return Ok(Arc::clone(keys));
+        }
+        let ring = self.key_ring(KeyPurpose::ReceiptHandle);
+        let keys = ReceiptHandleKeys::new(&ring.map_err(service_error)?.value);
+        let keys = Arc::new(keys.ok_or_else(|| internal("a receipt-handle key is malformed"))?);
+        *cache.lock() = Some((revision, Arc::clone(&keys)));
+        Ok(keys)
+    }
+
+    /// Returns the deduplication key with this number, or `None` for the number 0.
+    ///
+    /// A key precedes its queues and topics in the metadata log, so a replica that knows them has it.
+    pub(super) fn deduplication_key(
+        &self,
+        number: u32,
+    ) -> Result<Option<Arc<DigestKey>>, ServiceError> {
+        if number == 0 {
+            return Ok(None);
+        }
+        let cache = &self.cluster_keys.deduplication;
+        if let Some(key) = cache.lock().get(&number) {
+            return Ok(Some(Arc::clone(key)));
+        }
+        let ring = self.key_ring(KeyPurpose::Deduplication);
+        let mut keys = ring.map_err(service_error)?.value.keys.into_iter();
+        let key = keys.find(|key| key.number == number);
+        let key = key.ok_or_else(|| internal("a deduplication key is missing"))?;
+        let key = Arc::new(DigestKey::new(&key.secret));
+        cache.lock().insert(number, Arc::clone(&key));
+        Ok(Some(key))
+    }
+
+    /// Returns the number of the deduplication key for a new FIFO queue.
+    pub(crate) async fn current_deduplication_key(&self) -> Result<u32, ServiceError> {
+        let number = Box::pin(current_deduplication_key(self)).await;
+        number.map_err(|error| match error {
+            ChangeError::Store(error) => service_error(error),
+            ChangeError::Conflict | ChangeError::NotYet => {
+                unavailable("the deduplication key has not been created yet")
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_types::{PartitionId, QueueId};
+
+    use super::*;
+
+    #[test]
+    fn a_retired_key_verifies_until_it_expires() {
+        let (queue, index) = (QueueId(1), 0);
+        let handle = ReceiptHandle {
+            partition: PartitionId { queue, index },
+            seq: 2,
+            delivery_number: 3,
+        };
+        let keys = ReceiptHandleKeys {
+            current: ReceiptHandleKey([2; 32]),
+            others: vec![(ReceiptHandleKey([1; 32]), Timestamp(100))],
+        };
+        let text = handle.encode(&keys.others[0].0);
+        assert_eq!(keys.decode(&text, || Timestamp(99)), Some(handle));
+        assert_eq!(keys.decode(&text, || Timestamp(100)), None);
+    }
+}

@@ -1,0 +1,34 @@
+use aws_lc_rs::hmac;
+
+/// Turns a digest that anyone can compute into one that cannot confirm a guess without the key.
+#[derive(Debug)]
+pub struct DigestKey(hmac::Key);
+
+impl DigestKey {
+    pub fn new(secret: &[u8]) -> DigestKey {
+        DigestKey(hmac::Key::new(hmac::HMAC_SHA256, secret))
+    }
+
+    /// Returns the first half of HMAC-SHA-256 over `scope` and `digest`. Equal digests in different
+    /// scopes give unrelated results. This is part of the stored format.
+    pub fn apply(&self, scope: u128, digest: [u8; 16]) -> [u8; 16] {
+        let tag = hmac::sign(&self.0, [scope.to_be_bytes(), digest].as_flattened());
+        let mut keyed = [0; 16];
+        keyed.copy_from_slice(&tag.as_ref()[..16]);
+        keyed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keyed_digests_never_change() {
+        let keyed = DigestKey::new(&[5; 32]).apply(7, [9; 16]);
+        assert_eq!(
+            u128::from_be_bytes(keyed),
+            0x2025_fbd8_02ca_68ce_5967_5505_af5f_0ca6
+        );
+    }
+}
