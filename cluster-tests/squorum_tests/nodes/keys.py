@@ -8,9 +8,11 @@ import time
 from pathlib import Path
 
 from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node, binary
 
 DEADLINE_SECONDS = 30.0
+SIGNING_KEYS = ("session", "receipt-handle", "sns")
 
 
 def write_master_keys(file: Path, *ids: str) -> Path:
@@ -54,6 +56,21 @@ def keys(node: Node) -> dict:
     status, text = node.admin_get("/keys", ADMIN_DEADLINE_SECONDS)
     assert status == 200, f"/keys: {status} {text}"
     return json.loads(text)
+
+
+def run_keys(node: Node, *arguments: str) -> subprocess.CompletedProcess:
+    """Runs `squorum keys` as the node's owner."""
+    admin = f"http://{node.place.host}:{node.admin_port}"
+    return run_as_user(
+        node.directory, "keys", *arguments, SQUORUM_ADMIN=admin, SQUORUM_DATA_DIR=str(node.data_dir)
+    )
+
+
+def rotate(node: Node, *arguments: str) -> list[dict]:
+    """Rotates cluster keys, and returns the keys of those kinds that are valid afterwards."""
+    done = run_keys(node, "rotate", *arguments, "--output", "json")
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)["cluster_keys"]
 
 
 def wait_until_sealed(node: Node, id: str) -> None:

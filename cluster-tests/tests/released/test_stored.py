@@ -2,7 +2,9 @@
 
 import pytest
 
+from squorum_tests.nodes import keys
 from squorum_tests.nodes import stored_secured as secured
+from squorum_tests.nodes.exposure import reported_secrets
 from squorum_tests.nodes.released import (
     AUTHENTICATION_LEVEL,
     FEATURE_LEVEL,
@@ -114,6 +116,46 @@ def test_secured_cluster_is_intact(stored, release, stage):
     secured.check_session_expiry(stored)
     stored.stop()
     secured.check_no_plaintext(stored)
+
+
+@each_release_with("secured")
+def test_stored_keys_are_reported_and_can_be_rotated(stored, release):
+    node, sqs = stored.nodes[-1], secured.connect(stored, "sqs")
+    root = stored.manifest["root"][0]
+    expected = {root: "possibly", "session/1": "possibly", "sns/1": "possibly"}
+    expected["receipt-handle/1"] = "yes"
+    assert reported_secrets(node) == expected
+    assert "squorum upgrade finish" in keys.run_keys(node, "rotate", "session").stderr
+    early = new_fifo_queue(sqs, "early.fifo")
+    early.send("first", group="g", id="same")
+    stored.restart(release.binary())
+    early.send("duplicate", group="g", id="same")
+    message = early.receive_one(VisibilityTimeout=600)
+    stored.restart()
+
+    stored.finish_upgrade()
+    keys.rotate(node, *keys.SIGNING_KEYS)
+    assert reported_secrets(node) == expected
+    identify = secured.connect(stored, "sts", "session").get_caller_identity
+    assert identify()["Arn"] == secured.SESSION_ARN
+    secured.check_even(stored, secured.STORED_MESSAGES)
+    early.delete(message)
+    early.send("duplicate", group="g", id="same")
+    assert early.counters() == (0, 0, 0)
+    late = new_fifo_queue(sqs, "late.fifo")
+    unkeyed = keys.keys(node)["exposure"]["unkeyed_digests"]
+    assert early.arn in unkeyed
+    assert late.arn not in unkeyed
+
+    keys.rotate(node, *keys.SIGNING_KEYS, "--revoke")
+    assert code_of(identify) == "InvalidClientTokenId"
+    assert reported_secrets(node) == {root: "possibly"}
+
+
+def new_fifo_queue(sqs, name: str) -> Queue:
+    return Queue(
+        sqs, sqs.create_queue(QueueName=name, Attributes={"FifoQueue": "true"})["QueueUrl"]
+    )
 
 
 def keep_one_message(source: Queue) -> None:
