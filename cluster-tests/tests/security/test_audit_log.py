@@ -14,7 +14,7 @@ import pytest
 from botocore import xform_name
 
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.every_action import calls, json_call
 from squorum_tests.sqs.identities import new_user, session_of
 from squorum_tests.sqs.policies import allow, trust
@@ -236,3 +236,18 @@ def test_denials_and_failed_signatures_are_counted(audited):
         request = Request("GET", f"{audited.place.host}:{audited.admin_port}", "/queues")
         Signer(key, service="squorum").sign(request).send()
         assert audited.metric(name, reason=reason) == 4
+
+
+def test_a_secret_in_place_of_its_key_id_is_not_logged(audited, log):
+    for secret in (f"{MARKER}/{MARKER}", MARKER * 3):
+        code_of(client.of_service("sqs", audited.endpoint, AccessKey(secret, ROOT.id)).list_queues)
+    wait_for_events(log, "", "")
+    assert MARKER not in log.read_text()
+
+
+def test_the_recipient_is_the_owner_of_the_resource(audited, log):
+    other = OTHER_ACCOUNTS[0]
+    url = client.of_service("sqs", audited.endpoint, root_of(other)).create_queue(QueueName="q")
+    code_of(Queue(client.of_service("sqs", audited.endpoint, ROOT), url["QueueUrl"]).send)
+    _, denied = wait_for_events(log, "CreateQueue", "SendMessage")
+    assert denied["recipientAccountId"] == other

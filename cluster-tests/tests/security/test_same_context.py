@@ -1,6 +1,7 @@
 """Indirect ways to read or write messages are authorized like the direct ones."""
 
 import json
+from functools import partial
 from urllib.parse import urlencode
 
 import pytest
@@ -14,7 +15,7 @@ from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import json_call
 from squorum_tests.sqs.identities import new_user
-from squorum_tests.sqs.policies import allow, deny, document
+from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.redrive import dead_letter, send_dead_letters
 from squorum_tests.sqs.signatures import Request, Signer
@@ -96,6 +97,47 @@ def test_a_peek_needs_that_receiving_is_not_denied(node, sqs, queue, user, uniqu
     answer = Signer(denied, service="squorum").sign(peek).send()
     assert (answer.status, b"explicit deny" in answer.body) == (403, True), answer
     assert b"secret" in Signer(allowed, service="squorum").sign(peek).send().body
+
+
+@pytest.mark.parametrize("by", ["name", "tag"])
+def test_a_redrive_policy_does_not_bypass_a_deny(node, sqs, queue, user, by):
+    pay, dead, locked = queue(), queue(), {"zone": "locked"}
+    sqs.tag_queue(QueueUrl=pay.url, Tags=locked)
+    new = f"{pay.name}-new"
+    scope = {
+        "name": {"Resource": f"{pay.arn}*"},
+        "tag": {"Condition": {"StringEquals": {"aws:ResourceTag/zone": "locked"}}},
+    }
+    reader = user(allow("sqs:*"), {**deny("sqs:ReceiveMessage"), **scope[by]})
+    administrator = user(allow("sqs:*"), deny("sqs:ReceiveMessage"))
+    redrive = {"RedrivePolicy": json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})}
+    for key, expected in ((reader, "AccessDenied"), (administrator, None)):
+        own = client.of_service("sqs", node.endpoint, key)
+        change = partial(own.set_queue_attributes, QueueUrl=pay.url, Attributes=redrive)
+        create = partial(own.create_queue, QueueName=new, Attributes=redrive, tags=locked)
+        assert (code_of(change), code_of(create)) == (expected, expected)
+
+
+def test_explain_and_simulations_use_the_keys_of_a_session(node, iam, queue, unique):
+    iam.create_role(RoleName=(name := unique()), AssumeRolePolicyDocument=trust(ACCOUNT))
+    values = {
+        "aws:SourceIdentity": "ana",
+        "aws:PrincipalTag/team": "a",
+        "aws:TokenIssueTime": "2020-01-01T00:00:00Z",
+    }
+    denials = (deny("sqs:*", Condition={"StringEquals": dict([it])}) for it in values.items())
+    policy = document(allow("sqs:*"), *denials)
+    iam.put_role_policy(RoleName=name, PolicyName="p", PolicyDocument=policy)
+    question = {"role": name, "action": "SendMessage", "queue": queue().name}
+    assert explain(node, **question)["verdict"] == "allowed"
+    for key, value in values.items():
+        explained = explain(node, **question, **{f"set.{key}": value})
+        assert (explained["verdict"], explained["unused_keys"]) == ("denied", [])
+        entry = {"ContextKeyName": key, "ContextKeyValues": [value], "ContextKeyType": "string"}
+        simulated = iam.simulate_custom_policy(
+            PolicyInputList=[policy], ActionNames=["sqs:SendMessage"], ContextEntries=[entry]
+        )
+        assert simulated["EvaluationResults"][0]["EvalDecision"] == "explicitDeny"
 
 
 def test_conditions_ignore_the_case_of_any_tag_key(node, sqs, queue, user):

@@ -232,7 +232,8 @@ fn denied_subscriptions(report: &AccessReport) -> String {
     }
     format!(
         "\nWith authentication on, these queues get no messages from their topics, although Publish succeeds.\n\
-         Give each a policy that allows sqs:SendMessage for the service sns.amazonaws.com:\n{}",
+         Each needs a policy that allows sqs:SendMessage for the service sns.amazonaws.com if aws:SourceArn is the\n\
+         topic, and that has no invalid or matching Deny:\n{}",
         table::text(&rows)
     )
 }

@@ -56,13 +56,19 @@ impl Key {
         principal: &'a Principal,
         keys: &'a dyn Keys,
     ) -> Option<KeyValue<'a>> {
+        let own = || self.of_principal(principal).map(KeyValue::One);
         match self {
             Key::Other(name) => {
                 let value = keys.value(name)?;
                 let is_empty = matches!(&value, KeyValue::Set(values) if values.is_empty());
                 (!is_empty).then_some(value)
             }
-            _ => self.of_principal(principal).map(KeyValue::One),
+            Key::PrincipalTag(tag) => {
+                keys.session_value(format_args!("aws:principaltag/{tag}"), own())
+            }
+            Key::SourceIdentity => keys.session_value(format_args!("aws:sourceidentity"), own()),
+            Key::TokenIssueTime => keys.session_value(format_args!("aws:tokenissuetime"), own()),
+            _ => own(),
         }
     }
 

@@ -22,6 +22,16 @@ pub trait Keys {
     /// `name` is in lower case with its prefix, for example `aws:sourceip` or `aws:requesttag/team`. `None`: the
     /// request has no such key.
     fn value(&self, name: &str) -> Option<KeyValue<'_>>;
+
+    /// Lets a simulation replace a key that varies between the sessions of one principal. `own` is the
+    /// principal's value.
+    fn session_value<'a>(
+        &'a self,
+        _name: std::fmt::Arguments<'_>,
+        own: Option<KeyValue<'a>>,
+    ) -> Option<KeyValue<'a>> {
+        own
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -114,6 +114,10 @@ impl AuditEvent {
             let (code, message) = outcome.as_ref()?;
             Some(EventError { code, message })
         });
+        let owner_account = self
+            .resources
+            .iter()
+            .find(|it| AccountId::parse(&it.account).is_some());
         let (now, id) = clock.stamp();
         log.write(&Event {
             time_ms: now.0,
@@ -134,7 +138,7 @@ impl AuditEvent {
                 .as_ref()
                 .and_then(|it| Decision::of(&it.verdict)),
             resources: &self.resources,
-            account: &self.account,
+            account: owner_account.map_or(&self.account, |it| &it.account),
             is_read_only: self.category.is_read_only(),
             is_data: self.category.is_data(),
         });

@@ -67,17 +67,20 @@ impl<'a> Evaluator<'a> {
         access: &AccessRequest<'_>,
         keys: &dyn Keys,
     ) -> Result<Verdict, Box<Denial>> {
+        let policy = access.resource.policy.as_deref();
         let request = squorum_iam::Request {
             principal: self.principal,
             action: permission,
             resource: &access.resource.arn,
             resource_account: access.resource.account,
-            resource_policy: access.resource.policy.as_deref(),
+            resource_policy: policy.filter(|_| requirement != Requirement::NotDeniedByIdentity),
             keys,
         };
         let verdict = match (judge(&request), requirement) {
             (denied @ Verdict::Denied(_), _) => denied,
-            (_, Requirement::NotDenied) => Verdict::Allowed(None),
+            (_, Requirement::NotDenied | Requirement::NotDeniedByIdentity) => {
+                Verdict::Allowed(None)
+            }
             (Verdict::Allowed(_), Requirement::AllowedAndSigned)
             | (_, Requirement::AllowedByIdentity)
                 if self.principal.identity == Identity::Anonymous =>

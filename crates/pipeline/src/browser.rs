@@ -26,7 +26,9 @@ impl AllowedHosts {
         let is_valid = |name: &&String| {
             let name = name.strip_prefix("*.").unwrap_or(name);
             let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
-            name == "*" || is_address(name) || (!name.is_empty() && name.chars().all(is_allowed))
+            name == "*"
+                || is_address(name)
+                || (name.starts_with(|c| c != '.') && name.chars().all(is_allowed))
         };
         if let Some(name) = names.iter().find(|name| !is_valid(name)) {
             return Err(format!(
@@ -49,7 +51,7 @@ impl AllowedHosts {
         let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
         let (origin, site) = (text(ORIGIN.as_str()), text("sec-fetch-site"));
         let checks_host = needs_known_host || origin.is_some() || !self.names.is_empty();
-        if !checks_host && site.is_none() {
+        if (!checks_host && site.is_none()) || self.names.iter().any(|name| name == "*") {
             return Ok(());
         }
         let host = text(HOST.as_str());
@@ -198,12 +200,12 @@ mod tests {
                 "{headers}"
             );
         }
-        assert_eq!(check(&["*"], "host: x, origin: https://y"), Ok(()));
+        assert_eq!(check(&["*"], "host: x, origin: null"), Ok(()));
     }
 
     #[test]
     fn names_have_no_scheme_or_port() {
-        for name in ["http://a", "a:9324", "a*", "*.", "a/b"] {
+        for name in ["http://a", "a:9324", "a*", "*.", ".a", "a/b"] {
             assert!(
                 AllowedHosts::new(&[name.to_owned()], None).is_err(),
                 "{name}"

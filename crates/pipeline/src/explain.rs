@@ -123,6 +123,13 @@ impl KeyOverrides {
         KeyOverrides { keys, read }
     }
 
+    /// Returns the simulated value of a key, or else its `actual` one.
+    fn read<'a>(&'a self, name: String, actual: Option<KeyValue<'a>>) -> Option<KeyValue<'a>> {
+        let value = self.keys.value(&name).or(actual);
+        self.read.borrow_mut().insert(name, value.is_some());
+        value
+    }
+
     pub(crate) fn over<'a>(&'a self, context: &'a dyn Keys) -> Overridden<'a> {
         Overridden(self, context)
     }
@@ -132,10 +139,14 @@ pub(crate) struct Overridden<'a>(&'a KeyOverrides, &'a dyn Keys);
 
 impl Keys for Overridden<'_> {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
-        let Overridden(overrides, context) = self;
-        let value = overrides.keys.value(name).or_else(|| context.value(name));
-        let mut read = overrides.read.borrow_mut();
-        read.insert(name.to_owned(), value.is_some());
-        value
+        self.0.read(name.to_owned(), self.1.value(name))
+    }
+
+    fn session_value<'a>(
+        &'a self,
+        name: std::fmt::Arguments<'_>,
+        own: Option<KeyValue<'a>>,
+    ) -> Option<KeyValue<'a>> {
+        self.0.read(name.to_string(), own)
     }
 }

@@ -58,6 +58,8 @@ pub enum Requirement {
     AllowedByIdentity,
     /// No Allow is needed, because something else proves the right, such as the token in a link.
     NotDenied,
+    /// Like `NotDenied`, but only the caller's own policies count.
+    NotDeniedByIdentity,
 }
 
 /// An access to a resource. Its main permission comes from the [`Action`](crate::Action).

@@ -7,7 +7,7 @@ use crate::{ALGORITHM, Claim, TERMINATOR, is_normal_path, sha256_hex};
 
 /// The start of every explanation. The wording is that of AWS.
 pub const EXPLANATION_START: &str = "\n\nThe Canonical String for this request should have been\n";
-const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
+pub(crate) const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
 const TOKEN: &str = "x-amz-security-token";
 const LINE_CHARACTERS_MAX: usize = 2_048;
 const LINES_MAX: usize = 64;

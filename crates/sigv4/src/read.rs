@@ -6,6 +6,7 @@ use http::request::Parts;
 
 use crate::claim::TimeSource;
 use crate::digest::from_hex;
+use crate::explanation::HIDDEN;
 use crate::presigned::Presigned;
 use crate::{ALGORITHM, AmzDate, Claim, SignatureError, X_AMZ_DATE, X_AMZ_SECURITY_TOKEN};
 
@@ -76,6 +77,16 @@ fn incomplete(fields: [Option<&str>; FIELDS.len()], date: Option<&str>) -> Signa
     SignatureError::Incomplete(sentences.join(" "))
 }
 
+/// An access key id with slashes is usually a secret in the wrong place, so it is not repeated.
+fn malformed_credential(credential: &str) -> SignatureError {
+    SignatureError::Credential(match credential.rmatch_indices('/').nth(3) {
+        Some((scope, _)) if credential[..scope].contains('/') => {
+            format!("{HIDDEN}{}", &credential[scope..])
+        }
+        _ => credential.to_owned(),
+    })
+}
+
 /// The value of a header that may come once. One that is no text is of no signature.
 fn only<'a>(head: &'a Parts, name: &HeaderName) -> Result<Option<&'a str>, SignatureError> {
     let mut values = head.headers.get_all(name).iter();
@@ -102,7 +113,7 @@ pub(crate) fn claim(fields: Fields<'_>) -> Result<Claim<'_>, SignatureError> {
         Cow::Owned(text) => five(text.split('/').map(|part| Cow::Owned(part.to_owned()))),
     };
     let Some([access_key_id, day, region, service, terminator]) = credential else {
-        return Err(SignatureError::Credential(fields.credential.into_owned()));
+        return Err(malformed_credential(&fields.credential));
     };
     let Some(signed_at) = AmzDate::parse(&fields.date) else {
         return Err(SignatureError::Date(fields.date.into_owned()));

@@ -30,6 +30,11 @@ impl<'a> SimulatedKeys<'a> {
         }
     }
 
+    fn entry(&self, name: &str) -> Option<&ContextEntry> {
+        let mut entries = self.entries.iter();
+        entries.find(|entry| entry.context_key_name.eq_ignore_ascii_case(name))
+    }
+
     pub(super) fn missing(self) -> Vec<String> {
         self.missing.into_inner().into_iter().collect()
     }
@@ -37,9 +42,7 @@ impl<'a> SimulatedKeys<'a> {
 
 impl Keys for SimulatedKeys<'_> {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
-        let mut entries = self.entries.iter();
-        let entry = entries.find(|entry| entry.context_key_name.eq_ignore_ascii_case(name));
-        let Some(entry) = entry else {
+        let Some(entry) = self.entry(name) else {
             self.missing.borrow_mut().insert(name.to_owned());
             return None;
         };
@@ -48,6 +51,18 @@ impl Keys for SimulatedKeys<'_> {
         match entry.context_key_type.ends_with("List") {
             true => Some(KeyValue::Set(values.collect())),
             false => values.next().map(KeyValue::One),
+        }
+    }
+
+    fn session_value<'a>(
+        &'a self,
+        name: std::fmt::Arguments<'_>,
+        own: Option<KeyValue<'a>>,
+    ) -> Option<KeyValue<'a>> {
+        let name = name.to_string();
+        match self.entry(&name) {
+            Some(_) => self.value(&name),
+            None => own,
         }
     }
 }

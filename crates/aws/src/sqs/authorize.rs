@@ -1,8 +1,11 @@
 //! Authorization beyond the queue that a request names, which the pipeline has already authorized.
 
+use std::sync::Arc;
+
+use squorum_pipeline::{AccessRequest, Requirement, Resource};
 use squorum_types::limits::LIST_QUEUES_MAX;
-use squorum_types::service::{ListQueues, Page, QueueInfo, ServiceError};
-use squorum_types::{AUTHORIZATION_LEVEL, QueueArn, QueueId, QueueTags};
+use squorum_types::service::{CreateQueue, ListQueues, Page, QueueInfo, ServiceError};
+use squorum_types::{AUTHORIZATION_LEVEL, Caller, QueueArn, QueueId, QueueTags};
 
 use super::context::{Context, Queue};
 use super::error::ApiError;
@@ -13,20 +16,66 @@ use crate::backend::Backend;
 const DESTINATIONS_MAX: usize = 20_000;
 const TAG_CASE: &str = "Tag keys of a queue must differ in more than their case.";
 
+/// The queue that gets a redrive policy.
+#[derive(Clone, Copy)]
+pub(super) enum Source<'a> {
+    Existing(&'a QueueInfo),
+    New(&'a CreateQueue),
+}
+
 impl<S: Backend> Context<'_, S> {
-    /// Checks that the caller may send to a dead-letter queue or to the destination of a move task.
-    /// A queue that does not exist is reported later, by the command that names it.
+    /// Checks that the caller may send to the destination of a move task.
     pub(super) async fn authorize_destination(&self, arn: &QueueArn) -> Result<(), ApiError> {
-        if !self.call.requester().has_policies() || arn.region != self.caller.region {
+        let queue = self.destination(arn).await?;
+        queue.map_or(Ok(()), |queue| self.authorize_send(&queue))
+    }
+
+    /// Checks that the caller may send to a dead-letter queue, and that the redrive policy does not let
+    /// it read there what its own policies deny it in the source. The source's policy does not count,
+    /// because the caller is allowed to replace it.
+    pub(super) async fn authorize_redrive(
+        &self,
+        source: Source<'_>,
+        target: &QueueArn,
+    ) -> Result<(), ApiError> {
+        let Some(target) = self.destination(target).await? else {
             return Ok(());
+        };
+        self.authorize_send(&target)?;
+        let receive = Action::ReceiveMessage.permission();
+        if !self
+            .call
+            .allows(receive, &self.call.queue(&target)?.into())?
+        {
+            return Ok(());
+        }
+        let mut access = AccessRequest::from(match source {
+            Source::Existing(queue) => self.call.queue(queue)?,
+            Source::New(create) => {
+                let Caller {
+                    account, region, ..
+                } = self.caller;
+                let mut resource = Resource::queue_name(account, region, create.name.as_str());
+                resource.tags = Some(Box::new(|| Ok(create.tags.clone().into_iter().collect())));
+                resource
+            }
+        });
+        access.requirement = Requirement::NotDeniedByIdentity;
+        Ok(self.call.authorize(receive, &access)?)
+    }
+
+    /// Returns `None` if there is nothing to authorize. A queue that does not exist is reported later, by
+    /// the command that names it.
+    async fn destination(&self, arn: &QueueArn) -> Result<Option<Arc<QueueInfo>>, ApiError> {
+        if !self.call.requester().has_policies() || arn.region != self.caller.region {
+            return Ok(None);
         }
         let found = self
             .service
             .find_queue(self.caller, &arn.account, &arn.name);
         match found.await {
-            Ok(queue) => self.authorize_send(&queue),
-            Err(ServiceError::QueueDoesNotExist) => Ok(()),
-            Err(error) => Err(error.into()),
+            Err(ServiceError::QueueDoesNotExist) => Ok(None),
+            found => Ok(Some(found?)),
         }
     }
 

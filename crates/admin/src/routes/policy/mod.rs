@@ -137,6 +137,10 @@ fn principal(identities: &impl Identities, question: &Question) -> Result<Princi
         }
     };
     principal.map_err(|error| match error {
+        CredentialError::Unknown if matches!(&question.who, Who::AccessKey(id) if id.starts_with("ASIA")) => {
+            let text = "sessions are not stored; name the session's role or user instead";
+            ExplainError::Unknown(text.to_owned())
+        }
         CredentialError::Unknown => unknown("such access key, or it is disabled".to_owned()),
         CredentialError::Identity(error) => error.into(),
     })

@@ -8,6 +8,7 @@ use super::required;
 use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::resource_policy::are_equivalent;
+use crate::sqs::authorize::Source;
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CreateQueueRequest, CreateQueueResult};
@@ -25,7 +26,9 @@ pub(super) async fn handle<S: Backend>(
     let tags = request.tags.unwrap_or_default();
     let mut create = validation::create_queue(&context.caller.region, name, &attributes, &tags)?;
     if let Some(redrive) = &create.attributes.redrive_policy {
-        context.authorize_destination(&redrive.target).await?;
+        context
+            .authorize_redrive(Source::New(&create), &redrive.target)
+            .await?;
     }
     let policy = create.attributes.policy.as_deref();
     context.check_tag_case(&create.tags, None)?;

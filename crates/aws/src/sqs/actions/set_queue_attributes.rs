@@ -2,6 +2,7 @@ use squorum_types::QueueAttributes;
 
 use crate::backend::Backend;
 use crate::protocol::Response;
+use crate::sqs::authorize::Source;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::SetQueueAttributesRequest;
@@ -24,7 +25,9 @@ pub(super) async fn handle<S: Backend>(
         reuse_period.get_or_insert(QueueAttributes::KMS_REUSE_SECONDS_DEFAULT);
     }
     if let Some(Some(redrive)) = &changes.redrive_policy {
-        context.authorize_destination(&redrive.target).await?;
+        context
+            .authorize_redrive(Source::Existing(queue), &redrive.target)
+            .await?;
     }
     let policy = changes.policy.as_ref().and_then(Option::as_deref);
     changes.policy_principals = context
