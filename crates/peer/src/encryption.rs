@@ -6,23 +6,26 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use futures::stream::{self, Stream, StreamExt};
+use futures::stream::{self, Stream};
 use parking_lot::Mutex;
 use squorum_tls::NodeIdentity;
 use squorum_types::accept::is_of_one_connection;
 use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::dialer::{BoxedIo, Dialer};
 use crate::plain_stream::PlainStream;
+use crate::strangers::Strangers;
 
 /// TLS begins with a record of this type, which begins no connection of HTTP/2.
 const HANDSHAKE: u8 = 22;
@@ -164,34 +167,63 @@ impl Dialer for Encryption {
 }
 
 /// The connections that a listener accepts, after their handshakes, of which at most `handshakes_max`
-/// run at a time.
+/// run at a time. At that limit, the oldest handshake is abandoned in favour of the next connection.
 pub fn accept_encrypted(
     listener: TcpListener,
     encryption: Encryption,
     handshakes_max: usize,
 ) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
-    let accepted = stream::unfold(listener, async |listener| {
-        let accepted = listener.accept().await;
-        Some((accepted, listener))
-    });
-    let opened = accepted.map(move |accepted| {
-        let encryption = encryption.clone();
-        async move {
-            let (stream, address) = accepted?;
-            Ok((encryption.accept(stream).await, address))
-        }
-    });
-    opened
-        .buffer_unordered(handshakes_max)
-        .filter_map(async |opened| match opened {
-            Ok((Ok(stream), _)) => Some(Ok(stream)),
-            Ok((Err(error), address)) => {
-                tracing::debug!(%address, %error, "somebody was turned away from the port between nodes");
-                None
+    let acceptor = Acceptor {
+        listener,
+        encryption,
+        handshakes: JoinSet::new(),
+        handshakes_max,
+        strangers: Strangers::new(handshakes_max),
+    };
+    stream::unfold(acceptor, async |mut acceptor| {
+        Some((acceptor.next().await, acceptor))
+    })
+}
+
+struct Acceptor {
+    listener: TcpListener,
+    encryption: Encryption,
+    handshakes: JoinSet<Option<BoxedIo>>,
+    handshakes_max: usize,
+    strangers: Strangers,
+}
+
+impl Acceptor {
+    async fn next(&mut self) -> io::Result<BoxedIo> {
+        loop {
+            let is_full = self.handshakes.len() >= self.handshakes_max;
+            tokio::select! {
+                biased;
+                Some(opened) = self.handshakes.join_next() => {
+                    if let Ok(Some(stream)) = opened {
+                        return Ok(stream);
+                    }
+                }
+                () = self.strangers.evict_oldest(), if is_full => {}
+                accepted = self.listener.accept(), if !is_full => match accepted {
+                    Ok((stream, address)) => self.begin(stream, address),
+                    Err(error) if is_of_one_connection(&error) => {}
+                    Err(error) => return Err(error),
+                },
             }
-            Err(error) if is_of_one_connection(&error) => None,
-            Err(error) => Some(Err(error)),
-        })
+        }
+    }
+
+    fn begin(&mut self, stream: TcpStream, address: SocketAddr) {
+        let handshake = self.encryption.clone().accept(stream).map(move |opened| {
+            let log = |error: &io::Error| {
+                tracing::debug!(%address, %error, "rejected a connection to the peer port");
+            };
+            opened.inspect_err(log).ok()
+        });
+        let task = self.handshakes.spawn(handshake);
+        self.strangers.push(task, Arc::default());
+    }
 }
 
 impl fmt::Debug for Encryption {

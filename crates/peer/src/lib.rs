@@ -39,6 +39,7 @@ mod plain_stream;
 mod server;
 mod services;
 mod start;
+mod strangers;
 
 pub use self::call::{CallError, call};
 pub use self::connection::Connection;

@@ -33,6 +33,7 @@ use crate::greeting::Greeting;
 use crate::link::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 use crate::peers::{Identity, Peers};
 use crate::services::Services;
+use crate::strangers::Strangers;
 
 /// A peer connects only when it has a request. A connection without one is closed after this time, so
 /// that idle strangers cannot occupy the port.
@@ -64,20 +65,25 @@ pub async fn serve(
         routes: services.clone().routes(),
         services,
         is_used: Arc::default(),
+        is_member: Arc::default(),
     };
     let (ending, ended) = watch::channel(false);
     let mut connections = JoinSet::new();
+    let mut strangers = Strangers::new(connections_max);
     let (mut incoming, mut shutdown) = (pin!(incoming), pin!(shutdown));
     loop {
         tokio::select! {
             biased;
             () = &mut shutdown => break,
             Some(_) = connections.join_next() => {}
+            () = strangers.evict_oldest(), if connections.len() >= connections_max => {}
             io = incoming.next(), if connections.len() < connections_max => match io {
                 Some(Ok(io)) => {
+                    let is_member = Arc::<AtomicBool>::default();
+                    let service = Greeted { is_member: Arc::clone(&is_member), ..service.clone() };
                     let connection =
-                        serve_connection(io, service.clone(), ended.clone(), peers.runtime().clone());
-                    connections.spawn_on(connection, peers.runtime());
+                        serve_connection(io, service, ended.clone(), peers.runtime().clone());
+                    strangers.push(connections.spawn_on(connection, peers.runtime()), is_member);
                 }
                 Some(Err(error)) if is_of_one_connection(&error) => {
                     tracing::debug!(%error, "a peer's connection ended before it was accepted");
@@ -171,6 +177,8 @@ struct Greeted {
     routes: Routes,
     /// Set by the first request of the connection.
     is_used: Arc<AtomicBool>,
+    /// Set by the first accepted request that only a member of the cluster may make.
+    is_member: Arc<AtomicBool>,
 }
 
 impl Greeted {
@@ -188,6 +196,9 @@ impl Greeted {
             let caller = greeting.caller;
             let reason = format!("this start of node {caller} is not admitted here");
             return Err(Status::unavailable(reason));
+        }
+        if for_members {
+            self.is_member.store(true, Ordering::Relaxed);
         }
         Ok(greeting)
     }

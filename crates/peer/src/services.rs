@@ -25,7 +25,8 @@ impl Services {
         Services::default()
     }
 
-    /// Limits the number of open connections. Further ones wait in the listen backlog.
+    /// Limits the number of open connections. At the limit, the oldest connection that no member
+    /// has used is closed.
     #[must_use]
     pub fn with_connections_max(mut self, count: usize) -> Services {
         self.connections_max = Some(count);

@@ -26,6 +26,7 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::server::{NamedService, UnaryService};
 use tower::Service;
 
+pub(crate) const CONNECTIONS_MAX: usize = 16;
 pub(crate) const CLUSTER: [u8; 16] = [7; 16];
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
@@ -155,6 +156,7 @@ impl Node {
         let peers = peers(id, cluster);
         let echo = Echo::default();
         let services = Services::new()
+            .with_connections_max(CONNECTIONS_MAX)
             .for_members(echo.clone())
             .for_anyone(OpenEcho(echo.clone()));
         let (stop, stopped) = oneshot::channel();

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::time::Duration;
 
 use futures::StreamExt;
 use squorum_peer::{Dialer, Encryption, HANDSHAKES_MAX, TcpDialer, accept, accept_encrypted};
@@ -84,6 +85,25 @@ async fn a_silent_stranger_holds_up_nobody() {
     let address = serve(Some(two)).await;
     let _silent = tokio::net::TcpStream::connect(address).await.unwrap();
     assert_eq!(greet(&one, address).await.unwrap(), "hello");
+}
+
+#[tokio::test]
+async fn unfinished_handshakes_give_way_to_a_node() {
+    let directory = tempfile::tempdir().unwrap();
+    let (one, two) = (
+        encryption(directory.path(), "node1"),
+        encryption(directory.path(), "node2"),
+    );
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let mut incoming = accept_encrypted(listener, two, 1).boxed();
+    let mut stranger = TcpDialer.dial(&address).await.unwrap();
+    stranger.write_all(&[22, 3]).await.unwrap();
+    // The handshake's own timeout is later than this one, and timers fire in order.
+    let closed = tokio::time::timeout(Duration::from_millis(1_900), stranger.read_u8());
+    let (closed, dialled, accepted) = tokio::join!(closed, one.dial(&address), incoming.next());
+    assert!(closed.unwrap().is_err());
+    assert!(dialled.is_ok() && accepted.unwrap().is_ok());
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! What answers at a peer's address and is not the peer.
+//! Strangers that answer at a peer's address, or that connect to the peer port.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -12,7 +12,7 @@ use squorum_peer::{CallError, Lane};
 use squorum_types::NodeId;
 use tokio::net::TcpListener;
 
-use crate::echo::{CLUSTER, ask, peers};
+use crate::echo::{CLUSTER, CONNECTIONS_MAX, Node, ask, ask_as_anyone, peers};
 
 /// Answers every request with `status` and `headers`, as proxies do.
 async fn stranger(status: u16, headers: &'static [(&'static str, &'static str)]) -> SocketAddr {
@@ -64,4 +64,23 @@ async fn a_strangers_no_leaves_the_outcome_open_and_removes_nobody() {
         assert!(error.may_have_been_processed(), "{status} {headers:?}");
         assert!(!error.says_removed(NodeId(1)), "{status} {headers:?}");
     }
+}
+
+#[tokio::test]
+async fn strangers_cannot_fill_the_port() {
+    let node = Node::start(2, Some(CLUSTER)).await;
+    let connect = |id, cluster| {
+        let peers = peers(id, cluster);
+        peers.set_address(NodeId(2), node.address.to_string());
+        (peers.connection(NodeId(2), Lane::Request).unwrap(), peers)
+    };
+    let mut strangers = Vec::new();
+    for id in (100..).take(CONNECTIONS_MAX) {
+        let (connection, peers) = connect(id, None);
+        // After one request, a connection no longer times out.
+        assert!(ask_as_anyone(&connection, "hello").await.is_ok());
+        strangers.push((connection, peers));
+    }
+    let (member, _peers) = connect(1, Some(CLUSTER));
+    assert!(ask(&member, "hello").await.is_ok());
 }

@@ -1,0 +1,70 @@
+//! Keeps connections that no member has used from filling the peer port.
+
+use std::collections::VecDeque;
+use std::future::pending;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::task::AbortHandle;
+use tokio::time::{Instant, sleep_until};
+
+/// The time in which a new connection cannot be evicted.
+const GRACE: Duration = Duration::from_millis(250);
+
+/// The tasks of connections that may be evicted, oldest first.
+#[derive(Debug)]
+pub(crate) struct Strangers {
+    tasks: VecDeque<Stranger>,
+    tasks_max: usize,
+}
+
+#[derive(Debug)]
+struct Stranger {
+    task: AbortHandle,
+    accepted_at: Instant,
+    is_member: Arc<AtomicBool>,
+}
+
+impl Stranger {
+    fn is_evictable(&self) -> bool {
+        !self.task.is_finished() && !self.is_member.load(Ordering::Relaxed)
+    }
+}
+
+impl Strangers {
+    /// At most `tasks_max` tasks run at a time.
+    pub(crate) fn new(tasks_max: usize) -> Strangers {
+        let tasks = VecDeque::new();
+        Strangers { tasks, tasks_max }
+    }
+
+    /// Adds a task, which can be evicted until `is_member` is set.
+    pub(crate) fn push(&mut self, task: AbortHandle, is_member: Arc<AtomicBool>) {
+        if self.tasks.len() >= self.tasks_max.saturating_mul(2) {
+            self.tasks.retain(Stranger::is_evictable);
+        }
+        self.tasks.push_back(Stranger {
+            task,
+            accepted_at: Instant::now(),
+            is_member,
+        });
+    }
+
+    /// Aborts the oldest task after its grace period. This never returns: the caller waits for any
+    /// task to end, and then drops this future.
+    pub(crate) async fn evict_oldest(&mut self) {
+        while let Some(oldest) = self.tasks.front() {
+            let due = oldest.accepted_at + GRACE;
+            if !oldest.is_evictable() {
+                self.tasks.pop_front();
+            } else if Instant::now() < due {
+                sleep_until(due).await;
+            } else {
+                oldest.task.abort();
+                break;
+            }
+        }
+        pending().await
+    }
+}
