@@ -77,7 +77,7 @@ impl<S: Store> AdminHandler<S> {
         let served = running.pipeline.serve(gateway, call, request).await;
         drop(body);
         if !served.delay.is_zero() {
-            tokio::time::sleep(served.delay).await;
+            connection.delay(served.delay).await;
         }
         served.response
     }
@@ -88,5 +88,6 @@ fn status_of(error: &RequestBodyError) -> StatusCode {
         RequestBodyError::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
         RequestBodyError::Broken | RequestBodyError::Late => StatusCode::BAD_REQUEST,
         RequestBodyError::NoShare => StatusCode::SERVICE_UNAVAILABLE,
+        RequestBodyError::TooManyConnections(_) => StatusCode::TOO_MANY_REQUESTS,
     }
 }

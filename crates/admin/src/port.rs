@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_http::{BindError, Ingress, Limits, Server};
+use squorum_http::{BindError, Ingress, Limits, Server, ServerHandle};
 use squorum_store::Store;
 
 use crate::handler::AdminHandler;
@@ -17,6 +17,9 @@ use crate::state::AdminState;
 /// keep the process from ending.
 const LIMITS: Limits = Limits {
     connections_max: 64,
+    // A health check is never rejected for its address, and does not wait long for a slot.
+    connections_per_address_max: None,
+    eviction_grace: Duration::from_millis(100),
     body_bytes_max: 1 << 20,
     discarded_bytes_max: 1 << 20,
     request_bytes_max: 16 << 20,
@@ -46,6 +49,10 @@ impl AdminPort {
             ..LIMITS
         };
         Server::bind(ingress, limits).await.map(AdminPort)
+    }
+
+    pub fn handle(&self) -> ServerHandle {
+        self.0.handle()
     }
 
     pub fn local_address(&self) -> SocketAddr {

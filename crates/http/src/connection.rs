@@ -3,28 +3,30 @@
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderMap, Request, Response};
+use http::header::CONNECTION;
+use http::{HeaderMap, HeaderValue, Request, Response};
 use hyper::body::{Body, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::address_limit::Admission;
 use super::exchange::{Exchange, OnTaken, Outgoing};
 use super::guarded_stream::GuardedStream;
-use super::ingress::Ingress;
-use super::limits::{Limits, SMALL_RESPONSE_BYTES};
+use super::limits::{BUFFER_BYTES_MAX, SMALL_BYTES};
+use super::memory::Lease;
 use super::origin::{Origin, Source};
 use super::request_body::{self, RequestBody, RequestBodyError};
 use super::response_body::{NoRoom, ResponseBody};
+use super::shared::Shared;
 
-/// hyper's buffer of a connection in each direction: a head must fit.
-const BUFFER_BYTES_MAX: usize = 128 * 1024;
 /// The age limit of a connection when `connection_time_max` is `None`.
 const FOREVER: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
@@ -45,27 +47,34 @@ pub struct Peers {
     pub local: SocketAddr,
 }
 
-/// What all connections share.
-#[derive(Clone, Debug)]
-pub(crate) struct Shared {
-    pub(crate) limits: Limits,
-    pub(crate) ingress: Arc<Ingress>,
-    /// Permits for bytes of request bodies.
-    pub(crate) request_bytes: Arc<Semaphore>,
-    /// Permits for bytes of large responses.
-    pub(crate) response_bytes: Arc<Semaphore>,
-}
-
 /// An open connection, for whoever handles its requests.
 #[derive(Debug)]
 pub struct Connection {
-    shared: Shared,
+    shared: Arc<Shared>,
     exchange: Arc<Exchange>,
     peers: Peers,
     source: Source,
+    /// True if the current request comes from an address that has too many connections.
+    is_over_limit: AtomicBool,
 }
 
 impl Connection {
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        exchange: Arc<Exchange>,
+        peers: Peers,
+        source: Source,
+        is_over_limit: bool,
+    ) -> Connection {
+        Connection {
+            shared,
+            exchange,
+            peers,
+            source,
+            is_over_limit: is_over_limit.into(),
+        }
+    }
+
     pub fn peers(&self) -> Peers {
         self.peers
     }
@@ -84,26 +93,68 @@ impl Connection {
     /// returns, the deadlines for slow clients apply.
     pub async fn read_body(&self, body: Incoming) -> Result<RequestBody, RequestBodyError> {
         self.exchange.wait_for_body(self.body_timeout(&body));
-        let limits = &self.shared.limits;
-        let read = request_body::read(body, limits, &self.shared.request_bytes).await;
-        self.exchange.handle();
+        let (shared, exchange) = (&*self.shared, &*self.exchange);
+        let read = if self.is_over_limit.load(Ordering::Relaxed) {
+            Box::pin(request_body::discard(body, 0, shared, exchange)).await;
+            let limit = shared.limits.connections_per_address_max;
+            Err(RequestBodyError::TooManyConnections(limit.unwrap_or(0)))
+        } else {
+            request_body::read(body, shared, exchange).await
+        };
+        exchange.handle(read.as_ref().map_or(0, |body| body.lease.bytes()));
         read
+    }
+
+    /// Delays the response to a rejected client, whose body must have been dropped. The connection
+    /// can be evicted meanwhile, so that rejected clients cannot fill the port.
+    pub async fn delay(&self, duration: Duration) {
+        self.exchange.delay();
+        tokio::time::sleep(duration).await;
     }
 
     /// A response's body, to be made after the rest of the response. `on_taken` runs when the kernel
     /// has taken the whole body. It is dropped without running if the connection ends before that, or
     /// if the body finds no room.
     pub fn body(&self, bytes: Bytes, on_taken: Option<OnTaken>) -> Result<ResponseBody, NoRoom> {
-        let mut permit = None;
-        if bytes.len() > SMALL_RESPONSE_BYTES {
-            let count = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-            let room = Arc::clone(&self.shared.response_bytes);
-            permit = Some(room.try_acquire_many_owned(count).map_err(|_| NoRoom)?);
+        let (pool, mut lease) = (&self.shared.memory.responses, Lease::default());
+        if bytes.len() > SMALL_BYTES && !pool.try_grow(&mut lease, bytes.len()) {
+            self.shared.metrics.rejected_for_memory.increment();
+            return Err(NoRoom);
         }
         self.exchange.answer();
-        let outgoing = Outgoing { on_taken, permit };
+        let outgoing = Outgoing { on_taken, lease };
         let exchange = Arc::clone(&self.exchange);
         Ok(ResponseBody::new(bytes, outgoing, exchange))
+    }
+
+    /// Counts a request that a trusted proxy forwards as a connection of its client.
+    fn admit_forwarded(&self, headers: &HeaderMap) -> Option<Admission> {
+        let limit = self.shared.address_limit.as_ref()?;
+        if self.source.client_network().is_some() {
+            return None;
+        }
+        let network = self.source.forwarded_network(headers, &self.shared.ingress);
+        let admission = network.and_then(|network| limit.admit(network));
+        let is_rejected = network.is_some() && admission.as_ref().is_none_or(|it| it.is_rejected);
+        if is_rejected {
+            self.shared.metrics.rejected_by_address.increment();
+        }
+        self.is_over_limit.store(is_rejected, Ordering::Relaxed);
+        admission
+    }
+
+    /// Ends keep-alive if the connection holds something that others need. Unlike an eviction, this
+    /// cannot coincide with the client's next request.
+    fn finish(&self, response: &mut Response<ResponseBody>) {
+        if response.status().is_success() {
+            self.exchange.set_established();
+        }
+        let is_rejected =
+            self.is_over_limit.load(Ordering::Relaxed) && self.source.client_network().is_some();
+        if is_rejected || self.shared.connections.is_crowded() || self.exchange.is_overdrawn() {
+            let close = HeaderValue::from_static("close");
+            response.headers_mut().insert(CONNECTION, close);
+        }
     }
 
     fn body_timeout(&self, body: &Incoming) -> Duration {
@@ -121,24 +172,22 @@ impl Connection {
 /// is the last.
 pub(crate) async fn serve<H: Handler>(
     handler: Arc<H>,
-    shared: Shared,
+    connection: Connection,
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    peers: Peers,
-    source: Source,
     mut shutdown: watch::Receiver<bool>,
 ) {
-    let limits = shared.limits;
-    let exchange = Arc::new(Exchange::new(limits.idle_timeout, limits.head_timeout));
-    let stream = GuardedStream::new(stream, Arc::clone(&exchange), limits.write_timeout);
-    let connection = Arc::new(Connection {
-        shared,
-        exchange,
-        peers,
-        source,
-    });
-    let service = service_fn(move |request| {
+    let (limits, peers) = (connection.shared.limits, connection.peers);
+    let exchange = Arc::clone(&connection.exchange);
+    let stream = GuardedStream::new(stream, exchange, Arc::clone(&connection.shared));
+    let connection = Arc::new(connection);
+    let service = service_fn(move |request: Request<Incoming>| {
         let (handler, connection) = (Arc::clone(&handler), Arc::clone(&connection));
-        async move { Ok::<_, Infallible>(handler.respond(request, &connection).await) }
+        async move {
+            let _admission = connection.admit_forwarded(request.headers());
+            let mut response = handler.respond(request, &connection).await;
+            connection.finish(&mut response);
+            Ok::<_, Infallible>(response)
+        }
     });
     // A client that closes its half has hung up: hyper then drops the request under way. The
     // stream's deadlines stand in for hyper's head timeout, which would cut idle connections too.

@@ -2,15 +2,21 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep};
 
 use super::exchange::{Exchange, Phase};
+use super::limits::BUFFER_BYTES_MAX;
+use super::memory::Lease;
+use super::shared::Shared;
+
+/// A read buffer of this size is part of the fixed cost of a connection, and needs no lease.
+const READ_BUFFER_BYTES_FREE: usize = 16 * 1024;
 
 /// A connection's stream that gives up on clients that are too slow for the
-/// [phase](super::exchange::Phase) they are in, and tells the [`Exchange`] what the kernel took.
+/// [phase](super::exchange::Phase) they are in, and tells the [`Exchange`] what the kernel took. It also
+/// leases the memory for hyper's buffers, whose sizes follow from the reads and writes.
 ///
 /// One timer serves all deadlines. It is set only while the stream is not ready and only moved when
 /// it must ring earlier; when it rings too early it is set again. The handler can change the phase
@@ -20,7 +26,11 @@ pub(super) struct GuardedStream<IO> {
     stream: IO,
     exchange: Arc<Exchange>,
     timer: Option<Pin<Box<Sleep>>>,
-    write_timeout: Duration,
+    shared: Arc<Shared>,
+    /// hyper may keep an enlarged read buffer, so this lease lasts as long as the connection.
+    read_buffer: Lease,
+    read_buffer_bytes: usize,
+    write_buffer: Option<Lease>,
     /// Until when the kernel must take some byte; set while it takes none.
     write_deadline: Option<Instant>,
 }
@@ -29,15 +39,52 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
     pub(super) fn new(
         stream: IO,
         exchange: Arc<Exchange>,
-        write_timeout: Duration,
+        shared: Arc<Shared>,
     ) -> GuardedStream<IO> {
         GuardedStream {
             stream,
             exchange,
             timer: None,
-            write_timeout,
+            shared,
+            read_buffer: Lease::default(),
+            read_buffer_bytes: READ_BUFFER_BYTES_FREE,
+            write_buffer: None,
             write_deadline: None,
         }
+    }
+
+    /// Leases memory for a read buffer that holds `bytes`. Without memory, a long head fails, and
+    /// a body is read but the connection is not kept alive.
+    #[cold]
+    fn grow_read_buffer(&mut self, bytes: usize, is_head: bool) -> io::Result<()> {
+        let pool = &self.shared.memory.requests;
+        let bytes = bytes.next_power_of_two();
+        let leased = bytes.min(BUFFER_BYTES_MAX);
+        if (is_head || pool.can_spare(leased)) && pool.try_grow(&mut self.read_buffer, leased) {
+            self.read_buffer_bytes = bytes;
+            self.exchange.set_read_buffer_bytes(leased);
+        } else if is_head {
+            return Err(self.out_of_memory());
+        } else {
+            self.exchange.set_overdrawn();
+        }
+        Ok(())
+    }
+
+    /// Leases memory for `bytes` that the kernel does not take.
+    #[cold]
+    fn grow_write_buffer(&mut self, bytes: usize) -> io::Result<()> {
+        let bytes = self.exchange.blocked(bytes);
+        let lease = self.write_buffer.get_or_insert_default();
+        match bytes <= lease.bytes() || self.shared.memory.responses.try_grow_small(lease, bytes) {
+            true => Ok(()),
+            false => Err(self.out_of_memory()),
+        }
+    }
+
+    fn out_of_memory(&self) -> io::Error {
+        self.shared.metrics.rejected_for_memory.increment();
+        io::ErrorKind::OutOfMemory.into()
     }
 
     /// Ready once `deadline` has passed; wakes the task then.
@@ -61,7 +108,11 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         &mut self,
         cx: &mut Context<'_>,
         result: Poll<io::Result<usize>>,
+        offered_bytes: impl FnOnce() -> usize,
     ) -> Poll<io::Result<usize>> {
+        if result.is_pending() {
+            self.grow_write_buffer(offered_bytes())?;
+        }
         let bytes = ready!(self.in_time(cx, result))?;
         self.exchange.wrote(bytes);
         Poll::Ready(Ok(bytes))
@@ -77,7 +128,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
             self.write_deadline = None;
             return result;
         }
-        let write_timeout = self.write_timeout;
+        self.exchange.blocked(0);
+        let write_timeout = self.shared.limits.write_timeout;
         let deadline = *self
             .write_deadline
             .get_or_insert_with(|| Instant::now() + write_timeout);
@@ -95,8 +147,12 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncRead for GuardedStream<IO> {
         let before = buffer.filled().len();
         match Pin::new(&mut self.stream).poll_read(cx, buffer) {
             Poll::Ready(result) => {
-                if buffer.filled().len() > before {
-                    self.exchange.received();
+                let bytes = buffer.filled().len() - before;
+                if bytes > 0 {
+                    let earlier_bytes = self.exchange.received(bytes);
+                    if earlier_bytes + bytes > self.read_buffer_bytes {
+                        self.grow_read_buffer(earlier_bytes + bytes, earlier_bytes > 0)?;
+                    }
                 }
                 Poll::Ready(result)
             }
@@ -124,7 +180,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let result = Pin::new(&mut self.stream).poll_write(cx, bytes);
-        self.after_write(cx, result)
+        self.after_write(cx, result, || bytes.len())
     }
 
     fn poll_write_vectored(
@@ -133,7 +189,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let result = Pin::new(&mut self.stream).poll_write_vectored(cx, slices);
-        self.after_write(cx, result)
+        self.after_write(cx, result, || slices.iter().map(|it| it.len()).sum())
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -144,6 +200,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let result = Pin::new(&mut self.stream).poll_flush(cx);
         ready!(self.in_time(cx, result))?;
+        self.write_buffer = None;
         if let Some(deadline) = self.exchange.flushed() {
             // hyper has asked for the next request already, and does not ask again by itself.
             let _ = self.poll_deadline(cx, deadline);
@@ -159,18 +216,38 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use tokio::io::{AsyncWriteExt, BufWriter, duplex};
     use tokio::time::timeout;
 
     use super::*;
+    use crate::{Ingress, Limits};
 
     #[tokio::test]
     async fn a_tail_that_nobody_reads_has_a_deadline() -> io::Result<()> {
         let (soon, never) = (Duration::from_millis(10), Duration::from_secs(60));
         let (server, _client) = duplex(1);
         let exchange = Arc::new(Exchange::new(never, never));
+        let limits = Limits {
+            connections_max: 1,
+            connections_per_address_max: None,
+            eviction_grace: never,
+            body_bytes_max: 0,
+            discarded_bytes_max: 0,
+            request_bytes_max: 0,
+            response_bytes_max: 0,
+            idle_timeout: never,
+            head_timeout: never,
+            body_timeout: never,
+            body_bytes_per_second_min: 1,
+            write_timeout: soon,
+            connection_time_max: None,
+            shutdown_grace: never,
+        };
+        let shared = Shared::new(Ingress::default(), limits);
         // It buffers as TLS does.
-        let mut stream = GuardedStream::new(BufWriter::new(server), exchange, soon);
+        let mut stream = GuardedStream::new(BufWriter::new(server), exchange, shared);
         stream.write_all(b"tail").await?;
         assert!(timeout(never, stream.flush()).await?.is_err());
         assert!(timeout(never, stream.shutdown()).await?.is_err());

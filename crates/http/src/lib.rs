@@ -18,10 +18,16 @@
 //! A [`Handler`] answers requests. It reads a request's body and writes a response's through the
 //! [`Connection`], which bounds the memory for both. The connection also knows the [`Origin`] of a request, as
 //! far as the [`Ingress`] lets others say it.
+//!
+//! When connection slots or buffer memory run out, the server closes connections that wait for their
+//! clients (`eviction`).
 
+mod address_limit;
 pub mod client;
 mod connection;
+mod connection_table;
 mod dial;
+mod eviction;
 mod exchange;
 mod forwarded;
 #[cfg(any(test, fuzzing))]
@@ -29,18 +35,23 @@ pub mod fuzzing;
 mod guarded_stream;
 mod ingress;
 mod limits;
+mod memory;
+mod metrics;
 mod origin;
 mod proxy_header;
 mod request_body;
 mod response_body;
 mod server;
+mod shared;
 mod sockets;
 mod stream;
 
+pub use self::address_limit::client_network;
 pub use self::connection::{Connection, Handler, Peers};
 pub use self::exchange::OnTaken;
 pub use self::ingress::{Ingress, Listener, is_endpoint_name};
 pub use self::limits::Limits;
+pub use self::metrics::LimitCounts;
 pub use self::origin::Origin;
 pub use self::request_body::{RequestBody, RequestBodyError};
 pub use self::response_body::{NoRoom, ResponseBody};

@@ -3,16 +3,22 @@ use std::time::Duration;
 /// Limits of a [`Server`](super::Server).
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Open connections; more wait in the kernel's queue.
+    /// Maximum number of open connections. A further one replaces a connection that waits for its
+    /// client, or else waits in the kernel's queue.
     pub connections_max: usize,
+    /// Maximum number of connections from one client address. Behind a trusted proxy, each request
+    /// in progress counts as a connection of the forwarded address.
+    pub connections_per_address_max: Option<usize>,
+    /// The time for which a connection may wait for its client before it can be evicted.
+    pub eviction_grace: Duration,
     /// Longest request body.
     pub body_bytes_max: usize,
     /// How much of a longer body is read and thrown away, so that its sender gets to see the response
     /// instead of a reset connection.
     pub discarded_bytes_max: usize,
-    /// Bytes of all request bodies in memory. A body waits for its share before it is read.
+    /// Bytes of all request bodies and enlarged read buffers in memory.
     pub request_bytes_max: usize,
-    /// Bytes of all large responses that clients have not taken yet.
+    /// Bytes of all responses that clients have not taken yet.
     pub response_bytes_max: usize,
     /// How long a connection may be silent between requests.
     pub idle_timeout: Duration,
@@ -30,5 +36,8 @@ pub struct Limits {
     pub shutdown_grace: Duration,
 }
 
-/// Responses up to this size need no share of `response_bytes_max`: connections are bounded too.
-pub(crate) const SMALL_RESPONSE_BYTES: usize = 64 * 1024;
+/// Buffers up to this size may use the reserve of a pool. A response of this size needs memory from
+/// the pool only if the kernel does not take it at once.
+pub(crate) const SMALL_BYTES: usize = 64 * 1024;
+/// Maximum size of hyper's buffer in each direction. A request head must fit.
+pub(crate) const BUFFER_BYTES_MAX: usize = 128 * 1024;

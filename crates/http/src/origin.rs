@@ -8,6 +8,7 @@ use std::time::Duration;
 use http::HeaderMap;
 use tokio::net::TcpStream;
 
+use super::address_limit::client_network;
 use super::forwarded;
 use super::ingress::{Ingress, Listener};
 use super::proxy_header::{self, ProxyHeader, ProxyHeaderError};
@@ -67,7 +68,8 @@ impl Source {
         Ok(source.behind(header, ingress))
     }
 
-    fn plain(address: IpAddr, listener: &Listener, ingress: &Ingress) -> Source {
+    /// Returns what is known before anything has been read.
+    pub(crate) fn plain(address: IpAddr, listener: &Listener, ingress: &Ingress) -> Source {
         let address = address.to_canonical();
         Source {
             is_trusted_proxy: ingress.trusts(address),
@@ -114,6 +116,22 @@ impl Source {
     pub(crate) fn over(mut self, stream: &Stream) -> Source {
         self.origin.is_secure |= stream.is_encrypted();
         self
+    }
+
+    /// Returns the network under which the connection is counted, or `None` for a trusted proxy.
+    pub(crate) fn client_network(&self) -> Option<IpAddr> {
+        (!self.is_trusted_proxy).then(|| client_network(self.origin.address))
+    }
+
+    /// Returns the network of the client for which a trusted proxy forwards a request.
+    pub(crate) fn forwarded_network(
+        &self,
+        headers: &HeaderMap,
+        ingress: &Ingress,
+    ) -> Option<IpAddr> {
+        let client = || forwarded::client(headers, self.origin.address, ingress);
+        let client = self.is_trusted_proxy.then(client)?;
+        (!ingress.trusts(client)).then(|| client_network(client))
     }
 
     /// Where a request with these headers comes from.

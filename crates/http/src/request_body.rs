@@ -1,26 +1,23 @@
-//! Request bodies: read whole, within a share of the memory for all of them.
+//! Reads request bodies whole, and leases their memory as the bytes arrive.
 
 use std::error::Error;
 use std::io;
-use std::sync::Arc;
-use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::{Body, Incoming};
 use thiserror::Error;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::Limits;
+use super::exchange::Exchange;
+use super::limits::{BUFFER_BYTES_MAX, SMALL_BYTES};
+use super::memory::Lease;
+use super::shared::Shared;
 
-/// How long a body waits for its share.
-const SHARE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A body with its share, which it gives back when dropped.
-#[derive(Debug)]
+/// A body, and the lease of its memory.
+#[derive(Debug, Default)]
 pub struct RequestBody {
     pub bytes: Bytes,
-    _permit: Option<OwnedSemaphorePermit>,
+    pub(super) lease: Lease,
 }
 
 /// Why a body cannot be had.
@@ -39,55 +36,67 @@ pub enum RequestBodyError {
     /// No memory for it now.
     #[error("no memory is left for the body")]
     NoShare,
+    /// The client's address has more connections than this limit.
+    #[error("the address has more than {0} connections")]
+    TooManyConnections(usize),
 }
 
 pub(super) async fn read(
     mut body: Incoming,
-    limits: &Limits,
-    shares: &Arc<Semaphore>,
+    shared: &Shared,
+    exchange: &Exchange,
 ) -> Result<RequestBody, RequestBodyError> {
     if body.is_end_stream() {
-        let bytes = Bytes::new();
-        return Ok(RequestBody {
-            bytes,
-            _permit: None,
-        });
+        return Ok(RequestBody::default());
     }
+    let (pool, bytes_max) = (&shared.memory.requests, shared.limits.body_bytes_max);
     let declared = body.size_hint().exact();
     let declared = declared.map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
-    if let Some(bytes) = declared.filter(|bytes| *bytes > limits.body_bytes_max) {
-        discard(body, 0, limits).await;
+    if let Some(bytes) = declared.filter(|bytes| *bytes > bytes_max) {
+        discard(body, 0, shared, exchange).await;
         return Err(RequestBodyError::TooLarge(bytes));
     }
-    let mut permit = take_share(shares, declared.unwrap_or(limits.body_bytes_max)).await?;
-    let mut collected = BytesMut::new();
+    let (mut collected, mut lease) = (Vec::new(), Lease::default());
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| broken(&error))?;
         let Ok(bytes) = frame.into_data() else {
             continue;
         };
-        if Some(bytes.len()) == declared {
-            // The usual case: all of it came in one piece.
-            return Ok(RequestBody {
-                bytes,
-                _permit: Some(permit),
-            });
-        }
         let length = collected.len() + bytes.len();
-        if length > limits.body_bytes_max {
-            discard(body, length, limits).await;
+        if length > bytes_max {
+            drop((collected, lease));
+            exchange.set_body_bytes(0);
+            discard(body, length, shared, exchange).await;
             return Err(RequestBodyError::TooLarge(length));
         }
-        if collected.is_empty() {
-            collected.reserve(declared.unwrap_or(bytes.len()));
+        if length > collected.capacity() {
+            // The declared length saves copies, but it is trusted only while memory is plentiful.
+            let capacity = match declared {
+                Some(declared) if length == declared || pool.can_spare(declared) => declared,
+                _ => length
+                    .next_power_of_two()
+                    .min(declared.unwrap_or(bytes_max)),
+            };
+            // A read buffer that has no lease of its own is counted with the body.
+            let unleased = match capacity > SMALL_BYTES && exchange.is_overdrawn() {
+                true => BUFFER_BYTES_MAX,
+                false => 0,
+            };
+            if !pool.grow(&mut lease, capacity + unleased).await {
+                shared.metrics.rejected_for_memory.increment();
+                return Err(RequestBodyError::NoShare);
+            }
+            if Some(bytes.len()) == declared {
+                // Usually the whole body arrives in one piece.
+                return Ok(RequestBody { bytes, lease });
+            }
+            exchange.set_body_bytes(lease.bytes());
+            collected.reserve_exact(capacity - collected.len());
         }
         collected.extend_from_slice(&bytes);
     }
-    give_back(&mut permit, collected.capacity());
-    Ok(RequestBody {
-        bytes: collected.freeze(),
-        _permit: Some(permit),
-    })
+    let bytes = collected.into();
+    Ok(RequestBody { bytes, lease })
 }
 
 fn broken(error: &hyper::Error) -> RequestBodyError {
@@ -100,32 +109,15 @@ fn broken(error: &hyper::Error) -> RequestBodyError {
     }
 }
 
-async fn take_share(
-    shares: &Arc<Semaphore>,
-    bytes: usize,
-) -> Result<OwnedSemaphorePermit, RequestBodyError> {
-    let count = u32::try_from(bytes).map_err(|_| RequestBodyError::TooLarge(bytes))?;
-    if let Ok(permit) = shares.clone().try_acquire_many_owned(count) {
-        return Ok(permit);
-    }
-    let permit = shares.clone().acquire_many_owned(count);
-    match tokio::time::timeout(SHARE_TIMEOUT, permit).await {
-        Ok(Ok(permit)) => Ok(permit),
-        _ => Err(RequestBodyError::NoShare),
-    }
-}
-
-/// Gives back the part of the share that the body did not need: a body without a declared length takes
-/// the share of the largest one, and a long poll would hold it while it waits.
-fn give_back(permit: &mut OwnedSemaphorePermit, needed: usize) {
-    let unneeded = permit.num_permits().saturating_sub(needed);
-    drop(permit.split(unneeded));
-}
-
 /// Reads on without keeping anything: a client that is still sending when it is answered and cut
 /// off would not see the answer.
-async fn discard(mut body: Incoming, mut length: usize, limits: &Limits) {
-    while length < limits.discarded_bytes_max {
+pub(super) async fn discard(
+    mut body: Incoming,
+    mut length: usize,
+    shared: &Shared,
+    exchange: &Exchange,
+) {
+    while length < shared.limits.discarded_bytes_max && !exchange.is_overdrawn() {
         match body.frame().await {
             Some(Ok(frame)) => length += frame.data_ref().map_or(0, Bytes::len),
             _ => break,

@@ -3,31 +3,42 @@
 use std::future::Future;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
 
-use super::connection::{self, Handler, Peers, Shared};
+use super::connection::{self, Connection, Handler, Peers};
+use super::connection_table::Slot;
+use super::eviction::Resource;
+use super::exchange::Exchange;
 use super::origin::Source;
+use super::shared::Shared;
 use super::sockets::{Arrival, BindError, Sockets};
 use super::stream::Stream;
-use super::{Ingress, Limits};
+use super::{Ingress, LimitCounts, Limits};
+
+/// The pause between two searches for connections to evict.
+const EVICTION_INTERVAL: Duration = Duration::from_millis(20);
+/// A search visits every connection, so it frees this fraction of all slots at once.
+const EVICTED_SLOTS_DIVISOR: usize = 64;
+/// The time in which a connection over the limit of its address can receive its rejection.
+const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A server that has its ports and serves once it [runs](Server::run).
 #[derive(Debug)]
 pub struct Server {
     sockets: Sockets,
     local_addresses: Arc<[SocketAddr]>,
-    shared: Shared,
-    connections: Arc<Semaphore>,
+    shared: Arc<Shared>,
 }
 
 /// Knows a server whether it runs or not.
 #[derive(Clone, Debug)]
 pub struct ServerHandle {
     local_addresses: Arc<[SocketAddr]>,
-    connections: Arc<Semaphore>,
-    connections_max: usize,
+    shared: Arc<Shared>,
 }
 
 impl ServerHandle {
@@ -43,13 +54,16 @@ impl ServerHandle {
 
     /// Maximum number of open connections.
     pub fn connections_max(&self) -> usize {
-        self.connections_max
+        self.shared.limits.connections_max
     }
 
-    /// Open connections, including the one that the server waits for.
+    /// Returns the number of open connections.
     pub fn connection_count(&self) -> usize {
-        self.connections_max
-            .saturating_sub(self.connections.available_permits())
+        self.shared.connections.count()
+    }
+
+    pub fn limit_counts(&self) -> LimitCounts {
+        self.shared.metrics.read()
     }
 }
 
@@ -59,26 +73,17 @@ impl Server {
     pub async fn bind(ingress: impl Into<Ingress>, limits: Limits) -> Result<Server, BindError> {
         let ingress = ingress.into();
         let sockets = Sockets::bind(&ingress.listeners)?;
-        let permits = |count: usize| Arc::new(Semaphore::new(count.min(Semaphore::MAX_PERMITS)));
         Ok(Server {
             local_addresses: sockets.addresses().collect(),
             sockets,
-            connections: permits(limits.connections_max.max(1)),
-            shared: Shared {
-                // The largest body must find room.
-                request_bytes: permits(limits.request_bytes_max.max(limits.body_bytes_max)),
-                response_bytes: permits(limits.response_bytes_max),
-                limits,
-                ingress: Arc::new(ingress),
-            },
+            shared: Shared::new(ingress, limits),
         })
     }
 
     pub fn handle(&self) -> ServerHandle {
         ServerHandle {
             local_addresses: Arc::clone(&self.local_addresses),
-            connections: Arc::clone(&self.connections),
-            connections_max: self.shared.limits.connections_max.max(1),
+            shared: Arc::clone(&self.shared),
         }
     }
 
@@ -86,83 +91,160 @@ impl Server {
     /// have the grace period to end, and what is left is cut off.
     pub async fn run<H: Handler>(mut self, handler: Arc<H>, shutdown: impl Future<Output = ()>) {
         let (begin_shutdown, shutdown_begun) = watch::channel(false);
-        let mut connections = JoinSet::new();
-        let mut shutdown = std::pin::pin!(shutdown);
-        loop {
-            tokio::select! {
-                () = shutdown.as_mut() => break,
-                // Keeps the set as small as the number of open connections.
-                Some(_) = connections.join_next() => {}
-                (arrival, permit) = self.accept() => {
-                    let (handler, shared) = (Arc::clone(&handler), self.shared.clone());
-                    let shutdown_begun = shutdown_begun.clone();
-                    connections.spawn(async move {
-                        serve(handler, shared, arrival, shutdown_begun).await;
-                        drop(permit);
-                    });
-                }
+        let (shared, mut connections) = (Arc::clone(&self.shared), JoinSet::new());
+        let accept = async {
+            loop {
+                let (arrival, slot) = self.accept(&mut connections).await;
+                let (handler, shared) = (Arc::clone(&handler), Arc::clone(&self.shared));
+                let shutdown = shutdown_begun.clone();
+                connections.spawn(serve(handler, shared, arrival, slot, shutdown));
             }
+        };
+        tokio::select! {
+            () = shutdown => {}
+            () = accept => {}
+            () = reclaim_memory(&shared) => {}
         }
         drop(self.sockets);
         begin_shutdown.send_replace(true);
         let ended = async { while connections.join_next().await.is_some() {} };
-        let grace = self.shared.limits.shutdown_grace;
-        if tokio::time::timeout(grace, ended).await.is_err() {
+        if timeout(shared.limits.shutdown_grace, ended).await.is_err() {
             tracing::debug!(count = connections.len(), "cut off connections");
             connections.shutdown().await;
         }
     }
 
-    /// The next connection with its share of all connections.
-    async fn accept(&mut self) -> (Arrival, OwnedSemaphorePermit) {
-        let permit = match Arc::clone(&self.connections).acquire_owned().await {
-            Ok(permit) => permit,
-            // Nobody closes the semaphore.
-            Err(_) => std::future::pending().await,
+    /// Returns the next connection once it has a slot.
+    async fn accept(&mut self, connections: &mut JoinSet<()>) -> (Arrival, Slot) {
+        let arrival = loop {
+            tokio::select! {
+                // Keeps the set as small as the number of open connections.
+                Some(_) = connections.join_next() => {}
+                arrival = self.sockets.accept() => break arrival,
+            }
         };
-        (self.sockets.accept().await, permit)
+        let (table, limits) = (&self.shared.connections, &self.shared.limits);
+        while table.count() >= limits.connections_max {
+            table.set_crowded(true);
+            let slots = limits.connections_max.div_ceil(EVICTED_SLOTS_DIVISOR);
+            table.evict(Resource::Slot, slots, limits);
+            while connections.try_join_next().is_some() {}
+            let _ = timeout(EVICTION_INTERVAL, connections.join_next()).await;
+        }
+        table.set_crowded(false);
+        let exchange = Exchange::new(limits.idle_timeout, limits.head_timeout);
+        let source = Source::plain(arrival.client.ip(), &arrival.listener, &self.shared.ingress);
+        exchange.set_network(source.client_network());
+        (arrival, table.insert(exchange))
     }
 }
 
-/// Serves a connection once it is known whose it is.
+/// Evicts connections whenever a pool is short of memory. Never returns.
+async fn reclaim_memory(shared: &Shared) {
+    let pools = [
+        (Resource::RequestMemory, &shared.memory.requests),
+        (Resource::ResponseMemory, &shared.memory.responses),
+    ];
+    loop {
+        let mut is_short = false;
+        for (resource, pool) in pools {
+            let bytes = pool.take_deficit();
+            if bytes > 0 {
+                is_short = true;
+                shared.connections.evict(resource, bytes, &shared.limits);
+            }
+        }
+        match is_short {
+            true => sleep(EVICTION_INTERVAL).await,
+            false => shared.memory.shortage().await,
+        }
+    }
+}
+
+/// Serves a connection until it ends or is evicted.
 async fn serve<H: Handler>(
     handler: Arc<H>,
-    shared: Shared,
+    shared: Arc<Shared>,
     arrival: Arrival,
-    mut shutdown: watch::Receiver<bool>,
+    slot: Slot,
+    shutdown: watch::Receiver<bool>,
 ) {
+    let (client, listener) = (arrival.client, arrival.listener.address);
+    tokio::select! {
+        biased;
+        result = open_and_serve(handler, &shared, arrival, &slot.exchange, shutdown) => {
+            if let Err(error) = result {
+                tracing::debug!(error, %client, %listener, "connection closed");
+            }
+        }
+        resource = slot.exchange.evicted(&shared.limits) => {
+            tracing::debug!(?resource, %client, %listener, "connection evicted");
+            match resource {
+                Resource::Slot => shared.metrics.evicted_for_slots.increment(),
+                _ => shared.metrics.evicted_for_memory.increment(),
+            }
+        }
+    }
+}
+
+/// Identifies the client, applies the limit of its address, completes a TLS handshake, and serves.
+async fn open_and_serve<H: Handler>(
+    handler: Arc<H>,
+    shared: &Arc<Shared>,
+    arrival: Arrival,
+    exchange: &Arc<Exchange>,
+    mut shutdown: watch::Receiver<bool>,
+) -> Result<(), String> {
     let Arrival {
         mut stream,
         client,
         listener,
     } = arrival;
     // A response is one write; nothing is gained by waiting for more.
-    if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%error, %client, "cannot set TCP_NODELAY");
-        return;
-    }
+    let nodelay = stream.set_nodelay(true);
+    nodelay.map_err(|error| format!("cannot set TCP_NODELAY: {error}"))?;
     let local = stream.local_addr().unwrap_or(listener.address);
-    let header_timeout = shared.limits.head_timeout;
+    let (ingress, mut limits) = (&shared.ingress, shared.limits);
     let opened = async {
-        let ingress = &*shared.ingress;
-        let source = Source::of(&mut stream, client.ip(), &listener, ingress, header_timeout);
+        let source = Source::of(
+            &mut stream,
+            client.ip(),
+            &listener,
+            ingress,
+            limits.head_timeout,
+        );
         let source = source.await.map_err(|error| error.to_string())?;
-        let stream = Stream::open(stream, ingress.tls.as_ref(), &shared.limits).await;
+        exchange.set_network(source.client_network());
+        let limit = shared.address_limit.as_ref().zip(source.client_network());
+        let admission = limit.map(|(limit, network)| limit.admit(network));
+        let is_rejected = admission
+            .as_ref()
+            .is_some_and(|it| it.as_ref().is_none_or(|it| it.is_rejected));
+        if is_rejected {
+            shared.metrics.rejected_by_address.increment();
+            limits.idle_timeout = REJECTION_TIMEOUT;
+        }
+        let admission = admission.map(|it| it.ok_or("the address has too many connections"));
+        let admission = admission.transpose()?;
+        let stream = Stream::open(stream, ingress.tls.as_ref(), &limits).await;
         let stream = stream.map_err(|error| error.to_string())?;
-        Ok::<_, String>((source.over(&stream), stream))
+        Ok::<_, String>((source.over(&stream), stream, admission))
     };
-    let opened = tokio::select! {
+    let (source, stream, admission) = tokio::select! {
         biased;
-        opened = opened => opened,
-        () = connection::begun(&mut shutdown) => return,
+        opened = opened => opened?,
+        () = connection::begun(&mut shutdown) => return Ok(()),
     };
-    match opened {
-        Ok((source, stream)) => {
-            let peers = Peers { client, local };
-            connection::serve(handler, shared, stream, peers, source, shutdown).await;
-        }
-        Err(error) => {
-            tracing::debug!(error, %client, listener = %listener.address, "connection closed");
-        }
-    }
+    let is_rejected = admission.as_ref().is_some_and(|it| it.is_rejected);
+    exchange.open(limits.idle_timeout);
+    let (shared, exchange) = (Arc::clone(shared), Arc::clone(exchange));
+    let connection = Connection::new(
+        shared,
+        exchange,
+        Peers { client, local },
+        source,
+        is_rejected,
+    );
+    connection::serve(handler, connection, stream, shutdown).await;
+    Ok(())
 }

@@ -21,6 +21,8 @@ const NEVER: Duration = Duration::from_secs(86_400);
 const SOON: Duration = Duration::from_millis(50);
 const UNBOUNDED: Limits = Limits {
     connections_max: 64,
+    connections_per_address_max: None,
+    eviction_grace: NEVER,
     body_bytes_max: 1 << 10,
     discarded_bytes_max: 1 << 10,
     request_bytes_max: 1 << 20,

@@ -19,6 +19,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const NEVER: Duration = Duration::from_secs(86_400);
 const LIMITS: Limits = Limits {
     connections_max: 1,
+    connections_per_address_max: None,
+    eviction_grace: NEVER,
     body_bytes_max: 0,
     discarded_bytes_max: 0,
     request_bytes_max: 0,

@@ -24,6 +24,8 @@ const SOON: Duration = Duration::from_millis(100);
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 const LIMITS: Limits = Limits {
     connections_max: 64,
+    connections_per_address_max: None,
+    eviction_grace: Duration::from_secs(86_400),
     body_bytes_max: 1 << 10,
     discarded_bytes_max: 1 << 10,
     request_bytes_max: 1 << 20,

@@ -11,7 +11,7 @@ use http::request::Parts;
 use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
 use hyper::body::Incoming;
 use squorum_http::{
-    BindError, Connection, Handler, Ingress, Limits, RequestBodyError, ResponseBody,
+    BindError, Connection, Handler, Ingress, LimitCounts, Limits, RequestBodyError, ResponseBody,
 };
 use squorum_pipeline::Pipeline;
 use squorum_types::Entropy;
@@ -34,6 +34,8 @@ pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
 /// Limits that unmodified SDKs can live with.
 pub const LIMITS: Limits = Limits {
     connections_max: 10_000,
+    connections_per_address_max: None,
+    eviction_grace: Duration::from_secs(1),
     body_bytes_max: BODY_BYTES_MAX,
     discarded_bytes_max: 64 * 1024 * 1024,
     request_bytes_max: 256 * 1024 * 1024,
@@ -68,7 +70,7 @@ impl ServerHandle {
         self.http.local_address()
     }
 
-    /// Open connections, including the one that the server waits for.
+    /// Returns the number of open connections.
     pub fn connection_count(&self) -> usize {
         self.http.connection_count()
     }
@@ -76,6 +78,10 @@ impl ServerHandle {
     /// Maximum number of open connections.
     pub fn connections_max(&self) -> usize {
         self.http.connections_max()
+    }
+
+    pub fn limit_counts(&self) -> LimitCounts {
+        self.http.limit_counts()
     }
 
     /// What clients have asked for so far, by action.
@@ -147,7 +153,10 @@ impl<S: Backend> Handler for SqsHandler<S> {
             match body_of(&mut response, connection) {
                 Ok(body) => break body,
                 // The delivery is undone, and the messages go to somebody else. An error always has room.
-                Err(_) => response = ApiError::Throttled.response(protocol_of(&head), &request_id),
+                Err(_) => {
+                    let error = ApiError::NoMemoryForResponse;
+                    response = error.response(protocol_of(&head), &request_id);
+                }
             }
         };
         open.answered(response.class);
@@ -185,7 +194,7 @@ impl<S: Backend> SqsHandler<S> {
                 drop(body);
                 // Even a sleep of zero lasts until the timer's next tick.
                 if !served.delay.is_zero() {
-                    tokio::time::sleep(served.delay).await;
+                    connection.delay(served.delay).await;
                 }
                 served.response
             }
@@ -241,7 +250,9 @@ fn body_error(head: &Parts, error: RequestBodyError) -> ApiError {
         RequestBodyError::Broken => ApiError::Serialization {
             message: "Request body is incomplete".to_owned(),
         },
-        RequestBodyError::Late | RequestBodyError::NoShare => ApiError::Unavailable,
+        RequestBodyError::Late => ApiError::Unavailable,
+        RequestBodyError::NoShare => ApiError::NoMemoryForRequest,
+        RequestBodyError::TooManyConnections(limit) => ApiError::TooManyConnections { limit },
         RequestBodyError::TooLarge(bytes) => match action_of(head) {
             Ok(Action::SendMessage) => ApiError::MessageTooLong {
                 bytes_max: MESSAGE_BYTES_MAX as u32,

@@ -201,6 +201,21 @@ pub(crate) enum ApiError {
          disk. Please retry your request."
     )]
     DiskFull { reason: String },
+    #[error(
+        "This address already has {limit} connections to the node, which is the limit set by \
+         --max-connections-per-address. Please retry your request."
+    )]
+    TooManyConnections { limit: usize },
+    #[error(
+        "The node has no buffer memory for this request (--connection-memory-mib). Please retry \
+         your request."
+    )]
+    NoMemoryForRequest,
+    #[error(
+        "The node has no buffer memory for the response (--connection-memory-mib). Please retry \
+         your request."
+    )]
+    NoMemoryForResponse,
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]
@@ -368,8 +383,11 @@ impl ApiError {
             E::RequestTooLarge { .. } => S::RequestEntityTooLargeException,
             E::UnknownAction { .. } => S::UnknownOperationException,
             E::Unsupported { .. } => S::UnsupportedOperation,
-            E::Throttled | E::DiskFull { .. } => S::ThrottlingException,
-            E::Unavailable => S::ServiceUnavailableException,
+            E::Throttled
+            | E::DiskFull { .. }
+            | E::TooManyConnections { .. }
+            | E::NoMemoryForResponse => S::ThrottlingException,
+            E::Unavailable | E::NoMemoryForRequest => S::ServiceUnavailableException,
             E::Internal => S::InternalFailure,
         }
     }

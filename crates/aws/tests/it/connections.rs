@@ -22,6 +22,7 @@ fn impatient(change: impl FnOnce(&mut Limits)) -> Limits {
         body_timeout: long,
         write_timeout: long,
         shutdown_grace: long,
+        eviction_grace: long,
         ..LIMITS
     };
     change(&mut limits);
@@ -96,40 +97,33 @@ async fn a_slow_body_is_cut_off() {
     assert!(client.is_ended().await);
 }
 
-/// Memory for bodies is bounded: while one client holds all of it and sends nothing, others get a
-/// refusal that they retry, and then the memory is free again.
+/// While one client holds all memory for large bodies, other large bodies get an error that SDKs
+/// retry, and small ones are served from the reserve.
 #[tokio::test]
 async fn bodies_wait_for_their_share_of_memory() {
-    let running = Running::start_with(impatient(|limits| {
-        limits.request_bytes_max = 0;
-        limits.head_timeout = SHORT;
-        limits.body_timeout = Duration::from_secs(8);
-        limits.body_bytes_per_second_min = u64::MAX;
-    }))
-    .await;
+    let running = Running::start_with(impatient(|limits| limits.request_bytes_max = 0)).await;
     let mut client = running.client_with_queues().await;
     let mut greedy = running.client().await;
-    greedy
-        .stream
-        .write_all(head("ListQueues", "", 7 * MEBIBYTE).as_bytes())
-        .await
-        .unwrap();
+    let almost = head("ListQueues", "", 7 * MEBIBYTE) + &" ".repeat(7 * MEBIBYTE - 1);
+    greedy.stream.write_all(almost.as_bytes()).await.unwrap();
+    let large = " ".repeat(200_000) + "{}";
     let until = tokio::time::Instant::now() + PATIENCE;
     let refused = loop {
-        let reply = client.call("ListQueues", "{}").await;
+        let reply = running.client().await.call("ListQueues", &large).await;
         if reply.status != 200 {
             break reply;
         }
         assert!(tokio::time::Instant::now() < until, "never refused");
     };
-    assert_eq!(refused.status, 503);
     assert_eq!(
-        refused.header("x-amzn-query-error"),
-        Some("ServiceUnavailable;Receiver")
+        (refused.status, refused.header("x-amzn-query-error")),
+        (503, Some("ServiceUnavailable;Receiver"))
     );
-    assert_eq!(greedy.reply().await.unwrap().status, 503);
-    assert!(greedy.is_ended().await);
+    assert!(refused.text().contains("--connection-memory-mib"));
+    assert_eq!(running.handle.limit_counts().rejected_for_memory, 1);
     assert_eq!(client.call("ListQueues", "{}").await.status, 200);
+    drop(greedy);
+    assert_eq!(client.call("ListQueues", &large).await.status, 200);
 }
 
 /// Nobody knows the length of a body that comes in chunks before its end. From then on it holds no

@@ -1,0 +1,70 @@
+//! The open connections of a port.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tokio::time::Instant;
+
+use super::Limits;
+use super::eviction::{self, Resource};
+use super::exchange::Exchange;
+
+#[derive(Debug, Default)]
+pub(crate) struct ConnectionTable {
+    // Held for an insertion, a removal or a copy. The key is the address of the value.
+    open: Mutex<HashMap<usize, Arc<Exchange>>>,
+    is_crowded: AtomicBool,
+}
+
+/// Keeps a connection in the table until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Slot {
+    table: Arc<ConnectionTable>,
+    pub(crate) exchange: Arc<Exchange>,
+}
+
+impl ConnectionTable {
+    fn open(&self) -> MutexGuard<'_, HashMap<usize, Arc<Exchange>>> {
+        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.open().len()
+    }
+
+    pub(crate) fn insert(self: &Arc<Self>, exchange: Exchange) -> Slot {
+        let (table, exchange) = (Arc::clone(self), Arc::new(exchange));
+        let key = Arc::as_ptr(&exchange).addr();
+        self.open().insert(key, Arc::clone(&exchange));
+        Slot { table, exchange }
+    }
+
+    /// Returns true while a new connection waits for a slot.
+    pub(crate) fn is_crowded(&self) -> bool {
+        self.is_crowded.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_crowded(&self, is_crowded: bool) {
+        self.is_crowded.store(is_crowded, Ordering::Relaxed);
+    }
+
+    /// Asks waiting connections to close, so that up to `amount` of a resource becomes free.
+    pub(crate) fn evict(&self, resource: Resource, amount: usize, limits: &Limits) {
+        let open: Vec<_> = self.open().values().cloned().collect();
+        let now = Instant::now();
+        let candidates = open
+            .into_iter()
+            .filter_map(|exchange| Some((exchange.candidate(resource, limits, now)?, exchange)));
+        for (candidate, exchange) in eviction::choose(candidates.collect(), amount) {
+            exchange.evict(resource, candidate.waiting_since);
+        }
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let key = Arc::as_ptr(&self.exchange).addr();
+        self.table.open().remove(&key);
+    }
+}

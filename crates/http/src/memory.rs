@@ -1,0 +1,194 @@
+//! The memory that all connections of a port share for their buffers.
+//!
+//! Memory is leased for bytes that exist, not for bytes that a client has only announced. A part of
+//! each pool is reserved for small buffers, so that large ones cannot starve ordinary requests.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+
+use super::limits::{BUFFER_BYTES_MAX, Limits, SMALL_BYTES};
+
+/// Maximum time for which a request body waits for memory.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The reserve of a pool is this fraction of it, and so is the headroom for responses.
+const FRACTION: usize = 8;
+
+#[derive(Debug)]
+pub(crate) struct Memory {
+    pub(crate) requests: Pool,
+    pub(crate) responses: Pool,
+    shortage: Arc<Notify>,
+}
+
+impl Memory {
+    pub(crate) fn new(limits: &Limits) -> Memory {
+        let shortage = Arc::new(Notify::new());
+        // The largest body must fit beside the read buffer of its connection.
+        let request_bytes_min = limits.body_bytes_max + BUFFER_BYTES_MAX;
+        let requests = Pool::new(limits.request_bytes_max, request_bytes_min, &shortage);
+        let mut responses = Pool::new(limits.response_bytes_max, 1, &shortage);
+        // A response cannot wait for memory, so some is freed before it is needed.
+        responses.headroom_bytes = responses.general_bytes / FRACTION;
+        Memory {
+            requests,
+            responses,
+            shortage,
+        }
+    }
+
+    /// Returns when a pool may have a [deficit](Pool::take_deficit).
+    pub(crate) async fn shortage(&self) {
+        self.shortage.notified().await;
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Pool {
+    general: Arc<Semaphore>,
+    reserve: Arc<Semaphore>,
+    general_bytes: usize,
+    headroom_bytes: usize,
+    /// The sum of what waiting requests need.
+    wanted_bytes: AtomicUsize,
+    /// The largest amount that was unavailable since the deficit was last taken.
+    missed_bytes: AtomicUsize,
+    shortage: Arc<Notify>,
+}
+
+/// Memory of one pool. Dropping the lease returns it.
+#[derive(Debug, Default)]
+pub(crate) struct Lease {
+    general: Option<OwnedSemaphorePermit>,
+    reserve: Option<OwnedSemaphorePermit>,
+}
+
+impl Lease {
+    pub(crate) fn bytes(&self) -> usize {
+        let permits = self.general.iter().chain(&self.reserve);
+        permits.map(OwnedSemaphorePermit::num_permits).sum()
+    }
+
+    fn missing(&self, bytes: usize) -> u32 {
+        u32::try_from(bytes.saturating_sub(self.bytes())).unwrap_or(u32::MAX)
+    }
+}
+
+fn merge(held: &mut Option<OwnedSemaphorePermit>, permit: OwnedSemaphorePermit) {
+    match held {
+        Some(held) => held.merge(permit),
+        None => *held = Some(permit),
+    }
+}
+
+impl Pool {
+    fn new(bytes: usize, general_bytes_min: usize, shortage: &Arc<Notify>) -> Pool {
+        let bytes = bytes.min(Semaphore::MAX_PERMITS);
+        let general_bytes = (bytes - bytes / FRACTION).max(general_bytes_min);
+        Pool {
+            general: Arc::new(Semaphore::new(general_bytes)),
+            reserve: Arc::new(Semaphore::new((bytes / FRACTION).max(SMALL_BYTES))),
+            general_bytes,
+            headroom_bytes: 0,
+            wanted_bytes: AtomicUsize::new(0),
+            missed_bytes: AtomicUsize::new(0),
+            shortage: Arc::clone(shortage),
+        }
+    }
+
+    /// Returns true if half of the pool would remain free after `bytes` were leased.
+    pub(crate) fn can_spare(&self, bytes: usize) -> bool {
+        self.general.available_permits() >= self.general_bytes / 2 + bytes
+    }
+
+    /// Grows `lease` to `bytes` without the reserve. A buffer that exceeds the pool takes all of it.
+    pub(crate) fn try_grow(&self, lease: &mut Lease, bytes: usize) -> bool {
+        let missing = lease.missing(bytes.min(self.general_bytes));
+        let Ok(permit) = Arc::clone(&self.general).try_acquire_many_owned(missing) else {
+            self.missed_bytes
+                .fetch_max(missing as usize, Ordering::Relaxed);
+            self.shortage.notify_one();
+            return false;
+        };
+        merge(&mut lease.general, permit);
+        if self.general.available_permits() < self.headroom_bytes {
+            self.shortage.notify_one();
+        }
+        true
+    }
+
+    /// Like [`try_grow`](Self::try_grow), but falls back to the reserve.
+    pub(crate) fn try_grow_small(&self, lease: &mut Lease, bytes: usize) -> bool {
+        self.try_grow(lease, bytes) || {
+            let permit = Arc::clone(&self.reserve).try_acquire_many_owned(lease.missing(bytes));
+            permit.map(|it| merge(&mut lease.reserve, it)).is_ok()
+        }
+    }
+
+    /// Grows `lease` to `bytes`, and waits if necessary. Returns false after a timeout.
+    pub(crate) async fn grow(&self, lease: &mut Lease, bytes: usize) -> bool {
+        self.try_grow(lease, bytes) || Box::pin(self.wait(lease, bytes)).await
+    }
+
+    async fn wait(&self, lease: &mut Lease, bytes: usize) -> bool {
+        let missing = lease.missing(bytes);
+        let (semaphore, held) = match bytes <= SMALL_BYTES {
+            true => (&self.reserve, &mut lease.reserve),
+            false => (&self.general, &mut lease.general),
+        };
+        let _wanted = Wanted::new(self, missing as usize);
+        let permit = Arc::clone(semaphore).acquire_many_owned(missing);
+        let permit = tokio::time::timeout(WAIT_TIMEOUT, permit).await;
+        let permit = permit.ok().and_then(Result::ok);
+        permit.map(|permit| merge(held, permit)).is_some()
+    }
+
+    /// Returns how many bytes should be freed now.
+    pub(crate) fn take_deficit(&self) -> usize {
+        let missed = self.missed_bytes.swap(0, Ordering::Relaxed);
+        let needed = missed.max(self.wanted_bytes.load(Ordering::Relaxed));
+        let free = self.general.available_permits();
+        needed + self.headroom_bytes.saturating_sub(free)
+    }
+}
+
+/// Counts a waiting request in the deficit until it is dropped.
+struct Wanted<'a>(&'a Pool, usize);
+
+impl<'a> Wanted<'a> {
+    fn new(pool: &'a Pool, bytes: usize) -> Wanted<'a> {
+        pool.wanted_bytes.fetch_add(bytes, Ordering::Relaxed);
+        pool.shortage.notify_one();
+        Wanted(pool, bytes)
+    }
+}
+
+impl Drop for Wanted<'_> {
+    fn drop(&mut self) {
+        self.0.wanted_bytes.fetch_sub(self.1, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: usize = 1 << 20;
+
+    #[tokio::test(start_paused = true)]
+    async fn large_buffers_cannot_take_the_reserve() {
+        let pool = Pool::new(8 * MIB, 0, &Arc::default());
+        let (mut first, mut second) = (Lease::default(), Lease::default());
+        assert!(pool.grow(&mut first, 7 * MIB).await);
+        assert_eq!(pool.take_deficit(), 0);
+        assert!(pool.grow(&mut second, SMALL_BYTES).await);
+        assert!(!pool.grow(&mut second, MIB).await);
+        assert_eq!(pool.take_deficit(), MIB - SMALL_BYTES);
+        assert_eq!(pool.take_deficit(), 0);
+        drop(first);
+        assert!(pool.grow(&mut second, MIB).await);
+        assert_eq!(second.bytes(), MIB);
+    }
+}
