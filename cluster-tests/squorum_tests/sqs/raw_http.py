@@ -85,8 +85,11 @@ class RawConnection:
         timeout_seconds: float = 15.0,
         narrow: bool = False,
         host: str = "127.0.0.1",
+        source: str | None = None,
     ):
         self.socket = socket.socket()
+        if source is not None:
+            self.socket.bind((source, 0))
         if narrow:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)

@@ -46,6 +46,9 @@ impl Reply {
             let challenge = HeaderValue::from_static("Basic realm=\"squorum\"");
             response.headers_mut().insert(WWW_AUTHENTICATE, challenge);
         }
+        if matches!(error, AccessError::RateExceeded { .. }) {
+            *response.status_mut() = StatusCode::TOO_MANY_REQUESTS;
+        }
         let rejection = Some(error);
         Reply {
             response,

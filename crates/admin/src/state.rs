@@ -10,7 +10,9 @@ use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
 
 use crate::OwnerToken;
-use crate::metrics::{CertificateFigures, Figures, LostLines, ProcessFigures, Requests};
+use crate::metrics::{
+    CertificateFigures, Figures, LimitMetrics, LostLines, ProcessFigures, Requests,
+};
 
 /// The parts of a started node that this port shows.
 #[derive(Clone, Debug)]
@@ -31,6 +33,8 @@ pub struct AdminState<S> {
     pub version: &'static str,
     pub lost_lines: fn() -> LostLines,
     pub owner: OwnerToken,
+    /// The admin port itself.
+    pub port: squorum_http::ServerHandle,
     /// What clients are shown.
     pub certificate: Option<Arc<ServedCertificate>>,
 }
@@ -80,6 +84,12 @@ impl<S: Store> AdminState<S> {
             rejections: running
                 .as_ref()
                 .map(|running| running.pipeline.rejections()),
+            limits: running.as_ref().map(|running| LimitMetrics {
+                quotas: running.node.gateway().observe_quotas(),
+                rate_rejections: running.pipeline.rate_rejections(),
+                sqs_port: running.server.limit_counts(),
+                admin_port: self.port.limit_counts(),
+            }),
             requests: running.as_ref().map(|running| Requests {
                 connections: running.server.connection_count(),
                 connections_max: running.server.connections_max(),

@@ -87,6 +87,57 @@ pub fn regions_of<V: View>(
     Ok(found)
 }
 
+/// Returns the regions in which an account has queues, at most `count_max`.
+pub fn queue_regions<V: View>(
+    view: &V,
+    account: &AccountId,
+    count_max: usize,
+) -> Result<Vec<Region>, StoreError> {
+    let mut found = Vec::new();
+    while found.len() < count_max {
+        let range = keys::names_above_region(account, found.last());
+        let mut cursor = view.scan(&range.start..&range.end)?;
+        let Some((row, _)) = cursor.next()? else {
+            break;
+        };
+        let region = keys::parse_region(row);
+        found.push(region.ok_or_else(|| rows::corrupt("name row", "malformed key"))?);
+    }
+    Ok(found)
+}
+
+/// Counts an account's queues in one region, or in all, up to `count_max`.
+pub fn count_queues<V: View>(
+    view: &V,
+    account: &AccountId,
+    region: Option<&Region>,
+    count_max: usize,
+) -> Result<usize, StoreError> {
+    let range = match region {
+        Some(region) => keys::names(account, region, "", None),
+        None => keys::names_above_region(account, None),
+    };
+    count(view, &range, count_max)
+}
+
+/// Counts the records in a range of keys, up to `count_max`.
+pub fn count_identities<V: View>(
+    view: &V,
+    range: Range<&[u8]>,
+    count_max: usize,
+) -> Result<usize, StoreError> {
+    let range = keys::identity(range.start)..keys::identity(range.end);
+    count(view, &range, count_max)
+}
+
+fn count<V: View>(view: &V, range: &Range<Vec<u8>>, count_max: usize) -> Result<usize, StoreError> {
+    let (mut cursor, mut count) = (view.scan(&range.start..&range.end)?, 0);
+    while count < count_max && cursor.advance()? {
+        count += 1;
+    }
+    Ok(count)
+}
+
 /// A queue by its id; one that is dropping too, until every shard has dropped it.
 pub fn queue<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueRecord>, StoreError> {
     rows::get_queue(view, queue)

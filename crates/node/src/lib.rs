@@ -29,6 +29,7 @@ mod observe;
 mod operations;
 mod options;
 mod proposals;
+mod quotas;
 mod routing;
 mod start;
 mod traffic;
@@ -63,4 +64,5 @@ pub use self::operations::{
     is_bootstrapped, speaks_only_tls,
 };
 pub use self::options::{CheckpointOptions, FoundingKeys, NodeOptions};
+pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

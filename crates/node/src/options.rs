@@ -12,6 +12,7 @@ use squorum_sealing::MasterKeyRing;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
 use crate::operations::sealing::KeyService;
+use crate::quotas::QuotaOptions;
 
 /// Settings of a node.
 #[derive(Clone, Debug)]
@@ -46,6 +47,7 @@ pub struct NodeOptions {
     pub timings: Timings,
     pub apply_on: ApplyOn,
     pub limits: Limits,
+    pub quotas: QuotaOptions,
     pub checkpoint: CheckpointOptions,
     /// Speed limit of the snapshots that this node sends, all groups together.
     pub snapshot_bytes_per_second: u64,
@@ -113,6 +115,7 @@ impl NodeOptions {
             timings: Timings::default(),
             apply_on: ApplyOn::OwnThread,
             limits: Limits::default(),
+            quotas: QuotaOptions::default(),
             checkpoint: CheckpointOptions {
                 log_bytes: 128 << 20,
                 interval: Duration::from_secs(60),

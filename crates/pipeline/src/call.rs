@@ -100,6 +100,11 @@ impl<'a, B: Identities> Call<'a, B> {
         if let Err(error) = self.admit(operation.action()) {
             return Err(self.turn_away(error).into());
         }
+        let (limiter, rate) = (
+            &self.pipeline.rate_limiter,
+            self.options().requests_per_second_max,
+        );
+        limiter.admit(rate, self.request, &self.requester, operation.action())?;
         let input = operation.decode()?;
         let action = operation.action();
         let is_audited = self.audit.is_some() && action.category.is_always_audited();

@@ -55,6 +55,11 @@ pub fn unverified_caller(head: &Parts, source_address: IpAddr, request_id: Strin
     }
 }
 
+/// Returns the access key id in a request's signature, without verifying it.
+pub(crate) fn claimed_access_key(head: &Parts) -> Option<&str> {
+    scope(head).access_key
+}
+
 /// The region in `sqs.<region>.…` and in the older `<region>.queue.…`.
 fn region_of_host(head: &Parts) -> Option<Region> {
     let host = head.headers.get(http::header::HOST)?.to_str().ok()?;

@@ -46,6 +46,11 @@ pub enum AccessError {
          localhost, or add the name to --allowed-hosts."
     )]
     UnknownHost,
+    #[error(
+        "Rate exceeded: --max-requests-per-second allows {limit} requests per second for each \
+         access key."
+    )]
+    RateExceeded { limit: std::num::NonZeroU32 },
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]
@@ -105,6 +110,7 @@ impl AccessError {
             | AccessError::NotTheOwner
             | AccessError::CrossOrigin
             | AccessError::UnknownHost => "AccessDenied",
+            AccessError::RateExceeded { .. } => "Throttling",
             AccessError::Unavailable => "ServiceUnavailable",
             AccessError::Internal => "InternalFailure",
         }
@@ -118,6 +124,7 @@ impl AccessError {
             {
                 400
             }
+            AccessError::RateExceeded { .. } => 400,
             AccessError::Unavailable => 503,
             AccessError::Internal => 500,
             _ => 403,

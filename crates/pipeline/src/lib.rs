@@ -31,6 +31,7 @@ mod operation;
 mod pipeline;
 mod port;
 mod queue;
+mod rate_limit;
 mod requester;
 mod resource;
 

@@ -34,7 +34,7 @@ impl Rejections {
             E::NotTheOwner => owner_only,
             E::PlainHttp => tls_required,
             E::CrossOrigin | E::UnknownHost => browser,
-            E::Unavailable | E::Internal => return,
+            E::RateExceeded { .. } | E::Unavailable | E::Internal => return,
         };
         counter.increment();
     }

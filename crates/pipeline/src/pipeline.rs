@@ -1,6 +1,7 @@
 //! The state that all requests of a node share.
 
 use std::net::IpAddr;
+use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use tokio::time::Instant;
 
 use crate::metrics::Rejections;
 use crate::queue::QueuePolicies;
+use crate::rate_limit::RateLimiter;
 use crate::{AccessError, AllowedHosts, Call, Port, RejectionCounts, Request, Requester, Served};
 
 /// The settings of a node that concern every request.
@@ -18,6 +20,8 @@ pub struct Options {
     pub allowed_hosts: AllowedHosts,
     /// Accepts an unsigned Unsubscribe without the token of an `UnsubscribeURL`.
     pub allows_unsigned_unsubscribe: bool,
+    /// Maximum rate of requests for each access key.
+    pub requests_per_second_max: Option<NonZeroU32>,
 }
 
 /// Authenticates, authorizes and audits requests. All ports of a node share one.
@@ -25,6 +29,7 @@ pub struct Options {
 pub struct Pipeline {
     pub(crate) options: Options,
     pub(crate) rejections: Rejections,
+    pub(crate) rate_limiter: RateLimiter,
     pub(crate) queue_policies: QueuePolicies,
     /// Requests that a prepared cluster served, and that it would deny with authentication on.
     pub(crate) refusals: Arc<Refusals>,
@@ -40,6 +45,7 @@ impl Pipeline {
         Pipeline {
             options: Options::default(),
             rejections: Rejections::default(),
+            rate_limiter: RateLimiter::default(),
             queue_policies: QueuePolicies::default(),
             refusals,
             decoy: Credential::of_nobody(),
@@ -55,6 +61,11 @@ impl Pipeline {
 
     pub fn rejections(&self) -> RejectionCounts {
         self.rejections.read()
+    }
+
+    /// Returns the number of requests that exceeded the rate of their access key.
+    pub fn rate_rejections(&self) -> u64 {
+        self.rate_limiter.rejected.get()
     }
 
     pub fn audit(&self) -> &AuditLog {

@@ -39,6 +39,7 @@ mod rows;
 mod session;
 mod sessions;
 mod shard;
+mod sizes;
 mod step;
 mod stored_message;
 
@@ -51,4 +52,5 @@ pub use outbox::{read_outbox, read_outbox_targets, targets_of};
 pub use partition::{PartitionStatus, read_appointment_statuses, read_status, read_statuses};
 pub use peek::{PeekBounds, Peeked, PeekedRow, peek};
 pub use shard::{Applied, CommandOutcome, Shard};
+pub use sizes::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
 pub use stored_message::{StoredMessage, read_message};

@@ -5,7 +5,6 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use squorum_admin::AdminPort;
-use squorum_http::Limits;
 
 use crate::configuration::Configuration;
 
@@ -62,14 +61,6 @@ impl OpenFiles {
             );
         }
         Ok(shares)
-    }
-
-    /// The limits of the SQS port.
-    pub(crate) fn client_limits(&self) -> Limits {
-        Limits {
-            connections_max: self.client_connections,
-            ..squorum_aws::LIMITS
-        }
     }
 
     /// Returns `None` if `limit` leaves too few descriptors for clients.

@@ -100,6 +100,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         version: env!("CARGO_PKG_VERSION"),
         lost_lines: output::lost,
         owner: owner.clone(),
+        port: admin.handle(),
         certificate: certificate.clone(),
     };
     let greeting = Greeting::new(admin_address, configuration);
@@ -129,7 +130,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         ingress(configuration.ingress.clone())?,
         Arc::clone(&pipeline),
     );
-    let limits = configuration.open_files.client_limits();
+    let limits = configuration.sqs_port_limits();
     let server = Server::bind(ingress, limits, public_url, gateway, served, entropy).await;
     let server = server.context("--listen")?;
     let data_directory = directory.path().to_owned();
@@ -205,6 +206,7 @@ async fn start(
         start: opened.start,
         shard_count: configuration.shards,
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),
+        quotas: configuration.limits.quotas,
         checkpoint,
         snapshot_bytes_per_second: configuration.snapshot_bytes_per_second,
         immediate_recreate_and_purge: configuration.immediate_recreate_and_purge,

@@ -44,6 +44,16 @@ impl<'v, V: View> Overlay<'v, V> {
         self.len() == 0
     }
 
+    /// Returns the view without the pending writes.
+    pub fn base(&self) -> &'v V {
+        self.base
+    }
+
+    /// Returns the last pending write to each key, in key order.
+    pub fn writes(&self) -> impl Iterator<Item = Write> {
+        self.pending.sorted_writes()
+    }
+
     /// The last write to each key, in key order.
     pub fn into_batch(self) -> WriteBatch {
         let mut batch = WriteBatch::with_capacity(self.pending.len());

@@ -118,4 +118,9 @@ impl Caller {
     pub fn is_signed(&self) -> bool {
         self.principal != Caller::ANONYMOUS
     }
+
+    /// Returns true for a verified IAM user or role session, which requires authentication.
+    pub fn is_user_or_role(&self) -> bool {
+        self.is_signed() && !self.principal.ends_with(":root")
+    }
 }

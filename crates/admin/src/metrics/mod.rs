@@ -11,6 +11,7 @@ mod cloud_watch;
 mod encryption;
 mod format;
 mod groups;
+mod limits;
 mod log;
 mod lost_lines;
 mod process;
@@ -30,6 +31,7 @@ use squorum_pipeline::RejectionCounts;
 pub(crate) use self::certificate::CertificateFigures;
 use self::cloud_watch::CloudWatchNames;
 pub(crate) use self::format::Format;
+pub(crate) use self::limits::LimitMetrics;
 pub use self::lost_lines::LostLines;
 pub(crate) use self::process::ProcessFigures;
 use self::sheet::Sheet;
@@ -50,6 +52,7 @@ pub struct Figures {
     pub cluster_certificate: Option<CertificateFigures>,
     pub audit_lost_lines: Option<u64>,
     pub rejections: Option<RejectionCounts>,
+    pub limits: Option<LimitMetrics>,
 }
 
 /// Of the SQS port.
@@ -106,6 +109,9 @@ impl Collector for Figures {
         }
         if let Some(rejections) = &self.rejections {
             access::write(&mut sheet, rejections)?;
+        }
+        if let Some(limits) = &self.limits {
+            limits::write(&mut sheet, limits)?;
         }
         if let Some(node) = &self.node {
             groups::write(&mut sheet, node)?;

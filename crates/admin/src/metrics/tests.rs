@@ -119,6 +119,7 @@ fn everything() -> Figures {
         lost_lines: LostLines::default(),
         audit_lost_lines: Some(3),
         rejections: None,
+        limits: Some(super::LimitMetrics::default()),
         version: "0.1.0",
         ready: true,
         process: ProcessFigures::read(),

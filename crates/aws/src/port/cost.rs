@@ -15,9 +15,10 @@ use squorum_pipeline::Pipeline;
 use squorum_records::testing::{HasRecords, InMemory};
 use squorum_topics::{Publish, Topics};
 use squorum_types::service::{
-    Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
-    Messages, MoveTask, MoveTasks, Page, QueueDescription, QueueInfo, QueueList, Queues,
-    ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
+    Authorized, ChangeVisibilityEntry, CreateQueue, CreationPermit, Delivery, Effect, ListQueues,
+    MessageError, Messages, MoveTask, MoveTasks, NewResource, Page, QueueDescription, QueueInfo,
+    QueueList, Queues, Quotas, ReceiveRequest, ReceivedMessage, SendEntry, SentMessage,
+    ServiceError, StartMove,
 };
 use squorum_types::{
     AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, QueueArn, QueueAttributes,
@@ -40,6 +41,16 @@ impl HasRecords for Instantly {
 }
 
 const NOTHING: ServiceError = ServiceError::Throttled;
+
+impl Quotas for Instantly {
+    async fn admit_creation(
+        &self,
+        _: &Caller,
+        _: NewResource<'_>,
+    ) -> Result<CreationPermit, ServiceError> {
+        Ok(CreationPermit::default())
+    }
+}
 
 impl Topics for Instantly {
     async fn catch_up(&self) -> Result<(), ServiceError> {

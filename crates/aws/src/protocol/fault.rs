@@ -21,6 +21,20 @@ pub(crate) struct Fault {
 }
 
 impl Fault {
+    /// Returns the error that AWS gives for a region that an organization has disabled.
+    pub(crate) fn access_denied(message: String) -> Fault {
+        Fault {
+            json_type: "com.amazon.coral.service#AccessDeniedException",
+            query_code: "AccessDenied",
+            status: 403,
+            class: ResponseClass::ClientError,
+            message,
+            query_message: None,
+            has_capital_message: true,
+            closes_connection: false,
+        }
+    }
+
     /// Who is to blame, as both protocols write it.
     pub(crate) fn party(&self) -> &'static str {
         match self.status < 500 {
@@ -54,12 +68,14 @@ impl From<&AccessError> for Fault {
                 }
                 "InvalidSecurity" => "com.amazonaws.sqs#InvalidSecurity",
                 "AccessDenied" => "com.amazon.coral.service#AccessDeniedException",
+                "Throttling" => "com.amazon.coral.service#ThrottlingException",
                 "ServiceUnavailable" => "com.amazon.coral.service#ServiceUnavailableException",
                 _ => "com.amazon.coral.service#InternalFailure",
             },
             query_code,
             status,
             class: match status {
+                _ if query_code == "Throttling" => ResponseClass::Throttled,
                 503 => ResponseClass::Unavailable,
                 500 => ResponseClass::Internal,
                 _ => ResponseClass::ClientError,

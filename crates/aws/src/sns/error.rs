@@ -6,7 +6,7 @@ use squorum_identities::named_principals::BindError;
 use squorum_pipeline::AccessError;
 use squorum_records::{ChangeError, RecordError};
 use squorum_topics::SigningError;
-use squorum_types::service::{KeyRefusal, ServiceError};
+use squorum_types::service::{KeyRefusal, QuotaError, ServiceError};
 use thiserror::Error;
 
 use crate::protocol::{Fault, ResponseClass, echo};
@@ -50,6 +50,8 @@ pub(crate) enum SnsError {
     TooManySubscriptions,
     #[error("Could not complete request: filter policy quota exceeded")]
     TooManyFilterPolicies,
+    #[error(transparent)]
+    Quota(QuotaError),
     #[error("{0}")]
     Forbidden(&'static str),
     #[error(transparent)]
@@ -115,7 +117,12 @@ impl SnsError {
             E::UpdateUnfinished => (400, "InvalidState"),
             E::TooManySubscriptions => (403, "SubscriptionLimitExceeded"),
             E::TooManyFilterPolicies => (403, "FilterPolicyLimitExceeded"),
-            E::Forbidden(_) | E::Access(AccessError::Denied(_)) => (403, "AuthorizationError"),
+            E::Quota(QuotaError::TooMany { .. } | QuotaError::TooManyRegions { .. }) => {
+                (403, "TopicLimitExceeded")
+            }
+            E::Forbidden(_)
+            | E::Access(AccessError::Denied(_))
+            | E::Quota(QuotaError::RegionNotAllowed { .. }) => (403, "AuthorizationError"),
             E::Access(error) => return error.into(),
             E::NotFound(_) => (404, "NotFound"),
             E::ResourceNotFound => (404, "ResourceNotFound"),
@@ -127,7 +134,7 @@ impl SnsError {
                 KeyRefusal::OptInRequired => (403, "KMSOptInRequired"),
                 KeyRefusal::Throttled => (400, "KMSThrottling"),
             },
-            E::Throttled(_) => (429, "Throttled"),
+            E::Throttled(_) | E::Quota(QuotaError::StoredBytes { .. }) => (429, "Throttled"),
             E::Internal => (500, "InternalError"),
         };
         Fault {
@@ -157,6 +164,7 @@ impl From<ServiceError> for SnsError {
                 ..
             } => throttled(),
             E::DiskFull { reason } => SnsError::Throttled(reason),
+            E::Quota(error) => SnsError::Quota(error),
             E::Unsupported { reason } => invalid(reason),
             // A key was refused after its queue was chosen: the next attempt goes round that queue.
             E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyRefused { .. } => {

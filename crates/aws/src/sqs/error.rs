@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 use squorum_pipeline::AccessError;
 use squorum_types::limits::{PERMISSION_ACCOUNTS_MAX, POLICY_STATEMENTS_MAX};
-use squorum_types::service::{KeyRefusal, MessageError, ServiceError};
+use squorum_types::service::{KeyRefusal, MessageError, QuotaError, ServiceError};
 use squorum_types::{AttributeConflict, PermissionRefusal, QueueName, RedriveRefusal};
 
 use crate::protocol::{Fault, Protocol, Response, ResponseClass, Unreadable, Unwritable, echo};
@@ -165,6 +165,8 @@ pub(crate) enum ApiError {
 
     #[error("Too many messages are in flight.")]
     OverLimit,
+    #[error(transparent)]
+    Quota(QuotaError),
 
     /// In the words of the service that keeps the queue's key.
     #[error("{message}")]
@@ -373,7 +375,9 @@ impl ApiError {
                 KeyRefusal::OptInRequired => S::KmsOptInRequired,
                 KeyRefusal::Throttled => S::KmsThrottled,
             },
-            E::OverLimit
+            E::Quota(QuotaError::StoredBytes { .. }) => S::ThrottlingException,
+            E::Quota(_)
+            | E::OverLimit
             | E::PermissionTooLarge { .. }
             | E::PolicyStatements { .. }
             | E::PolicyStatementTooLarge { .. }
@@ -413,6 +417,9 @@ impl ApiError {
     pub(crate) fn fault(&self) -> Fault {
         if let ApiError::Access(error) = self {
             return error.into();
+        }
+        if let ApiError::Quota(QuotaError::RegionNotAllowed { .. }) = self {
+            return Fault::access_denied(self.to_string());
         }
         let shape = self.shape();
         Fault {
@@ -505,6 +512,7 @@ impl From<ServiceError> for ApiError {
             }
             ServiceError::MoveDoesNotExist => ApiError::TaskDoesNotExist,
             ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(""),
+            ServiceError::Quota(error) => ApiError::Quota(error),
             ServiceError::OverLimit => ApiError::OverLimit,
             ServiceError::Unsupported { reason } => ApiError::Unsupported { reason },
             ServiceError::Throttled => ApiError::Throttled,

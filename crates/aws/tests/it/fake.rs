@@ -9,10 +9,10 @@ use std::time::Duration;
 use squorum_records::testing::{HasRecords, InMemory};
 use squorum_topics::{Publish, Topics, notification};
 use squorum_types::service::{
-    Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
-    Messages, MoveFailure, MoveStatus, MoveTask, MoveTasks, Page, PendingReceive, QueueCounters,
-    QueueDescription, QueueInfo, QueueList, Queues, ReceiveRequest, ReceivedMessage, SendEntry,
-    SentMessage, ServiceError, StartMove,
+    Authorized, ChangeVisibilityEntry, CreateQueue, CreationPermit, Delivery, Effect, ListQueues,
+    MessageError, Messages, MoveFailure, MoveStatus, MoveTask, MoveTasks, NewResource, Page,
+    PendingReceive, QueueCounters, QueueDescription, QueueInfo, QueueList, Queues, Quotas,
+    ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
 };
 use squorum_types::{
     AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, PermissionRefusal,
@@ -368,6 +368,16 @@ impl Queues for Fake {
 impl HasRecords for Fake {
     fn records(&self) -> &InMemory {
         &self.identities
+    }
+}
+
+impl Quotas for Fake {
+    async fn admit_creation(
+        &self,
+        _: &Caller,
+        _: NewResource<'_>,
+    ) -> Result<CreationPermit, ServiceError> {
+        Ok(CreationPermit::default())
     }
 }
 

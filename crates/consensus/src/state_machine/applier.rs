@@ -84,6 +84,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
                 answers.push((responder, reply));
             }
         }
+        self.state.committing(&txn)?;
         txn.put_bytes(applied_key(self.group), codec::encode_applied(&applied));
         txn.commit()?;
         self.state.committed(last.index());

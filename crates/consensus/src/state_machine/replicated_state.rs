@@ -30,6 +30,15 @@ pub trait ReplicatedState<S: Store>: Send + 'static {
         txn: &mut Overlay<'_, S>,
     ) -> Result<Self::Outcome, StoreError>;
 
+    /// Shows the writes of a batch of entries just before they are committed to the store.
+    ///
+    /// # Errors
+    ///
+    /// A store error, which is fatal for the node.
+    fn committing(&mut self, _txn: &Overlay<'_, S>) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     /// The writes of every entry up to `index` are in the store, visible to readers. Called once
     /// for a batch of entries, before any proposer gets its outcome, and once for the rows that the
     /// group was started with or that a snapshot brought: publish effects now.

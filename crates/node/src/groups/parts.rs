@@ -12,6 +12,7 @@ use squorum_store::Store;
 use squorum_types::{Entropy, GroupId, NodeId};
 
 use crate::figures::Figures;
+use crate::quotas::AccountQuotas;
 
 #[derive(Clone)]
 pub(crate) struct GroupParts<S> {
@@ -29,6 +30,7 @@ pub(crate) struct GroupParts<S> {
     pub(crate) view: ClusterView,
     pub(crate) roster: RosterSender,
     pub(crate) figures: Arc<Figures>,
+    pub(crate) quotas: Arc<AccountQuotas>,
 }
 
 impl<S: Store> GroupParts<S> {

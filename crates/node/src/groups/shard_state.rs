@@ -19,6 +19,7 @@ use super::arrivals::Arrivals;
 use super::board::Board;
 use super::digests::Digests;
 use crate::figures::Figures;
+use crate::quotas::{AccountQuotas, Meter};
 
 /// Outcomes of an entry's commands, in their order.
 pub(crate) type Outcomes = Vec<CommandOutcome>;
@@ -33,6 +34,8 @@ pub(crate) struct ShardState {
     digests: Digests,
     stamper: Stamper,
     figures: Arc<Figures>,
+    /// `None` unless stored bytes are limited.
+    meter: Option<Meter>,
     /// Messages in the outbox.
     transfers: watch::Sender<u64>,
     arrivals: Arrivals,
@@ -64,8 +67,21 @@ impl ShardState {
             digests,
             stamper,
             figures,
+            meter: None,
             statuses: Vec::new(),
         })
+    }
+
+    /// Measures the shard's messages if a quota needs their size.
+    pub(crate) fn metered<S: Store>(
+        mut self,
+        store: &S,
+        quotas: &AccountQuotas,
+    ) -> Result<ShardState, StoreError> {
+        if let Some(stored) = &quotas.stored_bytes {
+            self.meter = Some(Meter::start(stored, store, self.id)?);
+        }
+        Ok(self)
     }
 
     pub(crate) fn watch_transfers(&self) -> watch::Receiver<u64> {
@@ -145,6 +161,12 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         Ok(outcomes)
     }
 
+    fn committing(&mut self, txn: &Overlay<'_, S>) -> Result<(), StoreError> {
+        self.meter
+            .as_ref()
+            .map_or(Ok(()), |meter| meter.record(txn))
+    }
+
     fn committed(&mut self, index: u64) {
         let digest = self.shard.digest();
         self.digests.committed(DigestAt { index, digest });
@@ -157,6 +179,9 @@ impl<S: Store> ReplicatedState<S> for ShardState {
     fn reload(&mut self, store: &S) -> Result<(), StoreError> {
         self.shard = Shard::open(store, self.id, self.limits.clone())?;
         self.statuses.clear();
+        if let Some(meter) = &mut self.meter {
+            meter.restart(store)?;
+        }
         self.publish_figures();
         publish_stored(store, self.id, &self.shard, &self.board)
     }

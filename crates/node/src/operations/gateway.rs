@@ -15,6 +15,7 @@ use super::send::DiskRoom;
 use crate::figures::Figures;
 use crate::operations::sealing::Sealer;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle, WorkDriver};
+use crate::quotas::AccountQuotas;
 use crate::traffic::Traffic;
 
 /// What a node does for the clients that happen to talk to it, whoever leads: the
@@ -38,6 +39,7 @@ pub struct Gateway<S> {
     pub(crate) disks: DiskRoom<S>,
     pub(crate) board_trust: BoardTrust,
     pub(crate) capacity: Capacity,
+    pub(crate) quotas: Arc<AccountQuotas>,
     pub(crate) immediate_recreate_and_purge: bool,
     /// Of this node, and of the others as far as it knows.
     pub(crate) cores: u16,

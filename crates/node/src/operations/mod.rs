@@ -26,6 +26,7 @@ mod preference;
 mod publish;
 mod queue_service;
 mod queues;
+mod quotas;
 mod receive;
 mod records;
 mod refusals;

@@ -19,6 +19,7 @@ use super::send::answered_id;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::proposals::{Terms, unexpected};
+use crate::quotas::Reservation;
 use crate::routing;
 
 /// A publish waits so long for its copies to arrive: longer than an election takes. They arrive all the same.
@@ -43,13 +44,13 @@ impl<S: Store> Gateway<S> {
         let home = self.home(publish);
         let key = self.deduplication_key(publish.deduplication_key)?;
         let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
-        let mut command = proto::Publish::default();
+        let (mut command, mut reservations) = (proto::Publish::default(), Vec::new());
         for publication in &publish.publications {
             let hash = publication.deduplication_hash;
             command.publications.push(proto::Publication {
                 id: Bytes::copy_from_slice(&publication.id.0),
                 deduplication_hash: hash.map_or_else(Bytes::new, stored),
-                parcels: self.parcels(publication, home).await?,
+                parcels: self.parcels(publication, home, &mut reservations).await?,
             });
         }
         let bytes = command.encoded_len();
@@ -111,11 +112,14 @@ impl<S: Store> Gateway<S> {
         &self,
         publication: &Publication,
         home: usize,
+        reservations: &mut Vec<Reservation>,
     ) -> Result<Vec<proto::Parcel>, ServiceError> {
         let envelope = notification::stored(publication);
         let bytes = envelope.body.len() + envelope.attributes.len();
         let mut by_key: Vec<(Option<Arc<SealingKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
+            let account = &recipient.queue.account;
+            reservations.extend(self.quotas.reserve(&self.store, account, bytes)?);
             self.admit_to_disks(recipient.queue.id, bytes)?;
             let key = self.sealing_key(&recipient.queue).await?;
             let recipient = self.address(publication, recipient, home)?;

@@ -58,7 +58,8 @@ impl ShardHandle {
             digests.clone(),
             stamper.clone(),
             Arc::clone(&parts.figures),
-        )?;
+        )?
+        .metered(&parts.store, &parts.quotas)?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
         let arrivals = state.arrivals();
         let group = parts.start_group(GroupId::of_shard(id), state).await?;

@@ -64,18 +64,7 @@ impl<S: Store> Keepers<'_, S> {
         };
         tasks.spawn(controller.run(shutdown.clone()));
         self.look_after_identities(shutdown, tasks);
-        let mover = Mover::new(meta.clone(), Arc::clone(shards));
-        tasks.spawn(mover.run(shutdown.clone()));
-        for shard in (0..self.members.record.shard_count).map(ShardId) {
-            let pump = Pump {
-                shard,
-                store: self.parts.store.clone(),
-                shards: Arc::clone(shards),
-                meta: meta.clone(),
-                traffic: Arc::clone(&self.gateway.traffic),
-            };
-            tasks.spawn(pump.run(shutdown.clone()));
-        }
+        self.move_messages(shutdown, tasks);
         let checkpointer = Checkpointer {
             options: self.options.checkpoint,
             apply_on: self.parts.apply_on,
@@ -96,6 +85,23 @@ impl<S: Store> Keepers<'_, S> {
             on_fatal: self.on_fatal,
         };
         tasks.spawn(watchdog.run(shutdown.clone()));
+    }
+
+    fn move_messages(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let (meta, shards) = (&self.gateway.meta, &self.gateway.shards);
+        let quotas = Arc::clone(&self.parts.quotas);
+        let mover = Mover::new(meta.clone(), Arc::clone(shards), quotas);
+        tasks.spawn(mover.run(shutdown.clone()));
+        for shard in (0..self.members.record.shard_count).map(ShardId) {
+            let pump = Pump {
+                shard,
+                store: self.parts.store.clone(),
+                shards: Arc::clone(shards),
+                meta: meta.clone(),
+                traffic: Arc::clone(&self.gateway.traffic),
+            };
+            tasks.spawn(pump.run(shutdown.clone()));
+        }
     }
 
     fn look_after_identities(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {

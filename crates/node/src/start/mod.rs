@@ -31,6 +31,7 @@ use crate::operations::sealing::Sealer;
 use crate::operations::{Capacity, DiskRoom, Gateway, Started, StartingMeta};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, WorkDriver};
+use crate::quotas::AccountQuotas;
 use crate::workers::found_shards;
 
 impl<S: Store> Node<S> {
@@ -117,6 +118,7 @@ impl<S: Store> Starting<S> {
             view: joined.view.clone(),
             roster: joined.roster.clone(),
             figures: Arc::default(),
+            quotas: Arc::new(AccountQuotas::new(options.quotas.clone())),
         }
     }
 
@@ -179,6 +181,7 @@ impl<S: Store> Starting<S> {
                 parts.view.clone(),
             ),
             capacity: Capacity::new(&options),
+            quotas: Arc::clone(&parts.quotas),
             cores: options.cores,
             immediate_recreate_and_purge: options.immediate_recreate_and_purge,
             board_trust: Default::default(),

@@ -8,6 +8,7 @@ use clap::builder::BoolishValueParser;
 use serde::{Deserialize, Deserializer};
 
 use super::address::ListenAddress;
+use super::limits::{CONNECTION_MEMORY_MIB, COUNT};
 
 /// What numbers may be, however they are given.
 pub(super) const SHARDS: RangeInclusive<i64> = 1..=256;
@@ -204,6 +205,50 @@ pub(crate) struct ServeArguments {
     #[arg(value_parser = clap::value_parser!(u32).range(SNAPSHOT_MIB_PER_SECOND))]
     pub(super) snapshot_mib_per_second: Option<u32>,
 
+    /// The regions in which queues and topics can be created [default: any]
+    #[arg(
+        long,
+        env = "SQUORUM_ALLOWED_REGIONS",
+        value_name = "REGION,…",
+        value_delimiter = ','
+    )]
+    #[serde(default, deserialize_with = "list")]
+    pub(super) allowed_regions: Vec<String>,
+
+    /// Maximum number of queues of one account, in all regions together
+    #[arg(long, env = "SQUORUM_MAX_QUEUES_PER_ACCOUNT", value_name = "NUMBER")]
+    #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    pub(super) max_queues_per_account: Option<u32>,
+
+    /// Maximum number of topics of one account, in all regions together
+    #[arg(long, env = "SQUORUM_MAX_TOPICS_PER_ACCOUNT", value_name = "NUMBER")]
+    #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    pub(super) max_topics_per_account: Option<u32>,
+
+    /// Maximum size of the messages in one account's queues, in MiB
+    #[arg(long, env = "SQUORUM_MAX_STORED_MIB_PER_ACCOUNT", value_name = "MIB")]
+    #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    pub(super) max_stored_mib_per_account: Option<u32>,
+
+    /// Maximum rate of requests to this node for each access key
+    #[arg(long, env = "SQUORUM_MAX_REQUESTS_PER_SECOND", value_name = "NUMBER")]
+    #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    pub(super) max_requests_per_second: Option<u32>,
+
+    /// Maximum number of connections to this node's SQS port from one client address
+    #[arg(
+        long,
+        env = "SQUORUM_MAX_CONNECTIONS_PER_ADDRESS",
+        value_name = "NUMBER"
+    )]
+    #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    pub(super) max_connections_per_address: Option<u32>,
+
+    /// Memory for the requests and responses of all connections to the SQS port, in MiB [default: 512]
+    #[arg(long, env = "SQUORUM_CONNECTION_MEMORY_MIB", value_name = "MIB")]
+    #[arg(value_parser = clap::value_parser!(u32).range(CONNECTION_MEMORY_MIB))]
+    pub(super) connection_memory_mib: Option<u32>,
+
     /// For tests: clients of this node can use a deleted queue's name again, and purge a queue
     /// again, at once instead of after 60 seconds
     #[arg(
@@ -253,6 +298,7 @@ impl ServeArguments {
             &mut self.proxy_protocol,
             &mut self.trusted_proxies,
             &mut self.allowed_hosts,
+            &mut self.allowed_regions,
             &mut self.seeds,
         ];
         for list in lists {
@@ -312,6 +358,19 @@ impl ServeArguments {
             snapshot_mib_per_second: self
                 .snapshot_mib_per_second
                 .or(file.snapshot_mib_per_second),
+            allowed_regions: either(self.allowed_regions, file.allowed_regions),
+            max_queues_per_account: self.max_queues_per_account.or(file.max_queues_per_account),
+            max_topics_per_account: self.max_topics_per_account.or(file.max_topics_per_account),
+            max_stored_mib_per_account: self
+                .max_stored_mib_per_account
+                .or(file.max_stored_mib_per_account),
+            max_requests_per_second: self
+                .max_requests_per_second
+                .or(file.max_requests_per_second),
+            max_connections_per_address: self
+                .max_connections_per_address
+                .or(file.max_connections_per_address),
+            connection_memory_mib: self.connection_memory_mib.or(file.connection_memory_mib),
             immediate_recreate_and_purge: self.immediate_recreate_and_purge
                 || file.immediate_recreate_and_purge,
             accept_loss: self.accept_loss,

@@ -6,6 +6,7 @@ mod arguments;
 mod check;
 mod file;
 mod ingress;
+mod limits;
 mod memory;
 mod origin;
 mod small_disk;
@@ -24,6 +25,7 @@ use self::address::{ListenAddress, service_address};
 pub(crate) use self::arguments::ServeArguments;
 use self::check::host_name;
 use self::file::read_file;
+use self::limits::ClientLimits;
 use self::memory::recent_writes_mib;
 pub(crate) use self::origin::{Setting, settings};
 use crate::open_files::OpenFiles;
@@ -59,6 +61,7 @@ pub(crate) struct Configuration {
     pub(crate) checkpoint_bytes: u64,
     pub(crate) log_retention_bytes: u64,
     pub(crate) snapshot_bytes_per_second: u64,
+    pub(crate) limits: ClientLimits,
     pub(crate) immediate_recreate_and_purge: bool,
     pub(crate) accept_loss: bool,
     /// Derived from the open-file limit when the node starts.
@@ -71,6 +74,7 @@ impl Configuration {
         Ok(squorum_pipeline::Options {
             allowed_hosts: allowed_hosts.map_err(anyhow::Error::msg)?,
             allows_unsigned_unsubscribe: self.allow_unsigned_unsubscribe,
+            requests_per_second_max: self.limits.requests_per_second_max,
         })
     }
 
@@ -114,6 +118,7 @@ impl ServeArguments {
         );
         let ingress = given.ingress()?;
         Ok(Configuration {
+            limits: given.client_limits()?,
             cluster_listen,
             advertise: given
                 .advertise

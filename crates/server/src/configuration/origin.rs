@@ -25,7 +25,8 @@ pub(crate) fn settings(
     let in_file = file.as_deref().map(read_file::<toml::Table>).transpose()?;
     let given = arguments.with_defaults()?;
     let fitted = given.clone().on_its_disk();
-    let settings = given.shown().into_iter().zip(fitted.shown());
+    let shown = |it: &Configuration| it.shown().into_iter().chain(it.limits.shown());
+    let settings = shown(&given).zip(shown(&fitted));
     let settings = settings.map(|((key, given), (_, value))| Setting {
         key,
         from: match value == given {

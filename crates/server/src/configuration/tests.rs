@@ -63,6 +63,12 @@ fn numbers_have_the_same_ranges_in_the_file_as_on_the_command_line() {
         ("checkpoint-mib", 0, 65_537),
         ("log-retention-mib", 0, 1_048_577),
         ("snapshot-mib-per-second", 0, 65_537),
+        ("max-queues-per-account", 0, 1_000_000_001),
+        ("max-topics-per-account", 0, 1_000_000_001),
+        ("max-stored-mib-per-account", 0, 1_000_000_001),
+        ("max-requests-per-second", 0, 1_000_000_001),
+        ("max-connections-per-address", 0, 1_000_000_001),
+        ("connection-memory-mib", 15, 65_537),
     ] {
         let (least, most) = (too_small + 1, too_large - 1);
         for value in [too_small, least, most, too_large] {

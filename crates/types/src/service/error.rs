@@ -1,3 +1,4 @@
+use super::QuotaError;
 use crate::{AttributeConflict, PermissionRefusal, QueueName, RedriveRefusal, Timestamp};
 
 /// Why a service that keeps keys does not let one be used.
@@ -66,6 +67,8 @@ pub enum ServiceError {
     /// will be some when messages were received and deleted.
     #[error("{reason}")]
     DiskFull { reason: String },
+    #[error(transparent)]
+    Quota(#[from] QuotaError),
     /// The key that a queue names cannot be used; `message` is what the service says that keeps it.
     #[error("{message}")]
     KeyRefused {

@@ -7,6 +7,7 @@ mod error;
 mod move_task;
 mod peek;
 mod queue;
+mod quota;
 mod request;
 
 pub use delivery::{Delivery, PendingReceive, ReceivedMessage};
@@ -14,6 +15,7 @@ pub use error::{KeyRefusal, MessageError, ServiceError};
 pub use move_task::{MoveFailure, MoveStatus, MoveTask, StartMove};
 pub use peek::{MessageState, PeekPage, PeekPlace, PeekPosition, PeekedMessage, UnreadableMessage};
 pub use queue::{QueueCounters, QueueDescription, QueueInfo};
+pub use quota::{CreationPermit, NewResource, QuotaError, Quotas, ResourceKind};
 pub use request::{
     ChangeVisibilityEntry, CreateQueue, Effect, ListQueues, Page, QueueList, ReceiveRequest,
     SendEntry, SentMessage,

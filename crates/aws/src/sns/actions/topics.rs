@@ -10,6 +10,7 @@ use squorum_proto::topic as proto;
 use squorum_records::{Change, Record};
 use squorum_topics::{TopicArn, records};
 use squorum_types::Caller;
+use squorum_types::service::NewResource;
 
 use super::Answer;
 use super::tags::{self, Tag};
@@ -57,6 +58,10 @@ pub(in crate::sns) fn new_topic_arn(
 pub(super) async fn create(context: &Context<'_, impl Backend>, mut request: Creation) -> Answer {
     request.attributes.remove("FifoTopic");
     let arn = context.topic_arn()?;
+    let new = NewResource::Topic {
+        arn: &arn.to_string(),
+    };
+    let _permit = context.service.admit_creation(context.caller, new).await?;
     let deduplication_key = match arn.is_fifo() {
         true => Box::pin(current_deduplication_key(context.service)).await?,
         false => 0,

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use squorum_iam::Authorized;
 use squorum_types::Caller;
-use squorum_types::service::{CreateQueue, QueueInfo, ServiceError};
+use squorum_types::service::{CreateQueue, NewResource, QueueInfo, ServiceError};
 
 use super::required;
 use crate::backend::Backend;
@@ -32,6 +32,8 @@ pub(super) async fn handle<S: Backend>(
     }
     let policy = create.attributes.policy.as_deref();
     context.check_tag_case(&create.tags, None)?;
+    let new = NewResource::Queue(&create.name);
+    let _permit = context.service.admit_creation(context.caller, new).await?;
     create.attributes.policy_principals =
         context.bind_principals_of_new(&create.name, policy).await?;
     let create = allowed.map(|()| create);

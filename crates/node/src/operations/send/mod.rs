@@ -45,7 +45,11 @@ impl<S: Store> Gateway<S> {
         entries: Vec<SendEntry>,
     ) -> Result<Results, ServiceError> {
         let mut queue = Arc::clone(queue);
-        let admission = self.admit_send(queue.id, &entries)?;
+        let bytes = entries.iter().map(|e| e.body.len() + e.attributes.len());
+        let bytes = bytes.sum();
+        let _reservation = self.quotas.reserve(&self.store, &queue.account, bytes)?;
+        self.admit_to_disks(queue.id, bytes)?;
+        let admission = self.admit_to_memory(entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
         let key = self.sealing_key(&queue).await?;
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
@@ -73,15 +77,6 @@ impl<S: Store> Gateway<S> {
             }
         }
         Ok(results)
-    }
-
-    fn admit_send(&self, queue: QueueId, entries: &[SendEntry]) -> Result<Admission, ServiceError> {
-        let bytes: usize = entries
-            .iter()
-            .map(|e| e.body.len() + e.attributes.len())
-            .sum();
-        self.admit_to_disks(queue, bytes)?;
-        self.admit_to_memory(entries.len(), bytes)
     }
 
     pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {

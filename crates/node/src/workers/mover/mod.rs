@@ -28,6 +28,7 @@ use tokio::time::Instant;
 use self::pace::Pace;
 use crate::error::unavailable;
 use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
+use crate::quotas::AccountQuotas;
 use crate::routing;
 
 /// Tasks of one round, at most; the others wait until some have ended.
@@ -40,15 +41,21 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct Mover<S> {
     meta: MetaHandle<S>,
     shards: Arc<[ShardHandle]>,
+    quotas: Arc<AccountQuotas>,
     /// The paces of the tasks that this node drives, by queue and number.
     paces: BTreeMap<(QueueId, u64), Pace>,
 }
 
 impl<S: Store> Mover<S> {
-    pub(crate) fn new(meta: MetaHandle<S>, shards: Arc<[ShardHandle]>) -> Mover<S> {
+    pub(crate) fn new(
+        meta: MetaHandle<S>,
+        shards: Arc<[ShardHandle]>,
+        quotas: Arc<AccountQuotas>,
+    ) -> Mover<S> {
         Mover {
             meta,
             shards,
+            quotas,
             paces: BTreeMap::new(),
         }
     }
@@ -83,7 +90,7 @@ impl<S: Store> Mover<S> {
             return;
         }
         let next = Instant::now() + STEP;
-        let (meta, shards) = (&self.meta, &self.shards);
+        let (meta, shards, quotas) = (&self.meta, &self.shards, &self.quotas);
         let paces = self.paces.values_mut();
         // Both are in the order of the queues.
         let steps = tasks.iter().zip(paces).map(|((info, task), pace)| {
@@ -92,6 +99,7 @@ impl<S: Store> Mover<S> {
                 shards,
                 info,
                 task,
+                is_paused: quotas.pauses_move(info, task),
             };
             async move {
                 if let Err(error) = drive.step(pace).await {
@@ -120,6 +128,7 @@ struct Drive<'a, S> {
     shards: &'a [ShardHandle],
     info: &'a QueueInfo,
     task: &'a MoveTask,
+    is_paused: bool,
 }
 
 impl<S: Store> Drive<'_, S> {
@@ -128,7 +137,11 @@ impl<S: Store> Drive<'_, S> {
         let routes = self.routes(pace).await?;
         let failure = routes.as_ref().err().copied();
         let may_move = !cancelling && failure.is_none() && pace.failure.is_none();
-        let count = if may_move { pace.count(self.task) } else { 0 };
+        let count = if may_move && !self.is_paused {
+            pace.count(self.task)
+        } else {
+            0
+        };
         let steps = self.move_messages(pace, count, routes.unwrap_or_default());
         let steps = steps.await?;
         pace.set_left(steps.iter().map(|(progress, _)| progress.left));

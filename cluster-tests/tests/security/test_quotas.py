@@ -1,0 +1,265 @@
+"""The limits of accounts and access keys."""
+
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from botocore.config import Config
+from botocore.exceptions import ClientError
+
+from squorum_tests.nodes.cluster import on_loopback
+from squorum_tests.nodes.node import binary
+from squorum_tests.nodes.replicas import digests
+from squorum_tests.programs.background import wait_for
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey
+from squorum_tests.sqs.identities import new_user, session_of
+from squorum_tests.sqs.policies import allow, document, trust
+from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.sqs.topic import Topic, queue_at, sns_at
+
+CUSTOM_REGIONS = 16
+BODY = "x" * 250_000
+STORED = "max-stored-mib-per-account"
+
+
+@pytest.fixture
+def start(make_node):
+    def start(*arguments: str, is_secured: bool = False):
+        node = make_node(arguments=arguments)
+        if is_secured:
+            node.found_closed()
+        node.start()
+        return node
+
+    return start
+
+
+def create(node, service: str, name: str, region: str = client.REGION, key=None) -> str:
+    config = Config(retries={"total_max_attempts": 1})
+    api = client.make(node.endpoint, config, key, region, service=service)
+    if service == "sqs":
+        return api.create_queue(QueueName=name)["QueueUrl"]
+    return api.create_topic(Name=name)["TopicArn"]
+
+
+def assert_rejected(node, limit: str, code: str, call) -> None:
+    """Checks the error and the metric, and that the metadata has not changed."""
+    before = node.metric("squorum_limit_rejections", limit=limit), digests(node)["meta"]
+    with pytest.raises(ClientError) as raised:
+        call()
+    error = raised.value.response["Error"]
+    assert error["Code"] == code
+    assert f"--{limit}" in error["Message"]
+    after = node.metric("squorum_limit_rejections", limit=limit) - 1, digests(node)["meta"]
+    assert after == before
+
+
+def new_queue(node, name: str, account: str | None = None) -> Queue:
+    sqs = client.sqs(node.endpoint, account=account)
+    return Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+
+
+def stored(node, account: str = client.ACCOUNT) -> float:
+    return node.metric("squorum_account_stored_bytes", account=account)
+
+
+@pytest.mark.parametrize(("service", "code"), [("sqs", "OverLimit"), ("sns", "TopicLimitExceeded")])
+def test_a_user_cannot_invent_regions_without_bound(start, service, code):
+    node = start(is_secured=True)
+    iam = client.of_service("iam", node.endpoint, ROOT)
+    only_one_name = allow(["sqs:CreateQueue", "sns:CreateTopic"], f"arn:*:{service}:*:*:jobs")
+    key = new_user(iam, "creator", only_one_name)
+
+    def creates(number: int) -> bool:
+        error = code_of(lambda: create(node, service, "jobs", f"us-east-{number}", key))
+        assert error in (None, code)
+        return error is None
+
+    numbers = range(10, 14 + CUSTOM_REGIONS)
+    with ThreadPoolExecutor(8) as pool:
+        created = [it for it, done in zip(numbers, pool.map(creates, numbers), strict=True) if done]
+    assert len(created) == CUSTOM_REGIONS
+    assert node.metric("squorum_limit_rejections", limit="allowed-regions") == 4
+    assert creates(created[0])
+    for region in ("eu-central-2", "cn-north-1", "local", "elasticmq"):
+        create(node, service, "jobs", region, key)
+    create(node, service, "jobs", "of-the-root", ROOT)
+
+    listing = ["queue", "list", "--limit", "100"] if service == "sqs" else ["topic", "list"]
+    admin = ["--admin", f"http://127.0.0.1:{node.admin_port}"]
+    command = [binary("squorum", "SQUORUM_BINARY"), *listing, *admin]
+    shown = subprocess.check_output(command, text=True, env=ROOT.environment)
+    assert all(f"us-east-{number}" in shown for number in created)
+
+
+def test_allowed_regions(start):
+    node = start()
+    old = create(node, "sqs", "old", "eu-west-1")
+    node.stop()
+    node.environment["SQUORUM_ALLOWED_REGIONS"] = "us-east-1, office"
+    node.start()
+    for service, code in [("sqs", "AccessDenied"), ("sns", "AuthorizationError")]:
+        create(node, service, "new", "office")
+        assert_rejected(
+            node, "allowed-regions", code, lambda it=service: create(node, it, "new", "eu-west-1")
+        )
+    assert create(node, "sqs", "old", "eu-west-1") == old
+    client.sqs(node.endpoint, region="eu-west-1").delete_queue(QueueUrl=old)
+
+
+@pytest.mark.parametrize(
+    ("service", "limit", "code"),
+    [
+        ("sqs", "max-queues-per-account", "OverLimit"),
+        ("sns", "max-topics-per-account", "TopicLimitExceeded"),
+    ],
+)
+def test_resources_per_account(start, service, limit, code):
+    node = start(f"--{limit}", "2")
+    first = create(node, service, "first")
+    create(node, service, "second", "cn-north-1")
+    create(node, service, "foreign", key=AccessKey(OTHER_ACCOUNTS[0], "any"))
+    assert_rejected(node, limit, code, lambda: create(node, service, "third", "eu-west-1"))
+    assert create(node, service, "first") == first
+    if service == "sqs":
+        client.sqs(node.endpoint).delete_queue(QueueUrl=first)
+    else:
+        sns_at(node.endpoint).delete_topic(TopicArn=first)
+    create(node, service, "third", "eu-west-1")
+
+
+def test_stored_bytes_cover_every_way_in_and_every_way_out(start):
+    node = start(f"--{STORED}", "1")
+    queue, other = new_queue(node, "jobs"), new_queue(node, "other")
+    sqs, topic = queue.sqs, Topic(sns_at(node.endpoint), "events")
+    topic.subscribe(queue, RawMessageDelivery="true")
+    entries = [{"Id": "a", "MessageBody": BODY}]
+    ways = [
+        ("ThrottlingException", lambda: sqs.send_message(QueueUrl=queue.url, MessageBody=BODY)),
+        (
+            "ThrottlingException",
+            lambda: sqs.send_message_batch(QueueUrl=other.url, Entries=entries),
+        ),
+        ("Throttled", lambda: topic.sns.publish(TopicArn=topic.arn, Message=BODY)),
+    ]
+    for _, send in [*ways, ways[0]]:
+        send()
+    wait_for(lambda: stored(node) > 4 * len(BODY))
+    for code, send in ways:
+        assert_rejected(node, STORED, code, send)
+    new_queue(node, "jobs", OTHER_ACCOUNTS[0]).send(BODY)
+
+    full = stored(node)
+    assert full < 4 * len(BODY) + 2_000
+    node.kill()
+    node.start()
+    wait_for(lambda: stored(node) == full)
+
+    sqs.delete_message(QueueUrl=queue.url, ReceiptHandle=queue.receive_one()["ReceiptHandle"])
+    queue.send(BODY)
+    sqs.purge_queue(QueueUrl=queue.url)
+    assert len(BODY) < stored(node) < 2 * len(BODY)
+    sqs.delete_queue(QueueUrl=other.url)
+    assert stored(node) == 0
+
+
+def test_a_move_to_a_full_account_waits(start):
+    node, account = start(f"--{STORED}", "1"), OTHER_ACCOUNTS[0]
+    dead, full = new_queue(node, "dead"), new_queue(node, "full", account)
+    send_dead_letters(new_queue(node, "source"), dead)
+    dead.send("moved")
+    full.send("x" * (1 << 20))
+    dead.sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=full.arn)
+    before = stored(node)
+    assert new_queue(node, "empty").receive(wait=1) == []
+    assert stored(node) == before > 0
+    full.sqs.purge_queue(QueueUrl=full.url)
+    wait_for(lambda: stored(node) == 0 and stored(node, account) > 0)
+
+
+@pytest.fixture
+def start_cluster(tmp_path):
+    nodes = []
+
+    def start_cluster(*arguments: str):
+        cluster = on_loopback(tmp_path, arguments)
+        nodes.extend(cluster.nodes)
+        cluster.start()
+        return cluster.nodes
+
+    yield start_cluster
+    for node in nodes:
+        node.remove()
+
+
+def test_quotas_count_the_whole_cluster(start_cluster):
+    first, *others = start_cluster(f"--{STORED}", "1", "--max-queues-per-account", "1")
+    new_queue(first, "jobs").send("x" * 1_000_000)
+    for node in others:
+        with pytest.raises(ClientError, match="--max-queues-per-account"):
+            new_queue(node, "second")
+        wait_for(lambda node=node: stored(node) == stored(first) > 0)
+        with pytest.raises(ClientError, match=f"--{STORED}"):
+            new_queue(node, "jobs").send(BODY)
+
+
+@pytest.mark.long("writes enough to force a snapshot")
+def test_stored_bytes_are_measured_again_after_a_snapshot(start_cluster):
+    small_log = ("--checkpoint-mib", "1", "--log-retention-mib", "1")
+    first, _, away = start_cluster(f"--{STORED}", "100", *small_log)
+    queue = queue_at(first.endpoint, "jobs")
+    queue.send(BODY)
+    away.stop()
+    queue.delete(queue.receive_one())
+    for _ in range(80):
+        queue.send(BODY)
+    away.start()
+    wait_for(lambda: away.metric("squorum_snapshots_installed") > 0)
+    wait_for(lambda: stored(away) == stored(first) > 80 * len(BODY))
+
+
+def throttle(call, calls_max: int = 200) -> None:
+    """Calls until the rate limit rejects a call."""
+
+    def repeat() -> None:
+        for _ in range(calls_max):
+            call()
+
+    with pytest.raises(ClientError, match=r"\(Throttling\).*--max-requests-per-second"):
+        repeat()
+
+
+def test_request_rate_per_key(start):
+    node = start("--max-requests-per-second", "1")
+    queue = new_queue(node, "jobs")
+    throttle(lambda: queue.send("x"))
+    queue.receive()
+    throttle(queue.receive)
+    throttle(sns_at(node.endpoint).list_topics)
+    client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0]).list_queues()
+    assert node.metric("squorum_limit_rejections", limit="max-requests-per-second") == 3
+    assert node.metric("squorum_requests", action="SendMessage", answer="throttled") == 1
+
+
+def test_sessions_of_a_role_share_one_rate(start):
+    node = start(is_secured=True)
+    iam = client.of_service("iam", node.endpoint, ROOT)
+    key = new_user(iam, "worker", allow("sts:AssumeRole"))
+    role = iam.create_role(RoleName="jobs", AssumeRolePolicyDocument=trust(client.ACCOUNT))["Role"]
+    iam.put_role_policy(RoleName="jobs", PolicyName="all", PolicyDocument=document(allow("sqs:*")))
+    sts = client.of_service("sts", node.endpoint, key)
+    sessions = [sts.assume_role(RoleArn=role["Arn"], RoleSessionName=f"s{n}") for n in range(10)]
+    clients = [client.of_service("sqs", node.endpoint, session_of(it)) for it in sessions]
+    node.stop()
+    node.arguments = ("--max-requests-per-second", "1")
+    node.start()
+
+    # A forged signature does not use the allowance of the key that it names.
+    forger = client.of_service("sqs", node.endpoint, AccessKey(ROOT.id, "wrong"))
+    with pytest.raises(ClientError, match="SignatureDoesNotMatch"):
+        forger.list_queues()
+    client.of_service("sqs", node.endpoint, ROOT).list_queues()
+    # Each session makes only one call.
+    throttle(lambda: clients.pop().list_queues(), len(clients))

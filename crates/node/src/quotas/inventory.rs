@@ -1,0 +1,69 @@
+//! Counts the queues or topics that an account has in a replica of the metadata.
+
+use squorum_meta::read;
+use squorum_records::{RecordKey, RecordKind};
+use squorum_store::{StoreError, View};
+use squorum_topics::{TopicArn, records};
+use squorum_types::service::ResourceKind;
+use squorum_types::{AccountId, Region};
+
+use super::regions::{CUSTOM_REGIONS_MAX, enough_to_decide, is_custom};
+
+pub(super) struct Inventory<'a, V> {
+    pub(super) meta: &'a V,
+    pub(super) account: &'a AccountId,
+    pub(super) kind: ResourceKind,
+}
+
+impl<V: View> Inventory<'_, V> {
+    /// Counts the resources in all regions, up to `count_max`.
+    pub(super) fn count(&self, count_max: usize) -> Result<usize, StoreError> {
+        if self.kind == ResourceKind::Queue {
+            return read::count_queues(self.meta, self.account, None, count_max);
+        }
+        let mut count = 0;
+        for region in self.topic_regions()? {
+            count += self.count_in(&region, count_max - count)?;
+        }
+        Ok(count)
+    }
+
+    /// Counts the resources in one region, up to `count_max`.
+    pub(super) fn count_in(&self, region: &Region, count_max: usize) -> Result<usize, StoreError> {
+        if self.kind == ResourceKind::Queue {
+            return read::count_queues(self.meta, self.account, Some(region), count_max);
+        }
+        let prefix = records::topic(&TopicArn::prefix(region, self.account));
+        read::count_identities(self.meta, prefix.as_bytes()..&prefix.end(), count_max)
+    }
+
+    pub(super) fn has_too_many_custom_regions(&self) -> Result<bool, StoreError> {
+        let regions = match self.kind {
+            ResourceKind::Queue => {
+                read::queue_regions(self.meta, self.account, enough_to_decide())?
+            }
+            ResourceKind::Topic => self.topic_regions()?,
+        };
+        let mut used = 0;
+        for region in regions.iter().filter(|region| is_custom(region)) {
+            used += self.count_in(region, 1)?;
+        }
+        Ok(used >= CUSTOM_REGIONS_MAX)
+    }
+
+    /// Returns the regions in which any account has topics. Topics are sorted by their ARNs, in which
+    /// the region precedes the account, so this reads one topic of each region.
+    fn topic_regions(&self) -> Result<Vec<Region>, StoreError> {
+        let all = RecordKey::all_of(RecordKind::Topic);
+        let (mut start, end) = (all.as_bytes().clone(), all.end());
+        let mut regions = Vec::new();
+        while let Some(row) = read::identities(self.meta, &start..&end, 1)?.pop() {
+            let arn = str::from_utf8(&row.key[all.as_bytes().len()..]).ok();
+            let region = arn.and_then(TopicArn::parse).map(|arn| arn.region);
+            let region = region.ok_or_else(|| StoreError::Corruption("topic key".to_owned()))?;
+            start = records::topic(&format!("arn:{}:sns:{region}:", region.partition())).end();
+            regions.push(region);
+        }
+        Ok(regions)
+    }
+}

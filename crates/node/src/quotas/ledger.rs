@@ -1,0 +1,160 @@
+//! Adds up the bytes of partitions by account.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use squorum_queue::{Generation, SizeChange};
+use squorum_types::{AccountId, PartitionId, QueueId, ShardId};
+
+/// Maximum number of owners that one call looks up.
+const LOOKUPS_MAX: usize = 256;
+
+/// Sums are signed, because a deletion can be recorded before the initial scan has counted its message.
+#[derive(Debug, Default)]
+pub(super) struct Ledger {
+    partitions: BTreeMap<PartitionId, Entry>,
+    /// The partitions that have bytes but no known owner. Shards do not know accounts, and this
+    /// node's metadata may not contain the queue yet.
+    unassigned: BTreeSet<PartitionId>,
+    /// Accounts whose sum is zero are omitted.
+    accounts: BTreeMap<AccountId, i64>,
+}
+
+#[derive(Debug)]
+struct Entry {
+    shard: ShardId,
+    generation: u32,
+    owner: Option<AccountId>,
+    bytes: i64,
+}
+
+/// Adds to an account's sum, and removes the account once that is zero.
+pub(super) fn add(sums: &mut BTreeMap<AccountId, i64>, account: &AccountId, bytes: i64) {
+    match sums.get_mut(account) {
+        Some(sum) if *sum + bytes == 0 => drop(sums.remove(account)),
+        Some(sum) => *sum += bytes,
+        None if bytes != 0 => drop(sums.insert(account.clone(), bytes)),
+        None => {}
+    }
+}
+
+impl Ledger {
+    pub(super) fn record(&mut self, shard: ShardId, change: SizeChange) {
+        match change {
+            SizeChange::Current(Generation { partition, number }) => {
+                let known = self.partitions.get(&partition);
+                if known.is_none_or(|known| known.generation != number) {
+                    self.remove(partition);
+                    let entry = Entry {
+                        shard,
+                        generation: number,
+                        owner: None,
+                        bytes: 0,
+                    };
+                    self.partitions.insert(partition, entry);
+                }
+            }
+            SizeChange::Dropped(partition) => self.remove(partition),
+            SizeChange::Bytes(Generation { partition, number }, bytes) => {
+                let entry = self.partitions.get_mut(&partition);
+                let Some(entry) = entry.filter(|entry| entry.generation == number) else {
+                    return;
+                };
+                entry.bytes += bytes;
+                match &entry.owner {
+                    Some(owner) => add(&mut self.accounts, owner, bytes),
+                    None => drop(self.unassigned.insert(partition)),
+                }
+            }
+        }
+    }
+
+    pub(super) fn forget_shard(&mut self, shard: ShardId) {
+        let partitions = self.partitions.iter().filter(|(_, it)| it.shard == shard);
+        for partition in Vec::from_iter(partitions.map(|(partition, _)| *partition)) {
+            self.remove(partition);
+        }
+    }
+
+    fn remove(&mut self, partition: PartitionId) {
+        self.unassigned.remove(&partition);
+        if let Some(entry) = self.partitions.remove(&partition)
+            && let Some(owner) = &entry.owner
+        {
+            add(&mut self.accounts, owner, -entry.bytes);
+        }
+    }
+
+    /// Looks up the owners of partitions that have none yet.
+    pub(super) fn assign(&mut self, owner_of: impl Fn(QueueId) -> Option<AccountId>) {
+        for partition in Vec::from_iter(self.unassigned.iter().take(LOOKUPS_MAX).copied()) {
+            if let Some(entry) = self.partitions.get_mut(&partition)
+                && let Some(owner) = owner_of(partition.queue)
+            {
+                add(&mut self.accounts, &owner, entry.bytes);
+                entry.owner = Some(owner);
+                self.unassigned.remove(&partition);
+            }
+        }
+    }
+
+    pub(super) fn bytes_of(&self, account: &AccountId) -> u64 {
+        let sum = self.accounts.get(account).copied().unwrap_or(0);
+        u64::try_from(sum).unwrap_or(0)
+    }
+
+    pub(super) fn accounts(&self) -> impl Iterator<Item = (AccountId, u64)> {
+        let accounts = self.accounts.iter();
+        accounts.filter_map(|(account, sum)| Some((account.clone(), u64::try_from(*sum).ok()?)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn generation(queue: u64, number: u32) -> Generation {
+        let partition = PartitionId {
+            queue: QueueId(queue),
+            index: 0,
+        };
+        Generation { partition, number }
+    }
+
+    fn after(ledger: &mut Ledger, changes: &[SizeChange]) -> u64 {
+        for change in changes {
+            ledger.record(ShardId(0), *change);
+        }
+        ledger.assign(|_| Some(AccountId::default()));
+        ledger.bytes_of(&AccountId::default())
+    }
+
+    #[test]
+    fn a_purge_frees_its_bytes_once() {
+        use SizeChange::{Bytes, Current, Dropped};
+        let (old, new, other) = (generation(1, 0), generation(1, 1), generation(2, 0));
+        let ledger = &mut Ledger::default();
+        let sends = [
+            Current(old),
+            Bytes(old, 70),
+            Current(other),
+            Bytes(other, 5),
+        ];
+        assert_eq!(after(ledger, &sends), 75);
+        assert_eq!(after(ledger, &[Current(old), Bytes(old, -10)]), 65);
+        assert_eq!(after(ledger, &[Current(new), Bytes(new, 3)]), 8);
+        assert_eq!(after(ledger, &[Bytes(old, -60)]), 8, "garbage is swept");
+        assert_eq!(after(ledger, &[Dropped(new.partition), Bytes(new, -3)]), 5);
+        ledger.forget_shard(ShardId(0));
+        assert!(ledger.partitions.is_empty() && ledger.accounts.is_empty());
+    }
+
+    #[test]
+    fn bytes_count_once_their_owner_is_known() {
+        let (mut ledger, first) = (Ledger::default(), generation(1, 0));
+        ledger.record(ShardId(0), SizeChange::Current(first));
+        ledger.record(ShardId(0), SizeChange::Bytes(first, 9));
+        ledger.assign(|_| None);
+        assert_eq!(ledger.accounts().count(), 0);
+        assert_eq!(after(&mut ledger, &[]), 9);
+    }
+}

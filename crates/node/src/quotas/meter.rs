@@ -1,0 +1,125 @@
+//! Reports to the ledger what one shard stores. A meter exists only if there is a limit.
+
+use std::ops::ControlFlow;
+use std::sync::{Arc, Weak};
+
+use squorum_queue::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
+use squorum_store::{Overlay, Store, StoreError, View};
+use squorum_types::ShardId;
+use tokio::runtime::Handle;
+
+use super::StoredBytes;
+
+/// The initial scan reports its progress after this many bytes.
+const SCAN_STEP_BYTES: i64 = 4 << 20;
+
+#[derive(Debug)]
+pub(crate) struct Meter {
+    stored: Arc<StoredBytes>,
+    shard: ShardId,
+    runtime: Handle,
+    /// The initial scan stops when this is dropped.
+    scan: Arc<()>,
+}
+
+impl Meter {
+    pub(crate) fn start<S: Store>(
+        stored: &Arc<StoredBytes>,
+        store: &S,
+        shard: ShardId,
+    ) -> Result<Meter, StoreError> {
+        let mut meter = Meter {
+            stored: Arc::clone(stored),
+            shard,
+            runtime: Handle::current(),
+            scan: Arc::default(),
+        };
+        meter.restart(store)?;
+        Ok(meter)
+    }
+
+    /// Measures the shard anew, in the background. No entry may be applied during this call, so that
+    /// the scan and [`record`](Self::record) together see every message exactly once.
+    pub(crate) fn restart<S: Store>(&mut self, store: &S) -> Result<(), StoreError> {
+        self.scan = Arc::default();
+        let snapshot = store.snapshot();
+        let mut generations = read_generations(&snapshot, self.shard)?;
+        let mut ledger = self.stored.ledger.lock();
+        ledger.forget_shard(self.shard);
+        for (generation, _) in &generations {
+            ledger.record(self.shard, SizeChange::Current(*generation));
+        }
+        drop(ledger);
+        generations.retain(|(_, has_messages)| *has_messages);
+        let scan = Scan {
+            stored: Arc::clone(&self.stored),
+            shard: self.shard,
+            is_wanted: Arc::downgrade(&self.scan),
+        };
+        let (turn, store) = (Arc::clone(&self.stored.scan_turn), store.clone());
+        self.runtime.spawn(async move {
+            let turn = turn.lock_owned().await;
+            tokio::task::spawn_blocking(move || {
+                let mut generations = generations.into_iter();
+                let scanned = generations.try_for_each(|(it, _)| scan.run(&snapshot, &store, it));
+                if let Err(error) = scanned {
+                    tracing::error!(%error, "cannot measure the stored messages of a shard");
+                }
+                drop(turn);
+            });
+        });
+        Ok(())
+    }
+
+    /// Records the writes of a transaction that is about to be committed.
+    pub(crate) fn record<S: Store>(&self, txn: &Overlay<'_, S>) -> Result<(), StoreError> {
+        let changes = size_changes(txn, self.shard)?;
+        let mut ledger = self.stored.ledger.lock();
+        for change in changes {
+            ledger.record(self.shard, change);
+        }
+        drop(ledger);
+        drop(self.stored.assigned(txn.base()));
+        Ok(())
+    }
+}
+
+/// Measures the messages that a shard held when its meter started.
+struct Scan {
+    stored: Arc<StoredBytes>,
+    shard: ShardId,
+    is_wanted: Weak<()>,
+}
+
+impl Scan {
+    fn run(
+        &self,
+        snapshot: &impl View,
+        meta: &impl View,
+        generation: Generation,
+    ) -> Result<(), StoreError> {
+        if self.is_wanted.strong_count() == 0 {
+            return Ok(());
+        }
+        let mut bytes = 0;
+        scan_sizes(snapshot, self.shard, generation, |size| {
+            bytes += size;
+            match bytes >= SCAN_STEP_BYTES {
+                true => self.report(meta, generation, std::mem::take(&mut bytes)),
+                false => ControlFlow::Continue(()),
+            }
+        })?;
+        let _ = self.report(meta, generation, bytes);
+        Ok(())
+    }
+
+    fn report(&self, meta: &impl View, generation: Generation, bytes: i64) -> ControlFlow<()> {
+        let mut ledger = self.stored.assigned(meta);
+        // This is checked under the lock, so that nothing is added after a restart has reset the shard.
+        if self.is_wanted.strong_count() == 0 {
+            return ControlFlow::Break(());
+        }
+        ledger.record(self.shard, SizeChange::Bytes(generation, bytes));
+        ControlFlow::Continue(())
+    }
+}

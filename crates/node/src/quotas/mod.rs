@@ -1,0 +1,118 @@
+//! Limits the regions, queues, topics and stored bytes of each account.
+//!
+//! Each node checks its own settings against its replica of the whole cluster, before it proposes
+//! anything. A rejected call therefore changes nothing, and no quota is part of the replicated state.
+
+mod creation;
+mod inventory;
+mod ledger;
+mod meter;
+mod regions;
+mod stored_bytes;
+
+use std::sync::Arc;
+
+use squorum_store::View;
+use squorum_types::measure::Counter;
+use squorum_types::service::{MoveTask, QueueInfo, QuotaError, ResourceKind, ServiceError};
+use squorum_types::{AccountId, Region};
+use tokio::sync::Mutex;
+
+pub(crate) use self::meter::Meter;
+pub(crate) use self::stored_bytes::{Reservation, StoredBytes};
+
+/// Accounts share this many locks for their creations.
+const CREATION_LOCKS: usize = 16;
+
+/// `None` means that there is no limit.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QuotaOptions {
+    /// The regions in which queues and topics can be created. Empty allows every region.
+    pub allowed_regions: Vec<Region>,
+    pub queues_max: Option<usize>,
+    pub topics_max: Option<usize>,
+    pub stored_bytes_max: Option<u64>,
+}
+
+/// The calls that each quota has rejected on this node, and what accounts store.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QuotaObservation {
+    pub rejected_by_regions: u64,
+    pub rejected_by_queues: u64,
+    pub rejected_by_topics: u64,
+    pub rejected_by_stored_bytes: u64,
+    pub stored_bytes_max: Option<u64>,
+    /// The accounts that store the most. Empty unless there is a limit.
+    pub stored_bytes: Vec<(AccountId, u64)>,
+}
+
+#[derive(Debug)]
+pub(crate) struct AccountQuotas {
+    options: QuotaOptions,
+    pub(crate) stored_bytes: Option<Arc<StoredBytes>>,
+    creation_locks: [Arc<Mutex<()>>; CREATION_LOCKS],
+    rejected_by_regions: Counter,
+    rejected_by_queues: Counter,
+    rejected_by_topics: Counter,
+    rejected_by_stored_bytes: Counter,
+}
+
+impl AccountQuotas {
+    pub(crate) fn new(options: QuotaOptions) -> AccountQuotas {
+        AccountQuotas {
+            stored_bytes: options.stored_bytes_max.map(StoredBytes::new),
+            options,
+            creation_locks: Default::default(),
+            rejected_by_regions: Counter::new(),
+            rejected_by_queues: Counter::new(),
+            rejected_by_topics: Counter::new(),
+            rejected_by_stored_bytes: Counter::new(),
+        }
+    }
+
+    /// Reserves space for messages that are about to be sent to an account's queues.
+    pub(crate) fn reserve(
+        &self,
+        meta: &impl View,
+        account: &AccountId,
+        bytes: usize,
+    ) -> Result<Option<Reservation>, ServiceError> {
+        let stored = self.stored_bytes.as_ref();
+        let reserved = stored.map(|stored| stored.reserve(meta, account, bytes as u64));
+        reserved.transpose().map_err(|error| self.reject(error))
+    }
+
+    /// Returns true if a move task would add messages to another account that is at its limit.
+    pub(crate) fn pauses_move(&self, source: &QueueInfo, task: &MoveTask) -> bool {
+        let limited = self.stored_bytes.as_ref().zip(task.destination.as_ref());
+        limited
+            .is_some_and(|(stored, to)| to.account != source.account && stored.is_full(&to.account))
+    }
+
+    fn reject(&self, error: QuotaError) -> ServiceError {
+        let counter = match &error {
+            QuotaError::RegionNotAllowed { .. } | QuotaError::TooManyRegions { .. } => {
+                &self.rejected_by_regions
+            }
+            QuotaError::TooMany { kind, .. } => match kind {
+                ResourceKind::Queue => &self.rejected_by_queues,
+                ResourceKind::Topic => &self.rejected_by_topics,
+            },
+            QuotaError::StoredBytes { .. } => &self.rejected_by_stored_bytes,
+        };
+        counter.increment();
+        error.into()
+    }
+
+    pub(crate) fn observe(&self, meta: &impl View) -> QuotaObservation {
+        let stored = self.stored_bytes.as_ref();
+        QuotaObservation {
+            rejected_by_regions: self.rejected_by_regions.get(),
+            rejected_by_queues: self.rejected_by_queues.get(),
+            rejected_by_topics: self.rejected_by_topics.get(),
+            rejected_by_stored_bytes: self.rejected_by_stored_bytes.get(),
+            stored_bytes_max: self.options.stored_bytes_max,
+            stored_bytes: stored.map_or_else(Vec::new, |stored| stored.largest(meta)),
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! Admits messages while their account is within its limit of stored bytes.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+use squorum_meta::read;
+use squorum_store::View;
+use squorum_types::AccountId;
+use squorum_types::service::QuotaError;
+
+use super::ledger::{Ledger, add};
+
+/// Maximum number of accounts that metrics name.
+const OBSERVED_MAX: usize = 1_000;
+
+#[derive(Debug)]
+pub(crate) struct StoredBytes {
+    bytes_max: u64,
+    pub(super) ledger: Mutex<Ledger>,
+    /// The bytes of sends that this node has admitted and not finished. Locked after `ledger`.
+    reserved: Mutex<BTreeMap<AccountId, i64>>,
+    /// Held during the initial scan of a shard, so that shards are read one at a time.
+    pub(super) scan_turn: Arc<tokio::sync::Mutex<()>>,
+}
+
+/// Counts the bytes of a send until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Reservation {
+    stored: Arc<StoredBytes>,
+    account: AccountId,
+    bytes: i64,
+}
+
+impl StoredBytes {
+    pub(super) fn new(bytes_max: u64) -> Arc<StoredBytes> {
+        Arc::new(StoredBytes {
+            bytes_max,
+            ledger: Mutex::default(),
+            reserved: Mutex::default(),
+            scan_turn: Arc::default(),
+        })
+    }
+
+    /// Returns the ledger after looking up missing owners. A failed lookup is repeated next time.
+    pub(super) fn assigned(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
+        let mut ledger = self.ledger.lock();
+        ledger.assign(|queue| Some(read::queue(meta, queue).ok()??.info.account));
+        ledger
+    }
+
+    pub(super) fn reserve(
+        self: &Arc<Self>,
+        meta: &impl View,
+        account: &AccountId,
+        bytes: u64,
+    ) -> Result<Reservation, QuotaError> {
+        let (ledger, mut reserved) = (self.assigned(meta), self.reserved.lock());
+        let pending = reserved.get(account).map_or(0, |sum| sum.unsigned_abs());
+        let account = account.clone();
+        if ledger.bytes_of(&account) + pending + bytes > self.bytes_max {
+            let limit_mib = self.bytes_max >> 20;
+            return Err(QuotaError::StoredBytes { account, limit_mib });
+        }
+        add(&mut reserved, &account, bytes as i64);
+        Ok(Reservation {
+            stored: Arc::clone(self),
+            account,
+            bytes: bytes as i64,
+        })
+    }
+
+    /// Returns true if the account has reached its limit.
+    pub(crate) fn is_full(&self, account: &AccountId) -> bool {
+        self.ledger.lock().bytes_of(account) >= self.bytes_max
+    }
+
+    pub(super) fn largest(&self, meta: &impl View) -> Vec<(AccountId, u64)> {
+        let mut accounts: Vec<_> = self.assigned(meta).accounts().collect();
+        accounts.sort_by_key(|(_, bytes)| Reverse(*bytes));
+        accounts.truncate(OBSERVED_MAX);
+        accounts
+    }
+}
+
+impl Drop for Reservation {
+    fn drop(&mut self) {
+        add(&mut self.stored.reserved.lock(), &self.account, -self.bytes);
+    }
+}

@@ -1,0 +1,165 @@
+//! Limits the rate of requests for each access key, on this node.
+//!
+//! This is the generic cell rate algorithm, with a burst of one second's requests. Its table has a
+//! fixed size, because a cluster without authentication accepts any text as an access key id.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+use std::net::IpAddr;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_http::client_network;
+use squorum_iam::Identity;
+use squorum_types::measure::Counter;
+use tokio::time::Instant;
+
+use crate::caller::claimed_access_key;
+use crate::{AccessError, Action, Authentication, Category, Permission, Request, Requester};
+
+const BURST: Duration = Duration::from_secs(1);
+/// When the table has this many buckets, further unverified clients share one.
+const BUCKETS_MAX: usize = 65_536;
+/// These calls free space. They have a bucket of their own, so that a key's sends cannot starve them.
+const FREEING: [&str; 5] = [
+    "sqs:ReceiveMessage",
+    "sqs:DeleteMessage",
+    "sqs:ChangeMessageVisibility",
+    "sqs:PurgeQueue",
+    "sqs:DeleteQueue",
+];
+
+/// The client that a request is counted against.
+#[derive(Clone, Copy, Debug, Hash)]
+enum Client<'a> {
+    AccessKey(&'a str),
+    /// The role, user or root whose sessions these are. Otherwise each new session would add to the rate.
+    Sessions(&'a str),
+    /// The access key id in a request to a cluster without authentication.
+    Claimed(&'a str),
+    Unsigned(IpAddr),
+    Overflow,
+}
+
+impl<'a> Client<'a> {
+    fn of(request: Request<'a>, requester: &'a Requester) -> Client<'a> {
+        let Some(credential) = requester.credential() else {
+            let claimed = claimed_access_key(request.head).filter(|_| !requester.has_policies());
+            let unsigned = Client::Unsigned(client_network(request.origin.address));
+            return claimed.map_or(unsigned, Client::Claimed);
+        };
+        match &credential.principal.identity {
+            _ if credential.expires_at.is_none() => Client::AccessKey(&credential.access_key_id),
+            Identity::Session { role_id: id, .. } | Identity::User { id, .. } => {
+                Client::Sessions(id)
+            }
+            _ => Client::Sessions(credential.account.as_str()),
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct RateLimiter {
+    hasher: RandomState,
+    buckets: Mutex<Buckets>,
+    pub(crate) rejected: Counter,
+}
+
+#[derive(Debug, Default)]
+struct Buckets {
+    /// When each bucket is full again. A missing bucket is full.
+    full_at: HashMap<u64, Instant>,
+    swept_at: Option<Instant>,
+}
+
+impl RateLimiter {
+    pub(crate) fn admit(
+        &self,
+        per_second: Option<NonZeroU32>,
+        request: Request<'_>,
+        requester: &Requester,
+        action: Action<'_>,
+    ) -> Result<(), AccessError> {
+        let Some(limit) = per_second else {
+            return Ok(());
+        };
+        if action.category == Category::Monitoring
+            || matches!(
+                requester.method,
+                Authentication::None | Authentication::Owner
+            )
+        {
+            return Ok(());
+        }
+        let frees = matches!(action.permission, Permission::Policy(it) if FREEING.contains(&it));
+        if self.take(Client::of(request, requester), frees, limit, Instant::now()) {
+            return Ok(());
+        }
+        self.rejected.increment();
+        Err(AccessError::RateExceeded { limit })
+    }
+
+    fn take(&self, client: Client<'_>, frees: bool, limit: NonZeroU32, now: Instant) -> bool {
+        let mut key = self.hasher.hash_one((client, frees));
+        let mut buckets = self.buckets.lock();
+        if buckets.swept_at.is_none_or(|at| now >= at + BURST) {
+            buckets.full_at.retain(|_, full_at| *full_at > now);
+            buckets.swept_at = Some(now);
+        }
+        // The number of verified clients is bounded by the cluster's users and roles.
+        let is_verified = matches!(client, Client::AccessKey(_) | Client::Sessions(_));
+        let table = &mut buckets.full_at;
+        if !is_verified && table.len() >= BUCKETS_MAX && !table.contains_key(&key) {
+            key = self.hasher.hash_one((Client::Overflow, frees));
+        }
+        let full_at = table.entry(key).or_insert(now);
+        let next = now.max(*full_at) + BURST / limit.get();
+        let is_allowed = next <= now + BURST;
+        if is_allowed {
+            *full_at = next;
+        }
+        is_allowed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    const LIMIT: NonZeroU32 = NonZeroU32::new(10).unwrap();
+
+    fn allowed(limiter: &RateLimiter, client: Client<'_>, frees: bool, now: Instant) -> usize {
+        let attempts = (0..100).map(|_| limiter.take(client, frees, LIMIT, now));
+        attempts.filter(|is_allowed| *is_allowed).count()
+    }
+
+    #[test]
+    fn a_key_gets_its_rate_and_a_burst_of_one_second() {
+        let (limiter, start) = (RateLimiter::default(), Instant::now());
+        let key = Client::AccessKey("a");
+        assert_eq!(allowed(&limiter, key, false, start), 10);
+        assert_eq!(allowed(&limiter, key, true, start), 10);
+        assert_eq!(allowed(&limiter, Client::AccessKey("b"), false, start), 10);
+        assert_eq!(allowed(&limiter, key, false, start + BURST * 3 / 10), 3);
+        assert_eq!(allowed(&limiter, key, false, start + BURST * 60), 10);
+    }
+
+    #[test]
+    fn invented_keys_neither_grow_the_table_nor_displace_verified_ones() {
+        let (limiter, now) = (RateLimiter::default(), Instant::now());
+        for number in 0..BUCKETS_MAX + 100 {
+            limiter.take(Client::Claimed(&number.to_string()), false, LIMIT, now);
+        }
+        assert_eq!(limiter.buckets.lock().full_at.len(), BUCKETS_MAX + 1);
+        assert_eq!(allowed(&limiter, Client::Claimed("new"), false, now), 0);
+        assert_eq!(allowed(&limiter, Client::AccessKey("a"), false, now), 10);
+        assert_eq!(
+            allowed(&limiter, Client::Claimed("new"), false, now + BURST),
+            10
+        );
+        assert_eq!(limiter.buckets.lock().full_at.len(), 1);
+    }
+}
