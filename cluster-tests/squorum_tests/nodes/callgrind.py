@@ -13,7 +13,7 @@ from squorum_tests.nodes.node import Node
 DEADLINE_SECONDS = 180
 # Each part is a function with all that it calls. The parts run on different threads.
 PARTS = {
-    "request": "Dispatcher<D,Bs,I,T>::poll_catch",
+    "request": "squorum_http::connection::poll_requests",
     "apply": "state_machine::job::Worker>::work",
 }
 

@@ -1,9 +1,12 @@
 //! One connection from accept to close.
 
 use std::convert::Infallible;
+use std::future::poll_fn;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -199,7 +202,7 @@ pub(crate) async fn serve<H: Handler>(
     let mut http = std::pin::pin!(http);
     let time_max = limits.connection_time_max;
     let result = tokio::select! {
-        result = http.as_mut() => result,
+        result = poll_fn(|cx| poll_requests(http.as_mut(), cx)) => result,
         over = timeout(time_max.unwrap_or(FOREVER), begun(&mut shutdown)) => {
             http.as_mut().graceful_shutdown();
             match over {
@@ -211,6 +214,13 @@ pub(crate) async fn serve<H: Handler>(
     if let Err(error) = result {
         tracing::debug!(%error, client = %peers.client, "connection ended");
     }
+}
+
+/// This is never inlined, so that profiles can attribute all work for requests to one function.
+#[inline(never)]
+fn poll_requests<F: Future>(connection: Pin<&mut F>, cx: &mut Context<'_>) -> Poll<F::Output> {
+    // Without this, the call could become a jump, which profilers do not see as a call.
+    std::hint::black_box(connection.poll(cx))
 }
 
 /// Returns when a shutdown has begun, or when nobody can begin one any more.
