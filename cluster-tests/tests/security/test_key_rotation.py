@@ -13,6 +13,7 @@ from squorum_tests.faults.wall_clock import WallClock
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.exposure import DiskCopy
+from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
@@ -154,3 +155,21 @@ def test_revoke_needs_a_key(node):
     done = keys.run_keys(node, "rotate", "--revoke")
     assert done.returncode == 2
     assert "<KEY>" in done.stderr
+
+
+def test_a_rotation_warns_while_the_master_key_cannot_change(make_node):
+    cluster = Cluster([make_node(arguments=peers) for peers in peers_on_loopback(3)])
+    for node in cluster.nodes:
+        keys.use_master_keys(node, "old")
+    cluster.start()
+    node = cluster.nodes[0]
+    keys.wait_until_sealed(node, "old")
+    queue_at(node.endpoint, "jobs").send()
+    assert keys.run_keys(node, "rotate").stderr == ""
+    assert "had no key" in keys.run_keys(node, "rotate", "--account", "9" * 12).stderr
+    cluster.kill(2)
+    for running in cluster.nodes[:2]:
+        keys.use_master_keys(running, "old", "new")
+    settled(lambda: keys.keys(node)["pending_master_key"], "the new master key was not loaded")
+    assert "is not in use yet" in keys.run_keys(node).stdout
+    assert "repeat this rotation" in keys.run_keys(node, "rotate").stderr

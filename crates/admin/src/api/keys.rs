@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 pub struct ShownKeys {
     /// `ID/FINGERPRINT` of the key that seals all others; null: everything is readable on disk.
     pub master_key: Option<String>,
+    /// This node's newest master key, if the cluster does not use it yet.
+    #[serde(default)]
+    pub pending_master_key: Option<String>,
     pub since_ms: Option<u64>,
     pub nodes: Vec<ShownNodeKeys>,
     /// `ACCOUNT/NUMBER`; of an account, the highest number seals and all open.

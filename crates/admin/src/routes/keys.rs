@@ -72,7 +72,7 @@ async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response
     match node.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
         Err(ChangeError::NotYet) => {
-            let reason = "nothing is sealed yet: all nodes need the same --master-key-file first";
+            let reason = "encryption is not on yet; it starts a few seconds after all nodes have the same --master-key-file";
             refusal(StatusCode::CONFLICT, reason)
         }
         Err(error) => refused(&error),
@@ -112,6 +112,7 @@ fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
             unidentified: scan.unidentified,
         }),
         master_key,
+        pending_master_key: overview.pending_master_key,
         since_ms: since.map(|since| since.0),
         nodes: overview.nodes.into_iter().map(node).collect(),
         account_keys: account_keys

@@ -17,7 +17,7 @@ use squorum_types::AccountId;
 use time::OffsetDateTime;
 
 use crate::client::{self, AdminArguments, AskError, NodeResponse};
-use crate::say::tell;
+use crate::say::{complain, tell};
 
 /// Longer than the node holds a request that it cannot decide.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -127,8 +127,22 @@ fn rotate(arguments: &KeysArguments, account: &str) -> Result<String, AskError> 
         account: Some(account.to_owned()),
         ..KeyRotation::default()
     };
+    let before = keys_if_allowed(arguments);
     let answer = client::post(&arguments.admin, "/keys", &rotation, TIMEOUT)?;
     let rotated: KeyRotated = read(&answer)?;
+    if let Some(keys) = before {
+        warn_of_pending_master_key(&keys);
+        let prefix = format!("{account}/");
+        if !keys
+            .account_keys
+            .iter()
+            .any(|key| key.name.starts_with(&prefix))
+        {
+            complain(format!(
+                "warning: Account {account} had no key to replace. Check the account id."
+            ));
+        }
+    }
     match arguments.output {
         Output::Table => Ok(format!("{} seals from now on.", rotated.account_key)),
         Output::Json => json(&rotated),
@@ -145,11 +159,26 @@ fn rotate_cluster_keys(
         keys: keys.iter().map(ClusterKeyKind::from).collect(),
         revoke,
     };
+    let before = keys_if_allowed(arguments);
     let response = client::post(&arguments.admin, "/keys", &rotation, ROTATION_TIMEOUT)?;
     let rotated: ClusterKeysRotated = read(&response)?;
+    before.iter().for_each(warn_of_pending_master_key);
     match arguments.output {
         Output::Table => Ok(overview::cluster_keys(&rotated.cluster_keys)),
         Output::Json => json(&rotated),
+    }
+}
+
+/// Permission to rotate keys does not imply permission to list them.
+fn keys_if_allowed(arguments: &KeysArguments) -> Option<ShownKeys> {
+    read(&client::get(&arguments.admin, "/keys", TIMEOUT).ok()?).ok()
+}
+
+fn warn_of_pending_master_key(keys: &ShownKeys) {
+    if let Some(pending) = overview::pending_master_key(keys) {
+        complain(format!(
+            "warning: {pending} It does not protect the new keys, so repeat this rotation then."
+        ));
     }
 }
 

@@ -1,6 +1,8 @@
 //! The text output of `squorum keys`.
 
-use squorum_admin::api::keys::{Plaintext, ShownClusterKey, ShownExposure, ShownKeys};
+use squorum_admin::api::keys::{
+    ClusterKeyKind, Plaintext, ShownClusterKey, ShownExposure, ShownKeys,
+};
 use time::OffsetDateTime;
 
 use crate::table;
@@ -19,7 +21,8 @@ pub(super) fn shown(keys: &ShownKeys) -> String {
         Some(key) => format!("Messages and secrets are sealed; {key} seals the keys."),
         None => "Nothing is sealed: messages and secrets lie readable on disk.".to_owned(),
     };
-    let mut text = format!("{heading}\n\n{}", table::text(&nodes));
+    let pending = pending_master_key(keys).map_or_else(String::new, |it| format!("{it}\n"));
+    let mut text = format!("{heading}\n{pending}\n{}", table::text(&nodes));
     if !keys.account_keys.is_empty() {
         let names = keys.account_keys.iter().map(|key| key.name.as_str());
         text += &format!(
@@ -47,13 +50,21 @@ pub(super) fn shown(keys: &ShownKeys) -> String {
     }
 }
 
+pub(super) fn pending_master_key(keys: &ShownKeys) -> Option<String> {
+    let key = keys.pending_master_key.as_ref()?;
+    Some(format!(
+        "The master key {key} is not in use yet. It takes effect a few seconds after every member is running and has it."
+    ))
+}
+
 pub(super) fn cluster_keys(keys: &[ShownClusterKey]) -> String {
     let mut rows = table::plain(&["CLUSTER KEY", "STATE"]);
     for key in keys {
         let state = match key.expires_at_ms {
             _ if key.is_current => "current".to_owned(),
             Some(at_ms) => format!("verifies until {}", utc_minute(at_ms)),
-            None => "valid".to_owned(),
+            None if key.kind == ClusterKeyKind::Deduplication => "valid".to_owned(),
+            None => "pending; repeat the rotation if it was interrupted".to_owned(),
         };
         rows.add_row([format!("{}/{}", key.kind.name(), key.number), state]);
     }

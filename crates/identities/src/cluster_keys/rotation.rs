@@ -80,8 +80,10 @@ pub fn stage(
         }
         _ => {}
     }
+    // A number is never reused, because reports may already have named the abandoned key.
+    let abandoned = ring.pending.as_ref().map_or(0, |key| key.number);
     ring.pending = Some(ClusterKey {
-        number: next_number(ring),
+        number: next_number(ring).max(abandoned.saturating_add(1)),
         ..key.clone()
     });
     Ok(())
@@ -98,7 +100,7 @@ pub fn activate(
     let pending = ring.pending.take_if(|pending| pending.secret == key.secret);
     let mut pending = pending.ok_or(RotationError::Superseded)?;
     // The first key may have been created since this one was staged.
-    pending.number = next_number(ring);
+    pending.number = pending.number.max(next_number(ring));
     if revoke {
         ring.keys.clear();
     }

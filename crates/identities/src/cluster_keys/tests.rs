@@ -57,6 +57,7 @@ fn a_pending_key_verifies_but_does_not_sign() {
     let late = activate(&mut ring, purpose, &key(2), false, NOW);
     assert_eq!(late, Err(RotationError::Superseded));
     activate(&mut ring, purpose, &key(3), false, NOW).unwrap();
+    assert_eq!(numbers(&ring, 0), [3, 1]);
 }
 
 #[test]

@@ -15,6 +15,8 @@ const KEYS_MAX: usize = 10_000;
 pub struct KeyOverview {
     /// The master key that seals all others, and since when; `None`: everything is readable on disk.
     pub sealing: Option<(String, Timestamp)>,
+    /// This node's newest master key, if the cluster does not use it yet.
+    pub pending_master_key: Option<String>,
     pub nodes: Vec<NodeKeys>,
     /// The keys of accounts, the newest of an account last.
     pub account_keys: Vec<(String, Timestamp)>,
@@ -37,7 +39,13 @@ impl<S: Store> Node<S> {
         let gateway = self.gateway();
         let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
         let sealing = sealing.map(|sealing| sealing.value);
+        let current = sealing.as_ref().map(|it| it.master_key.as_str());
+        // A node without the current key cannot tell whether its own is newer.
+        let pending = gateway.sealer.master_keys().filter(|keys| {
+            current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
+        });
         Ok(KeyOverview {
+            pending_master_key: pending.map(|keys| keys.newest().to_owned()),
             nodes: self.node_keys(sealing.as_ref()),
             account_keys: self.account_keys(),
             secrets: gateway.secrets_by_key()?,

@@ -205,7 +205,7 @@ pub(crate) struct ServeArguments {
     #[arg(value_parser = clap::value_parser!(u32).range(SNAPSHOT_MIB_PER_SECOND))]
     pub(super) snapshot_mib_per_second: Option<u32>,
 
-    /// The regions in which queues and topics can be created [default: any]
+    /// The regions in which queues and topics can be created; without this setting, all are allowed
     #[arg(
         long,
         env = "SQUORUM_ALLOWED_REGIONS",

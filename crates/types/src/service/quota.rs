@@ -45,7 +45,7 @@ pub enum QuotaError {
     TooMany { kind: ResourceKind, limit: usize },
     #[error(
         "The queues of account {account} would exceed the limit of {limit_mib} MiB set by \
-         --max-stored-mib-per-account. Delete messages to free space, then retry your request."
+         --max-stored-mib-per-account. Delete messages to free space, send less at once, or raise the limit."
     )]
     StoredBytes { account: AccountId, limit_mib: u64 },
 }
