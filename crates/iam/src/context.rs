@@ -1,6 +1,10 @@
 use crate::key::Key;
 use crate::values::Arn;
-use crate::{KeyValue, Request};
+use crate::{Budget, KeyValue, Request};
+
+/// The cost of finding a key, and of each value of a multivalued key.
+const LOOKUP_STEPS: usize = 128;
+const ELEMENT_STEPS: usize = 8;
 
 /// A request as statements see it.
 pub(crate) struct Context<'a> {
@@ -9,18 +13,28 @@ pub(crate) struct Context<'a> {
     pub(crate) action: &'a str,
     /// `None`: what it acts on is not one thing with a name.
     pub(crate) resource: Option<Arn<'a>>,
+    pub(crate) budget: &'a Budget,
 }
 
 impl<'a> Context<'a> {
-    pub(crate) fn new(request: &'a Request<'a>) -> Context<'a> {
+    pub(crate) fn new(request: &'a Request<'a>, budget: &'a Budget) -> Context<'a> {
         Context {
             request,
+            budget,
             action: crate::action::permission(request.action),
             resource: Arn::parse(request.resource),
         }
     }
 
     pub(crate) fn value(&self, key: &Key) -> Option<KeyValue<'_>> {
-        key.value(self.request.principal, self.request.keys)
+        let principal = self.request.principal;
+        let steps = LOOKUP_STEPS + key.search_steps(principal);
+        self.budget.spend(steps).then_some(())?;
+        let value = key.value(principal, self.request.keys)?;
+        let steps = match &value {
+            KeyValue::One(text) => text.len() / 2,
+            KeyValue::Set(values) => values.len() * ELEMENT_STEPS,
+        };
+        self.budget.spend(steps).then_some(value)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::values::{Date, equal_ignoring_case};
+use crate::values::{Date, equal_ignoring_case, folding_steps};
 use crate::{Identity, KeyValue, Keys, Principal};
 
 /// The name of a key, whose letters may be upper or lower case.
@@ -70,6 +70,15 @@ impl Key {
             Key::TokenIssueTime => keys.session_value(format_args!("aws:tokenissuetime"), own()),
             _ => own(),
         }
+    }
+
+    /// Returns the cost of searching the principal's tags for this key.
+    pub(crate) fn search_steps(&self, principal: &Principal) -> usize {
+        let Key::PrincipalTag(tag) = self else {
+            return 0;
+        };
+        let names = principal.tags.iter();
+        names.map(|(name, _)| folding_steps(name, tag)).sum()
     }
 
     fn of_principal<'a>(&self, principal: &'a Principal) -> Option<Cow<'a, str>> {

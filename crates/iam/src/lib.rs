@@ -16,6 +16,7 @@
 //!
 //! principal    who asks, and the policies that are attached to him
 //! request      what he asks for, and the keys that conditions may name
+//! budget       the limit on the work of an evaluation
 //! verdict      allowed or not, by which policy, in AWS's words
 //! ```
 //!
@@ -23,6 +24,7 @@
 
 mod action;
 mod authorized;
+mod budget;
 mod condition;
 mod context;
 mod error;
@@ -39,8 +41,9 @@ mod values;
 mod verdict;
 
 pub use self::authorized::Authorized;
+pub use self::budget::{Budget, OverBudget};
 pub use self::error::PolicyError;
-pub use self::judge::judge;
+pub use self::judge::{evaluate_within, judge};
 pub use self::policy::{Policy, PolicyKind};
 pub use self::principal::{AttachedPolicy, Identity, Principal};
 pub use self::request::{KeyValue, Keys, Request};

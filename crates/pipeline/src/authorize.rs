@@ -1,7 +1,7 @@
 //! Evaluates the policies that apply to an access. Requests, deliveries by services and
 //! `squorum policy explain` all use this code.
 
-use squorum_iam::{Identity, Keys, PolicyType, Principal, Verdict, judge};
+use squorum_iam::{Budget, Identity, Keys, PolicyType, Principal, Verdict, evaluate_within};
 use squorum_types::Timestamp;
 
 use crate::condition_keys::RequestContext;
@@ -49,7 +49,8 @@ impl<'a> Evaluator<'a> {
         let context = RequestContext::new(access, self.request, self.now);
         let overridden = overrides.map(|overrides| overrides.over(&context));
         let keys: &dyn Keys = overridden.as_ref().map_or(&context, |keys| keys);
-        let check = |permission, requirement| self.check(permission, requirement, access, keys);
+        let budget = Budget::default();
+        let check = |permission, needed| self.check(permission, needed, access, keys, &budget);
         let decision = check(permission, access.requirement).and_then(|verdict| {
             for (permission, requirement) in &access.further {
                 check(permission, *requirement)?;
@@ -66,6 +67,7 @@ impl<'a> Evaluator<'a> {
         requirement: Requirement,
         access: &AccessRequest<'_>,
         keys: &dyn Keys,
+        budget: &Budget,
     ) -> Result<Verdict, Box<Denial>> {
         let policy = access.resource.policy.as_deref();
         let request = squorum_iam::Request {
@@ -76,7 +78,10 @@ impl<'a> Evaluator<'a> {
             resource_policy: policy.filter(|_| requirement != Requirement::NotDeniedByIdentity),
             keys,
         };
-        let verdict = match (judge(&request), requirement) {
+        let judge = |request: &squorum_iam::Request<'_>| {
+            evaluate_within(request, budget).map_err(|error| Denial::over_budget(request, error))
+        };
+        let verdict = match (judge(&request)?, requirement) {
             (denied @ Verdict::Denied(_), _) => denied,
             (_, Requirement::NotDenied | Requirement::NotDeniedByIdentity) => {
                 Verdict::Allowed(None)
@@ -96,7 +101,7 @@ impl<'a> Evaluator<'a> {
             (_, Requirement::AllowedByIdentity) => judge(&squorum_iam::Request {
                 resource_policy: None,
                 ..request
-            }),
+            })?,
             (verdict, _) => verdict,
         };
         match verdict {

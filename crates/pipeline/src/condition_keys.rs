@@ -83,9 +83,13 @@ impl<'a> RequestContext<'a> {
     }
 
     fn resource_tag(&self, key: &str) -> Option<Cow<'_, str>> {
-        let tags = self.tags.get_or_init(self.access.resource.tags.as_ref()?);
+        let load = self.access.resource.tags.as_ref()?;
+        let lowered = |(name, value): (String, String)| (name.to_lowercase(), value);
+        let tags = self
+            .tags
+            .get_or_init(|| Ok(load()?.into_iter().map(lowered).collect()));
         let mut tags = tags.as_ref().ok()?.iter();
-        let (_, value) = tags.find(|(name, _)| name.to_lowercase() == key)?;
+        let (_, value) = tags.find(|(name, _)| name == key)?;
         Some(value.into())
     }
 

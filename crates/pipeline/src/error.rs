@@ -1,6 +1,6 @@
 //! The errors with which the pipeline rejects a request.
 
-use squorum_iam::{Request, Verdict};
+use squorum_iam::{OverBudget, PolicyType, Request, Verdict};
 use squorum_records::RecordError;
 use squorum_sigv4::{SignatureError, SignatureErrorKind};
 
@@ -78,6 +78,19 @@ impl Denial {
             message: verdict.refusal(&Request { action, ..*request }),
             verdict,
         }
+    }
+
+    pub(crate) fn over_budget(request: &Request<'_>, error: OverBudget) -> Box<Denial> {
+        let (caller, action, resource) =
+            (request.principal.arn(), request.action, request.resource);
+        Box::new(Denial {
+            permission: action.to_owned(),
+            verdict: Verdict::NotAllowed(PolicyType::Identity),
+            message: format!(
+                "User: {caller} is not authorized to perform: {action} on resource: {resource} \
+                 because {error}"
+            ),
+        })
     }
 }
 

@@ -3,7 +3,11 @@ use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::Json;
 use crate::pattern::{ArnPattern, Case, Pattern, Syntax};
-use crate::values::{Arn, Date, Network, equal_ignoring_case, parse_address, parse_number};
+use crate::values::{Arn, Date, Network, parse_address, parse_number};
+
+/// The cost of preparing a value of the request, and of comparing it with one value of the policy.
+const VALUE_STEPS: usize = 32;
+const COMPARISON_STEPS: usize = 4;
 
 /// The values that a policy names for a key, of the kind that the operator compares.
 #[derive(Clone, Debug)]
@@ -65,14 +69,14 @@ impl Expected {
     /// Whether a value of the request is one of these. `None` if it is of another kind: that is neither right
     /// nor wrong, and no condition on it holds.
     pub(super) fn fits(&self, value: &str, context: &Context<'_>) -> Option<bool> {
+        context.budget.spend(self.steps(value)).then_some(())?;
         Some(match self {
             Expected::Text(patterns) | Expected::Like(patterns) => {
-                let mut patterns = patterns.iter();
-                patterns.any(|pattern| pattern.matches(value, Case::Counts, context))
+                Pattern::any_matches(patterns, value, Case::Counts, context)
             }
             Expected::TextIgnoringCase(patterns) => {
-                let mut texts = patterns.iter().filter_map(|pattern| pattern.text(context));
-                texts.any(|text| equal_ignoring_case(&text, value))
+                let mut patterns = patterns.iter();
+                patterns.any(|pattern| pattern.equals_ignoring_case(value, context))
             }
             Expected::Arn(patterns) => {
                 let arn = Arn::parse(value);
@@ -100,6 +104,20 @@ impl Expected {
             Expected::Binary(expected) => expected.iter().any(|expected| expected == value),
             Expected::Absence(expected) => expected.contains(&false),
         })
+    }
+
+    /// Returns the cost of [`Expected::fits`], apart from what patterns charge themselves.
+    fn steps(&self, value: &str) -> usize {
+        let (comparisons, parsed_bytes) = match self {
+            Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Like(_) => (0, 0),
+            Expected::Arn(_) => (0, value.len()),
+            Expected::Number(_, all) => (all.len(), 4 * value.len()),
+            Expected::Date(_, all) => (all.len(), 4 * value.len()),
+            Expected::Address(all) => (all.len(), value.len()),
+            Expected::Bool(all) | Expected::Absence(all) => (all.len(), 0),
+            Expected::Binary(all) => (all.len() * (1 + value.len() / 64), 0),
+        };
+        VALUE_STEPS + comparisons * COMPARISON_STEPS + parsed_bytes
     }
 
     /// Whether none of the values is so wide that anybody fits.

@@ -39,7 +39,7 @@ impl Condition {
     pub(crate) fn holds(&self, context: &Context<'_>) -> bool {
         let value = context.value(&self.key);
         if let Expected::Absence(expected) = &self.expected {
-            return expected.contains(&value.is_none());
+            return context.budget.spend(expected.len()) && expected.contains(&value.is_none());
         }
         let holds = |value: &str| {
             let fits = self.expected.fits(value, context);

@@ -21,10 +21,10 @@ const DEPTH_MAX: usize = 16;
 pub(crate) enum Json {
     Null,
     /// A number, `true` or `false`.
-    Bare(String),
-    Text(String),
-    List(Vec<Json>),
-    Object(Vec<(String, Json)>),
+    Bare(Box<str>),
+    Text(Box<str>),
+    List(Box<[Json]>),
+    Object(Box<[(String, Json)]>),
 }
 
 impl Json {
@@ -78,7 +78,7 @@ impl Json {
     pub(crate) fn scalars(&self) -> Result<Vec<&str>, Malformed> {
         let values = self.one_or_more().iter();
         let values = values.map(|value| match value {
-            Json::Text(text) | Json::Bare(text) => Ok(text.as_str()),
+            Json::Text(text) | Json::Bare(text) => Ok(&**text),
             _ => Err(Malformed::Syntax),
         });
         values.collect()

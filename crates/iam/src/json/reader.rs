@@ -35,23 +35,23 @@ impl<'de> Visitor<'de> for Depth {
     }
 
     fn visit_bool<E: Error>(self, value: bool) -> Result<Json, E> {
-        Ok(Json::Bare(value.to_string()))
+        Ok(Json::Bare(value.to_string().into()))
     }
 
     fn visit_u64<E: Error>(self, value: u64) -> Result<Json, E> {
-        Ok(Json::Bare(value.to_string()))
+        Ok(Json::Bare(value.to_string().into()))
     }
 
     fn visit_i64<E: Error>(self, value: i64) -> Result<Json, E> {
-        Ok(Json::Bare(value.to_string()))
+        Ok(Json::Bare(value.to_string().into()))
     }
 
     fn visit_f64<E: Error>(self, value: f64) -> Result<Json, E> {
-        Ok(Json::Bare(format!("{value:?}")))
+        Ok(Json::Bare(format!("{value:?}").into()))
     }
 
     fn visit_str<E: Error>(self, value: &str) -> Result<Json, E> {
-        Ok(Json::Text(value.to_owned()))
+        Ok(Json::Text(value.into()))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Json, A::Error> {
@@ -60,7 +60,7 @@ impl<'de> Visitor<'de> for Depth {
         while let Some(value) = list.next_element_seed(below)? {
             values.push(value);
         }
-        Ok(Json::List(values))
+        Ok(Json::List(values.into()))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<Json, A::Error> {
@@ -69,6 +69,6 @@ impl<'de> Visitor<'de> for Depth {
         while let Some(name) = object.next_key()? {
             members.push((name, object.next_value_seed(below)?));
         }
-        Ok(Json::Object(members))
+        Ok(Json::Object(members.into()))
     }
 }

@@ -21,12 +21,19 @@ use self::owed::Owed;
 use crate::action::opens_locked_resource;
 use crate::context::Context;
 use crate::policy::{Effect, NamedAs, Who, is_owner};
-use crate::{AttachedPolicy, Identity, PolicyType, Request, Verdict};
+use crate::{AttachedPolicy, Budget, Identity, OverBudget, PolicyType, Request, Verdict};
 
-/// Judges a request by all policies that apply.
+/// Evaluates all policies that apply to a request. A request that exceeds its [`Budget`] is not allowed.
 pub fn judge(request: &Request<'_>) -> Verdict {
-    let context = Context::new(request);
-    weigh(&context).unwrap_or_else(Decision::Denied).into()
+    evaluate_within(request, &Budget::default())
+        .unwrap_or(Verdict::NotAllowed(PolicyType::Identity))
+}
+
+/// Like [`judge`], with a budget that several evaluations can share.
+pub fn evaluate_within(request: &Request<'_>, budget: &Budget) -> Result<Verdict, OverBudget> {
+    let decision = weigh(&Context::new(request, budget)).unwrap_or_else(Decision::Denied);
+    budget.check()?;
+    Ok(decision.into())
 }
 
 /// Reads all policies, as each may deny; then sees whether those allow it that have to. `Err` is a Deny.

@@ -1,6 +1,7 @@
-//! Texts of policies: with wildcards, and with variables that stand for keys of the request.
+//! The strings of a policy, which may contain wildcards and variables.
 
 mod arn;
+mod automaton;
 mod syntax;
 mod variable;
 mod wildcards;
@@ -10,24 +11,27 @@ use std::borrow::Cow;
 pub(crate) use self::arn::ArnPattern;
 pub(crate) use self::syntax::Syntax;
 use self::variable::Variable;
-use self::wildcards::matches;
 use crate::context::Context;
+use crate::values::{equal_ignoring_case, folding_steps};
+
+// These bytes never occur in UTF-8, so they cannot come from a policy's text or a variable's value.
+/// `*`: any string, including the empty one.
+const MANY: u8 = 0xff;
+/// `?`: one character.
+const ONE: u8 = 0xfe;
+/// The value of the pattern's next variable.
+const VARIABLE: u8 = 0xfd;
+
+/// The cost of starting to match a pattern.
+const PATTERN_STEPS: usize = 16;
+/// Case folding changes the length of a string by at most this factor.
+const FOLDING_FACTOR: usize = 12;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Pattern {
-    parts: Vec<Part<'static>>,
-    has_variables: bool,
-}
-
-#[derive(Clone, Debug)]
-enum Part<'a> {
-    /// Stands for itself. Never empty if the policy wrote it; the value of a variable can be.
-    Text(Cow<'a, str>),
-    /// `*`: any text, or none.
-    Many,
-    /// `?`: one character.
-    One,
-    Variable(Variable),
+    /// UTF-8, with [`MANY`], [`ONE`] and [`VARIABLE`] between characters.
+    bytes: Box<[u8]>,
+    variables: Box<[Variable]>,
 }
 
 /// Whether `A` is `a`.
@@ -40,57 +44,92 @@ pub(crate) enum Case {
 
 impl Pattern {
     pub(crate) fn parse(text: &str, syntax: Syntax) -> Pattern {
-        let parts = syntax::parse(text, syntax);
-        let is_variable = |part: &Part<'_>| matches!(part, Part::Variable(_));
-        Pattern {
-            has_variables: parts.iter().any(is_variable),
-            parts,
-        }
+        syntax::parse(text, syntax)
     }
 
-    /// Whether the whole text fits. A variable that stands for nothing fits no text.
+    /// Returns whether the whole text matches. A pattern with a variable that has no value never does.
     pub(crate) fn matches(&self, text: &str, case: Case, context: &Context<'_>) -> bool {
-        match self.has_variables {
-            false => matches(&self.parts, text, case),
-            true => {
-                let filled = self.filled(context);
-                filled.is_some_and(|parts| matches(&parts, text, case))
+        Pattern::any_matches(std::slice::from_ref(self), text, case, context)
+    }
+
+    /// Patterns that require a search share passes over the text.
+    pub(crate) fn any_matches(
+        patterns: &[Pattern],
+        text: &str,
+        case: Case,
+        context: &Context<'_>,
+    ) -> bool {
+        let (text, budget) = (text.as_bytes(), context.budget);
+        let (mut batch, mut batch_bytes) = (Vec::new(), 0);
+        for pattern in patterns {
+            let Some(pattern) = pattern.expand(text.len(), context) else {
+                match budget.check() {
+                    Ok(()) => continue,
+                    Err(_) => return false,
+                }
+            };
+            if !budget.spend(PATTERN_STEPS + pattern.len().min(text.len())) {
+                return false;
+            }
+            match wildcards::match_ends(&pattern, text, case) {
+                Some(true) => return true,
+                Some(false) => continue,
+                None => batch_bytes += pattern.len(),
+            }
+            batch.push(pattern);
+            if batch_bytes >= automaton::BATCH_BYTES {
+                if automaton::any_matches(&batch, text, case, budget) {
+                    return true;
+                }
+                batch.clear();
+                batch_bytes = 0;
             }
         }
+        !batch.is_empty() && automaton::any_matches(&batch, text, case, budget)
     }
 
-    /// What a pattern without wildcards says.
-    pub(crate) fn text(&self, context: &Context<'_>) -> Option<Cow<'_, str>> {
-        if let [Part::Text(text)] = self.parts.as_slice() {
-            return Some(Cow::Borrowed(text));
+    /// Compares a pattern that has no wildcards with a text.
+    pub(crate) fn equals_ignoring_case(&self, text: &str, context: &Context<'_>) -> bool {
+        let Some(expanded) = self.expand(text.len() * FOLDING_FACTOR, context) else {
+            return false;
+        };
+        context.budget.spend(PATTERN_STEPS + expanded.len())
+            && text.len() <= expanded.len() * FOLDING_FACTOR
+            && str::from_utf8(&expanded).is_ok_and(|expected| {
+                context.budget.spend(folding_steps(expected, text))
+                    && equal_ignoring_case(expected, text)
+            })
+    }
+
+    /// Replaces the variables with their values, which are never interpreted as wildcards. Returns
+    /// `None` if a variable has no value, or if the values have more than `bytes_max` bytes in total.
+    fn expand(&self, mut bytes_max: usize, context: &Context<'_>) -> Option<Cow<'_, [u8]>> {
+        if self.variables.is_empty() {
+            return Some(Cow::Borrowed(&self.bytes));
         }
-        let parts = self.filled(context)?;
-        let texts = parts.iter().filter_map(|part| match part {
-            Part::Text(text) => Some(text.as_ref()),
-            _ => None,
-        });
-        Some(Cow::Owned(texts.collect()))
-    }
-
-    /// With text in the place of every variable, so that what a client has chosen is never a pattern.
-    fn filled<'a>(&'a self, context: &'a Context<'_>) -> Option<Vec<Part<'a>>> {
-        let filled = self.parts.iter().map(|part| match part {
-            Part::Variable(variable) => variable.value(context).map(Part::Text),
-            Part::Text(text) => Some(Part::Text(Cow::Borrowed(text))),
-            Part::Many => Some(Part::Many),
-            Part::One => Some(Part::One),
-        });
-        filled.collect()
+        let steps = PATTERN_STEPS + self.bytes.len();
+        context.budget.spend(steps).then_some(())?;
+        let mut literals = self.bytes.split(|byte| *byte == VARIABLE);
+        let mut expanded = literals.next()?.to_vec();
+        for (variable, literal) in self.variables.iter().zip(literals) {
+            let value = variable.value(context)?;
+            bytes_max = bytes_max.checked_sub(value.len())?;
+            expanded.extend_from_slice(value.as_bytes());
+            expanded.extend_from_slice(literal);
+        }
+        Some(Cow::Owned(expanded))
     }
 
     /// Whether it is made of wildcards alone, so that almost every text fits.
     pub(crate) fn fits_anything(&self) -> bool {
-        let is_many = |part: &Part<'_>| matches!(part, Part::Many);
-        let is_wild = |part: &Part<'_>| matches!(part, Part::Many | Part::One);
-        self.parts.iter().any(is_many) && self.parts.iter().all(is_wild)
+        self.bytes.contains(&MANY) && self.bytes.iter().all(|byte| matches!(*byte, MANY | ONE))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.parts.is_empty()
+        self.bytes.is_empty()
     }
+}
+
+fn is_continuation(byte: u8) -> bool {
+    byte & 0xc0 == 0x80
 }

@@ -1,7 +1,5 @@
-use std::borrow::Cow;
-
-use super::Part;
 use super::variable::{Variable, variable_length};
+use super::{MANY, ONE, Pattern, VARIABLE};
 
 /// Which signs mean something in a text.
 #[derive(Clone, Copy, Debug)]
@@ -10,46 +8,32 @@ pub(crate) struct Syntax {
     pub(crate) variables: bool,
 }
 
-pub(super) fn parse(text: &str, syntax: Syntax) -> Vec<Part<'static>> {
-    let mut parts: Vec<Part<'static>> = Vec::new();
-    let mut rest = text;
-    // Every round takes at least one character.
-    while !rest.is_empty() {
-        let (part, length) = first(rest, syntax);
-        rest = &rest[length..];
-        match (parts.last_mut(), part) {
-            (Some(Part::Many), Part::Many) => {}
-            (Some(Part::Text(before)), Part::Text(text)) => before.to_mut().push_str(&text),
-            (_, Part::Text(text)) => parts.push(Part::Text(Cow::Owned(text.into_owned()))),
-            (_, Part::Many) => parts.push(Part::Many),
-            (_, Part::One) => parts.push(Part::One),
-            (_, Part::Variable(variable)) => parts.push(Part::Variable(variable)),
+pub(super) fn parse(text: &str, syntax: Syntax) -> Pattern {
+    let (mut bytes, mut variables) = (Vec::with_capacity(text.len()), Vec::new());
+    let mut at = 0;
+    // Every round consumes at least one byte.
+    while let Some(&byte) = text.as_bytes().get(at) {
+        let starts_variable = syntax.variables && byte == b'$';
+        let variable = starts_variable
+            .then(|| variable_length(&text[at..]))
+            .flatten();
+        match (byte, variable) {
+            (_, Some(length)) => match &text[at + 2..at + length - 1] {
+                sign @ ("*" | "?" | "$") => bytes.extend_from_slice(sign.as_bytes()),
+                inside => {
+                    bytes.push(VARIABLE);
+                    variables.push(Variable::parse(inside));
+                }
+            },
+            (b'*', _) if syntax.wildcards && bytes.last() == Some(&MANY) => {}
+            (b'*', _) if syntax.wildcards => bytes.push(MANY),
+            (b'?', _) if syntax.wildcards => bytes.push(ONE),
+            _ => bytes.push(byte),
         }
+        at += variable.unwrap_or(1);
     }
-    parts
-}
-
-/// The part that a text begins with, and how many bytes it takes.
-fn first(text: &str, syntax: Syntax) -> (Part<'_>, usize) {
-    if syntax.wildcards && text.starts_with('*') {
-        return (Part::Many, 1);
+    Pattern {
+        bytes: bytes.into(),
+        variables: variables.into(),
     }
-    if syntax.wildcards && text.starts_with('?') {
-        return (Part::One, 1);
-    }
-    if syntax.variables
-        && let Some(length) = variable_length(text)
-    {
-        let part = match &text[2..length - 1] {
-            sign @ ("*" | "?" | "$") => Part::Text(Cow::Borrowed(sign)),
-            inside => Part::Variable(Variable::parse(inside)),
-        };
-        return (part, length);
-    }
-    let next = text
-        .char_indices()
-        .skip(1)
-        .find(|(_, sign)| matches!(sign, '*' | '?' | '$'));
-    let length = next.map_or(text.len(), |(at, _)| at);
-    (Part::Text(Cow::Borrowed(&text[..length])), length)
 }

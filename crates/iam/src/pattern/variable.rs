@@ -41,8 +41,11 @@ impl Variable {
 /// How long the variable is that a text begins with, braces included. A brace in quotes does not end it.
 pub(super) fn variable_length(text: &str) -> Option<usize> {
     let inside = text.strip_prefix("${")?;
+    let inside = &inside.as_bytes()[..inside.len().min(VARIABLE_BYTES_MAX)];
+    // A fast search first, because a text of unclosed variables is scanned once for each of them.
+    inside.contains(&b'}').then_some(())?;
     let mut is_quoted = false;
-    let end = inside.bytes().take(VARIABLE_BYTES_MAX).position(|byte| {
+    let end = inside.iter().position(|&byte| {
         is_quoted ^= byte == b'\'';
         byte == b'}' && !is_quoted
     });

@@ -1,62 +1,40 @@
-use super::{Case, Part};
+//! Matches the two ends of a pattern, which is all that a pattern with at most one `*` needs.
 
-/// Whether a whole text fits a pattern in which no variables are left.
-///
-/// What follows a `*` is looked for at one place after the other; once it is found, what stands before never
-/// moves again. So this takes at most length times length, whatever the pattern.
-pub(super) fn matches(parts: &[Part<'_>], text: &str, case: Case) -> bool {
-    if let [Part::Text(expected)] = parts {
-        return is_text(expected, text, case);
-    }
-    let (mut next, mut at) = (0, 0);
-    // The part behind the last `*`, and where it was looked for.
-    let mut search: Option<(usize, usize)> = None;
+use super::{Case, MANY, ONE, is_continuation};
+
+/// Returns `None` if the ends match and the part between the first and the last `*` requires a search.
+pub(super) fn match_ends(mut pattern: &[u8], mut text: &[u8], case: Case) -> Option<bool> {
+    let is_same = |expected: u8, found: u8| {
+        expected == found || (case == Case::Ignored && expected.eq_ignore_ascii_case(&found))
+    };
+    // Every round of both loops consumes one byte of the pattern.
     loop {
-        match parts.get(next) {
-            Some(Part::Many) if next + 1 == parts.len() => return true,
-            Some(Part::Many) => {
-                next += 1;
-                search = Some((next, at));
-                continue;
+        (pattern, text) = match (pattern, text) {
+            ([MANY, ..], _) => break,
+            ([], _) => return Some(text.is_empty()),
+            ([ONE, more @ ..], [_, rest @ ..]) => {
+                let continued = rest.iter().take_while(|byte| is_continuation(**byte));
+                (more, &rest[continued.count()..])
             }
-            Some(part) => {
-                if let Some(length) = length(part, &text[at..], case) {
-                    next += 1;
-                    at += length;
-                    continue;
-                }
+            ([expected, more @ ..], [found, rest @ ..]) if is_same(*expected, *found) => {
+                (more, rest)
             }
-            None if at == text.len() => return true,
-            None => {}
-        }
-        let Some((behind, from)) = search else {
-            return false;
+            _ => return Some(false),
         };
-        let Some(skipped) = text[from..].chars().next() else {
-            return false;
+    }
+    loop {
+        (pattern, text) = match (pattern, text) {
+            ([MANY], _) => return Some(true),
+            ([.., MANY], _) => return None,
+            ([more @ .., ONE], [.., _]) => {
+                let start = text.iter().rposition(|byte| !is_continuation(*byte));
+                (more, &text[..start.unwrap_or(0)])
+            }
+            ([more @ .., expected], [rest @ .., found]) if is_same(*expected, *found) => {
+                (more, rest)
+            }
+            _ => return Some(false),
         };
-        let from = from + skipped.len_utf8();
-        search = Some((behind, from));
-        (next, at) = (behind, from);
-    }
-}
-
-/// How much of the text's beginning a part fits.
-fn length(part: &Part<'_>, text: &str, case: Case) -> Option<usize> {
-    match part {
-        Part::Text(expected) => {
-            let begin = text.get(..expected.len())?;
-            is_text(expected, begin, case).then_some(expected.len())
-        }
-        Part::One => text.chars().next().map(char::len_utf8),
-        Part::Many | Part::Variable(_) => None,
-    }
-}
-
-fn is_text(expected: &str, text: &str, case: Case) -> bool {
-    match case {
-        Case::Counts => expected == text,
-        Case::Ignored => expected.eq_ignore_ascii_case(text),
     }
 }
 
@@ -64,14 +42,77 @@ fn is_text(expected: &str, text: &str, case: Case) -> bool {
 mod tests {
     use super::super::syntax::{Syntax, parse};
     use super::*;
+    use crate::Budget;
+    use crate::pattern::automaton;
 
     const WILDCARDS: Syntax = Syntax {
         wildcards: true,
         variables: false,
     };
 
+    /// Also checks that the automaton agrees wherever the ends decide.
+    fn matches(pattern: &str, text: &str, case: Case) -> bool {
+        let (bytes, budget) = (parse(pattern, WILDCARDS).bytes, Budget::default());
+        let searched = automaton::any_matches(&[&*bytes], text.as_bytes(), case, &budget);
+        let decided = match_ends(&bytes, text.as_bytes(), case);
+        assert!(
+            decided.is_none_or(|it| it == searched),
+            "{pattern} and {text}"
+        );
+        searched
+    }
+
     fn fits(pattern: &str, text: &str) -> bool {
-        matches(&parse(pattern, WILDCARDS), text, Case::Counts)
+        matches(pattern, text, Case::Counts)
+    }
+
+    fn naive(pattern: &[char], text: &[char]) -> bool {
+        match (pattern, text) {
+            (['*', rest @ ..], _) => (0..=text.len()).any(|at| naive(rest, &text[at..])),
+            ([expected, rest @ ..], [found, more @ ..]) => {
+                (*expected == '?' || expected == found) && naive(rest, more)
+            }
+            _ => pattern.is_empty() && text.is_empty(),
+        }
+    }
+
+    /// Returns all strings of up to `length` characters.
+    fn strings(alphabet: &str, length: usize) -> Vec<Vec<char>> {
+        (0..length).fold(vec![Vec::new()], |shorter, _| {
+            let longer = shorter.iter().flat_map(|start| {
+                alphabet
+                    .chars()
+                    .map(move |last| [start, &[last][..]].concat())
+            });
+            longer.chain([Vec::new()]).collect()
+        })
+    }
+
+    #[test]
+    fn all_short_patterns_match_as_by_backtracking() {
+        // The last bytes of the two characters outside ASCII are the same.
+        let texts = strings("aì€", 3);
+        for pattern in strings("*?a€", 5) {
+            for text in &texts {
+                let (written, given) = (String::from_iter(&pattern), String::from_iter(text));
+                assert_eq!(
+                    fits(&written, &given),
+                    naive(&pattern, text),
+                    "{written} and {given}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn patterns_of_one_batch_are_independent() {
+        let long = format!("*{}*", "a?".repeat(70));
+        let patterns = ["*x*y", "z*z*", &long].map(|it| parse(it, WILDCARDS).bytes);
+        let any = |text: &str| {
+            automaton::any_matches(&patterns, text.as_bytes(), Case::Counts, &Budget::default())
+        };
+        assert!(any("axby") && any("zaz") && any(&"aä".repeat(70)));
+        assert!(!any("xyzz") && !any(&"aä".repeat(69)));
     }
 
     #[test]
@@ -101,8 +142,8 @@ mod tests {
         ] {
             assert!(!fits(pattern, text), "{pattern} and {text}");
         }
-        let parts = parse("sqs:Send*", WILDCARDS);
-        assert!(matches(&parts, "SQS:sendMessage", Case::Ignored));
+        assert!(matches("sqs:Send*", "SQS:sendMessage", Case::Ignored));
+        assert!(matches("sqs:*Mess*", "SQS:SENDmESSAGE", Case::Ignored));
     }
 
     /// With a search that goes back further than the last `*`, this would not end.

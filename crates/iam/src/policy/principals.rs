@@ -28,7 +28,7 @@ impl Principals {
     pub(super) fn parse(json: &Json) -> Result<Principals, Malformed> {
         let mut principals = Principals::default();
         if let Json::Text(text) = json {
-            principals.everybody = text == "*";
+            principals.everybody = &**text == "*";
             return principals
                 .everybody
                 .then_some(principals)

@@ -6,6 +6,16 @@ pub(crate) fn equal_ignoring_case(one: &str, other: &str) -> bool {
     folded(one).eq(folded(other))
 }
 
+/// Returns the cost of [`equal_ignoring_case`]. Characters outside ASCII need table lookups.
+pub(crate) fn folding_steps(one: &str, other: &str) -> usize {
+    let per_byte = if one.is_ascii() && other.is_ascii() {
+        1
+    } else {
+        64
+    };
+    (one.len() + other.len()) / 16 + one.len().min(other.len()) * per_byte
+}
+
 /// Some letters have no single counterpart: `ẞ` is `ß`, which is `SS`, which is `ss`.
 fn folded(text: &str) -> impl Iterator<Item = char> {
     let lower = text.chars().flat_map(char::to_lowercase);

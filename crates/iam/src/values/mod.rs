@@ -9,5 +9,5 @@ mod number;
 pub(crate) use self::address::{Network, parse_address};
 pub(crate) use self::arn::{ARN_PARTS, Arn};
 pub(crate) use self::date::Date;
-pub(crate) use self::letters::equal_ignoring_case;
+pub(crate) use self::letters::{equal_ignoring_case, folding_steps};
 pub(crate) use self::number::parse_number;

@@ -1,6 +1,7 @@
 //! The evaluation of policies, by what front ends see of it.
 #![allow(clippy::unwrap_used)]
 
+mod budget;
 mod cases;
 mod cost;
 mod documents;

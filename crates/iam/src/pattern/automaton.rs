@@ -1,0 +1,83 @@
+//! Matches several wildcard patterns in one pass over a text, without backtracking.
+//!
+//! This is the shift-and algorithm. Each pattern has a start state and one state for each of its bytes
+//! other than `*`. A state is a bit, so one operation advances 64 of them.
+
+use super::{Case, MANY, ONE, is_continuation};
+use crate::Budget;
+
+/// Callers collect about this many bytes of patterns for one pass, so that its table stays in the cache.
+pub(super) const BATCH_BYTES: usize = 4_096;
+
+const WORD_BITS: usize = u64::BITS as usize;
+/// The cost of building the table, for each word of states.
+const BUILD_STEPS: usize = 512;
+/// The cost of reading a byte of the text, in addition to one step for each word.
+const BYTE_STEPS: usize = 2;
+
+/// The properties of 64 states.
+#[derive(Clone, Copy, Default)]
+struct Word {
+    active: u64,
+    accepting: u64,
+    /// States that any first byte of a character enters: those of `?`.
+    any: u64,
+    /// States that stay active on any byte: those before a `*`.
+    looping: u64,
+}
+
+/// Returns whether one of the patterns matches the whole text. They must not contain variables.
+pub(super) fn any_matches(
+    patterns: &[impl AsRef<[u8]>],
+    text: &[u8],
+    case: Case,
+    budget: &Budget,
+) -> bool {
+    let bytes: usize = patterns.iter().map(|it| it.as_ref().len() + 1).sum();
+    let width = bytes.div_ceil(WORD_BITS);
+    let steps = (width + BYTE_STEPS).saturating_mul(text.len());
+    if !budget.spend(steps.saturating_add(width * BUILD_STEPS)) {
+        return false;
+    }
+    let (mut words, entered) = build(patterns, width, case);
+    for &byte in text {
+        // A `?` consumes the first byte of a character, and stays active during its other bytes.
+        let continues = if is_continuation(byte) { u64::MAX } else { 0 };
+        let mut carry = 0;
+        for (word, entered) in words.iter_mut().zip(&entered[usize::from(byte) * width..]) {
+            let advanced = (word.active << 1 | carry) & (entered | word.any & !continues);
+            carry = word.active >> (WORD_BITS - 1);
+            word.active = advanced | word.active & (word.looping | word.any & continues);
+        }
+    }
+    words.iter().any(|word| word.active & word.accepting != 0)
+}
+
+/// Also returns the states that each byte enters, as 256 rows of `width` words. No byte enters a start
+/// state, which separates the patterns.
+fn build(patterns: &[impl AsRef<[u8]>], width: usize, case: Case) -> (Vec<Word>, Vec<u64>) {
+    let (mut words, mut entered) = (vec![Word::default(); width], vec![0; 256 * width]);
+    let locate = |state: usize| (state / WORD_BITS, 1_u64 << (state % WORD_BITS));
+    let mut state = 0;
+    for pattern in patterns {
+        let (mut word, mut bit) = locate(state);
+        words[word].active |= bit;
+        for &byte in pattern.as_ref() {
+            state += usize::from(byte != MANY);
+            (word, bit) = locate(state);
+            let mut enter = |byte: u8| entered[usize::from(byte) * width + word] |= bit;
+            match (byte, case) {
+                (MANY, _) => words[word].looping |= bit,
+                (ONE, _) => words[word].any |= bit,
+                (_, Case::Counts) => enter(byte),
+                (_, Case::Ignored) => {
+                    enter(byte.to_ascii_lowercase());
+                    enter(byte.to_ascii_uppercase());
+                }
+            }
+        }
+        words[word].accepting |= bit;
+        state += 1;
+    }
+    (words, entered)
+}
