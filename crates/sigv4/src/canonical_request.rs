@@ -7,7 +7,8 @@ use crate::query::write_query;
 /// Longer than that of most requests.
 const BYTES: usize = 1_024;
 
-/// The text that is signed. `None` if the request lacks a header that is listed.
+/// The text that is signed. `None` if the request lacks a header that is listed, or if the list
+/// repeats headers so often that the text would be longer than the request.
 pub(crate) fn canonical_request(
     head: &Parts,
     signed_headers: &str,
@@ -20,8 +21,11 @@ pub(crate) fn canonical_request(
     text.push(b'\n');
     write_query(&mut text, head.uri.query().unwrap_or_default());
     text.push(b'\n');
+    let sent = head.headers.values().map(|value| value.len() + 1);
+    let authority = head.uri.authority().map_or(0, |it| it.as_str().len() + 1);
+    let mut unread_bytes = sent.sum::<usize>() + authority;
     for name in signed_headers.split(';') {
-        write_header(&mut text, head, name)?;
+        write_header(&mut text, head, name, &mut unread_bytes)?;
     }
     text.push(b'\n');
     text.extend_from_slice(signed_headers.as_bytes());
@@ -30,19 +34,29 @@ pub(crate) fn canonical_request(
     Some(text)
 }
 
-fn write_header(text: &mut Vec<u8>, head: &Parts, name: &str) -> Option<()> {
+fn write_header(
+    text: &mut Vec<u8>,
+    head: &Parts,
+    name: &str,
+    unread_bytes: &mut usize,
+) -> Option<()> {
+    let mut write_value = |text: &mut Vec<u8>, value: &[u8]| {
+        *unread_bytes = unread_bytes.checked_sub(value.len() + 1)?;
+        write_value(text, value);
+        Some(())
+    };
     text.extend_from_slice(name.as_bytes());
     text.push(b':');
     let mut values = head.headers.get_all(name).iter();
     match values.next() {
-        Some(value) => write_value(text, value.as_bytes()),
+        Some(value) => write_value(text, value.as_bytes())?,
         // HTTP/2 has the host in `:authority`.
-        None if name == HOST => write_value(text, head.uri.authority()?.as_str().as_bytes()),
+        None if name == HOST => write_value(text, head.uri.authority()?.as_str().as_bytes())?,
         None => return None,
     }
     for value in values {
         text.push(b',');
-        write_value(text, value.as_bytes());
+        write_value(text, value.as_bytes())?;
     }
     text.push(b'\n');
     Some(())

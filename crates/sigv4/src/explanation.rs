@@ -20,8 +20,10 @@ impl Claim<'_> {
     pub fn explain(&self, head: &Parts, body: &[u8]) -> String {
         let Some(request) = canonical_request(head, &self.signed_headers, &sha256_hex(body)) else {
             let mut signed = self.signed_headers.split(';');
-            let missing = signed.find(|name| !head.headers.contains_key(*name));
-            let missing = printable(missing.unwrap_or_default());
+            let Some(missing) = signed.find(|name| !head.headers.contains_key(*name)) else {
+                return format!("{EXPLANATION_START}computed with each signed header listed once.");
+            };
+            let missing = printable(missing);
             return format!(
                 "{EXPLANATION_START}computed with the signed header '{missing}', which did not \
                  reach the server."
@@ -59,7 +61,9 @@ fn hide_in_query(query: &str) -> String {
         Some((name, _)) if name.eq_ignore_ascii_case(TOKEN) => format!("{name}={HIDDEN}"),
         _ => pair.to_owned(),
     });
-    pairs.collect::<Vec<_>>().join("&")
+    // Every pair takes at least one character, so further ones would be cut off anyway.
+    let shown: Vec<_> = pairs.take(LINE_CHARACTERS_MAX).collect();
+    shown.join("&")
 }
 
 /// A client can list any header as signed, including one in which a proxy passes a secret.

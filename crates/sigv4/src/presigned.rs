@@ -1,5 +1,6 @@
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::hash::BuildHasher;
 
 use crate::claim::TimeSource;
 use crate::query::parameters;
@@ -19,11 +20,12 @@ const FIELDS: [&str; 5] = [
 ];
 const EXPIRES: &str = "X-Amz-Expires";
 const TOKEN: &str = "X-Amz-Security-Token";
+const VERSION_2: [&str; 2] = ["AWSAccessKeyId", "Signature"];
 
 /// The query of a request, which may have a signature.
 #[derive(Default)]
 pub(crate) struct Presigned<'a> {
-    /// By names in lower case.
+    /// The parameters that belong to signatures, by names in lower case.
     parameters: HashMap<Vec<u8>, Cow<'a, [u8]>>,
     /// In any letter case.
     pub(crate) has_duplicates: bool,
@@ -32,11 +34,18 @@ pub(crate) struct Presigned<'a> {
 impl<'a> Presigned<'a> {
     pub(crate) fn read(query: &'a str) -> Presigned<'a> {
         let mut presigned = Presigned::default();
+        if query.is_empty() {
+            return presigned;
+        }
+        // Names are remembered by a randomly keyed hash, which takes less memory than a copy.
+        let mut seen = HashSet::new();
         for (name, value) in parameters(query) {
-            let earlier = presigned
-                .parameters
-                .insert(name.to_ascii_lowercase(), value);
-            presigned.has_duplicates |= earlier.is_some();
+            let name = name.to_ascii_lowercase();
+            presigned.has_duplicates |= !seen.insert(seen.hasher().hash_one(&name));
+            let mut known = FIELDS.iter().chain(&VERSION_2).chain([&EXPIRES, &TOKEN]);
+            if known.any(|known| known.as_bytes().eq_ignore_ascii_case(&name)) {
+                presigned.parameters.insert(name, value);
+            }
         }
         presigned
     }
@@ -48,7 +57,7 @@ impl<'a> Presigned<'a> {
     }
 
     pub(crate) fn is_version_2(&self) -> bool {
-        !self.is_signed() && self.has("AWSAccessKeyId") && self.has("Signature")
+        !self.is_signed() && VERSION_2.iter().all(|name| self.has(name))
     }
 
     fn has(&self, name: &str) -> bool {

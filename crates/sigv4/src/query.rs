@@ -23,22 +23,28 @@ pub(crate) fn parameters(query: &str) -> impl Iterator<Item = (Cow<'_, [u8]>, Co
 pub(crate) fn write_query(text: &mut Vec<u8>, query: &str) {
     let signed =
         parameters(query).filter(|(name, _)| !name.eq_ignore_ascii_case(b"x-amz-signature"));
-    let mut pairs: Vec<_> = signed
-        .map(|(name, value)| (encoded(&name), encoded(&value)))
-        .collect();
-    pairs.sort_unstable();
-    for (count, (name, value)) in pairs.iter().enumerate() {
+    // One buffer holds all pairs, each as a name, a NUL and a value. NUL sorts before any encoded byte.
+    let (mut buffer, mut pairs) = (Vec::new(), Vec::new());
+    for (name, value) in signed {
+        let start = buffer.len();
+        buffer.extend(encoded(&name).chain([0]).chain(encoded(&value)));
+        pairs.push(start..buffer.len());
+    }
+    pairs.sort_unstable_by_key(|pair| &buffer[pair.clone()]);
+    for (count, pair) in pairs.into_iter().enumerate() {
         if count > 0 {
             text.push(b'&');
         }
-        text.extend_from_slice(name.as_bytes());
-        text.push(b'=');
-        text.extend_from_slice(value.as_bytes());
+        text.extend(
+            buffer[pair]
+                .iter()
+                .map(|&byte| if byte == 0 { b'=' } else { byte }),
+        );
     }
 }
 
-fn encoded(bytes: &[u8]) -> String {
-    percent_encode(bytes, ENCODED).to_string()
+fn encoded(bytes: &[u8]) -> impl Iterator<Item = u8> {
+    percent_encode(bytes, ENCODED).flat_map(str::bytes)
 }
 
 fn decoded(text: &str) -> Cow<'_, [u8]> {
