@@ -77,7 +77,7 @@ fn redact_member(member: Member, value: &Value) -> Value {
         }
         Value::Object(members) => {
             let members = members.iter().map(|(name, value)| {
-                let value = match is_hidden(name) {
+                let value = match name.len() > TEXT_BYTES_MAX || is_hidden(name) {
                     true => HIDDEN.into(),
                     false => redact_member(Member::named(name), value),
                 };

@@ -153,7 +153,14 @@ class Model:
         if kind == "boolean":
             return "bool"
         if kind == "list":
-            return f"List<{self.rust_type(shape['member']['shape'])}>"
+            element = self.rust_type(shape["member"]["shape"])
+            # Further elements are only counted: a batch has at most ten entries, and a message
+            # attribute with list values is rejected.
+            if name.endswith("BatchRequestEntryList"):
+                return f"List<{element}, 10>"
+            if name in ("StringList", "BinaryList"):
+                return f"List<{element}, 0>"
+            return f"List<{element}>"
         if kind == "map":
             assert self.shapes[shape["key"]["shape"]]["type"] == "string"
             return f"Map<'a, {self.rust_type(shape['value']['shape'])}>"

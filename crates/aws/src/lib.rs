@@ -25,6 +25,7 @@ mod fake;
 pub mod fuzzing;
 mod hex;
 mod iam;
+mod offload;
 mod port;
 mod protocol;
 mod resource_policy;

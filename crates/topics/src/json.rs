@@ -1,189 +1,289 @@
-//! Parses the JSON that publishers send.
+//! Reads the JSON that publishers send, without building a tree of values.
 //!
-//! `serde_json` rejects some valid documents: those with an unpaired surrogate escape, a number
+//! A `serde_json::Value` can take 100 times the memory of its text. A [`Document`] only indexes the
+//! text, and decodes a value when it is read.
+//!
+//! `serde_json` also rejects some valid documents: those with an unpaired surrogate escape, a number
 //! beyond the range of `f64`, or more than 127 levels of nesting. SNS accepts them, and treating them
-//! as "not JSON" would make a filter drop the message.
+//! as "not JSON" would make a filter drop the message. Here, unpaired surrogates become U+FFFD and
+//! numbers saturate.
 
+use std::borrow::Cow;
+
+use memchr::{memchr, memchr2};
 use serde::de::IgnoredAny;
-use serde_json::{Map, Value};
 
 /// Containers nested deeper than this become `null`. A filter policy has at most 127 levels, and each
 /// may pass through an array.
 const DEPTH_MAX: usize = 256;
 
-/// Parses any valid JSON document, and returns `None` for other input.
+/// Valid JSON with an index, which takes at most three times the memory of the text.
 ///
-/// In a document that `serde_json` rejects, unpaired surrogates become U+FFFD, numbers saturate, and
-/// an array directly inside an array is merged into it, which filters do not distinguish.
-pub fn parse(text: &str) -> Option<Value> {
-    serde_json::from_str(text).ok().or_else(|| {
-        // This checks the grammar only, and does not recurse.
-        serde_json::from_str::<IgnoredAny>(text).ok()?;
-        build(text)
-    })
+/// An array directly inside an array is merged into it, because filters do not distinguish them.
+#[derive(Clone, Debug)]
+pub struct Document<'a> {
+    text: Cow<'a, str>,
+    /// The offset in the text of each key and value. The entry of a container is followed by the
+    /// position in this list at which its content ends.
+    index: Vec<u32>,
+}
+
+/// A value of a document.
+#[derive(Clone, Copy, Debug)]
+pub struct Node<'a> {
+    text: &'a str,
+    index: &'a [u32],
+    position: usize,
+}
+
+#[derive(Clone, Debug)]
+pub enum Value<'a> {
+    Null,
+    Boolean(bool),
+    /// The number as it is written.
+    Number(&'a str),
+    String(Cow<'a, str>),
+    Array(Children<'a>),
+    /// Keys alternate with values. A key may occur more than once.
+    Object(Children<'a>),
+}
+
+#[derive(Clone, Debug)]
+pub struct Children<'a> {
+    next: Node<'a>,
+    end: usize,
 }
 
 /// A container whose closing bracket has not been read yet.
-enum Open {
-    Array {
-        elements: Vec<Value>,
-        /// Number of open arrays that are merged into this one.
-        merged: usize,
-    },
-    Object {
-        members: Map<String, Value>,
-        /// The key whose value comes next.
-        key: Option<String>,
-    },
+struct Open {
+    position: usize,
+    is_array: bool,
+    /// Number of open arrays that are merged into this one.
+    merged: usize,
 }
 
-/// Builds the value of a document that is known to be valid.
-fn build(mut rest: &str) -> Option<Value> {
-    let mut stack = Vec::new();
-    // Every round consumes at least one byte.
-    loop {
-        rest = rest.trim_start_matches([' ', '\t', '\n', '\r', ',', ':']);
-        let (first, can_nest) = (rest.bytes().next()?, stack.len() < DEPTH_MAX);
-        let (length, value) = match (first, stack.last_mut()) {
-            (b'[', Some(Open::Array { merged, .. })) => {
-                *merged += 1;
-                (1, None)
+pub fn is_valid(text: &str) -> bool {
+    // This checks the grammar only, and does not recurse.
+    serde_json::from_str::<IgnoredAny>(text).is_ok()
+}
+
+impl<'a> Document<'a> {
+    /// Returns `None` if the text is not valid JSON.
+    pub fn parse(text: impl Into<Cow<'a, str>>) -> Option<Document<'a>> {
+        let text = text.into();
+        u32::try_from(text.len()).ok()?;
+        let index = is_valid(&text).then(|| index(text.as_bytes()))?;
+        Some(Document { text, index })
+    }
+
+    pub fn root(&self) -> Node<'_> {
+        Node {
+            text: &self.text,
+            index: &self.index,
+            position: 0,
+        }
+    }
+}
+
+/// Counts the keys and values of a text, without checking that it is valid.
+pub fn count_tokens(text: &str) -> usize {
+    let is_value = |offset: &usize| !matches!(text.as_bytes()[*offset], b']' | b'}');
+    tokens(text.as_bytes()).filter(is_value).count()
+}
+
+/// Returns the offset of each bracket and scalar.
+fn tokens(text: &[u8]) -> impl Iterator<Item = usize> {
+    let mut at = 0;
+    std::iter::from_fn(move || {
+        let is_separator = |byte: &u8| matches!(byte, b' ' | b'\t' | b'\n' | b'\r' | b',' | b':');
+        let start = at
+            + text
+                .get(at..)?
+                .iter()
+                .position(|byte| !is_separator(byte))?;
+        at = start + token_length(&text[start..]);
+        Some(start)
+    })
+}
+
+/// Returns the length of the token at the start of `text`, which is at least one byte.
+fn token_length(text: &[u8]) -> usize {
+    match text[0] {
+        b'[' | b']' | b'{' | b'}' => 1,
+        b'"' => {
+            let mut at = 1;
+            loop {
+                at += match text.get(at) {
+                    None => return text.len(),
+                    Some(b'"') => return at + 1,
+                    Some(b'\\') => 2,
+                    Some(_) => memchr2(b'"', b'\\', &text[at..]).unwrap_or(text.len()),
+                };
             }
-            (b']', Some(Open::Array { merged, .. })) if *merged > 0 => {
-                *merged -= 1;
-                (1, None)
+        }
+        _ => {
+            let is_inside =
+                |byte: &&u8| matches!(byte, b'0'..=b'9' | b'a'..=b'z' | b'E' | b'+' | b'-' | b'.');
+            1 + text[1..].iter().take_while(is_inside).count()
+        }
+    }
+}
+
+/// Indexes a text that is valid JSON and shorter than 4 GiB.
+fn index(text: &[u8]) -> Vec<u32> {
+    // This is enough for any text, so the index is never copied. Pages that stay unused take no memory.
+    let mut index = Vec::with_capacity(text.len() * 3 / 4 + 2);
+    let mut stack = Vec::<Open>::new();
+    // The number of open containers that are too deep to be indexed.
+    let mut skipped = 0_usize;
+    for offset in tokens(text) {
+        let is_full = stack.len() == DEPTH_MAX;
+        match (text[offset], stack.last_mut()) {
+            (b'[' | b'{', _) if skipped > 0 => skipped += 1,
+            (b']' | b'}', _) if skipped > 0 => skipped -= 1,
+            _ if skipped > 0 => {}
+            (b'[', Some(open)) if open.is_array => open.merged += 1,
+            (b']', Some(open)) if open.merged > 0 => open.merged -= 1,
+            (b'[' | b'{', _) if is_full => {
+                // An offset beyond the text stands for null.
+                index.push(u32::MAX);
+                skipped = 1;
             }
-            (b'[' | b'{', _) if can_nest => {
-                stack.push(Open::new(first));
-                (1, None)
+            (bracket @ (b'[' | b'{'), _) => {
+                stack.push(Open {
+                    position: index.len(),
+                    is_array: bracket == b'[',
+                    merged: 0,
+                });
+                index.extend([offset as u32, 0]);
             }
-            (b']' | b'}', _) => (1, Some(stack.pop()?.close())),
-            _ => {
-                let length = value_length(rest)?;
-                (length, Some(leaf(rest.get(..length)?)?))
+            (b']' | b'}', Some(open)) => {
+                index[open.position + 1] = index.len() as u32;
+                stack.pop();
             }
+            _ => index.push(offset as u32),
+        }
+    }
+    index
+}
+
+impl<'a> Node<'a> {
+    pub fn value(self) -> Value<'a> {
+        let rest = self.rest();
+        let token = || &rest[..token_length(rest.as_bytes())];
+        let children = || Children {
+            next: Node {
+                position: self.position + 2,
+                ..self
+            },
+            end: self.end(),
         };
-        rest = rest.get(length..)?;
-        match (value, stack.last_mut()) {
-            (Some(value), Some(open)) => open.push(value),
-            (Some(value), None) => return Some(value),
-            (None, _) => {}
-        }
-    }
-}
-
-impl Open {
-    fn new(bracket: u8) -> Open {
-        match bracket {
-            b'[' => Open::Array {
-                elements: Vec::new(),
-                merged: 0,
-            },
-            _ => Open::Object {
-                members: Map::new(),
-                key: None,
-            },
+        match rest.as_bytes().first() {
+            None | Some(b'n') => Value::Null,
+            Some(b't') => Value::Boolean(true),
+            Some(b'f') => Value::Boolean(false),
+            Some(b'[') => Value::Array(children()),
+            Some(b'{') => Value::Object(children()),
+            Some(b'"') => Value::String(decode_string(token())),
+            Some(_) => Value::Number(token()),
         }
     }
 
-    fn push(&mut self, value: Value) {
-        match self {
-            Open::Array { elements, .. } => elements.push(value),
-            Open::Object { members, key } => match key.take() {
-                Some(key) => drop(members.insert(key, value)),
-                None => *key = value.as_str().map(str::to_owned),
-            },
-        }
+    pub fn is_object(self) -> bool {
+        self.rest().starts_with('{')
     }
 
-    fn close(self) -> Value {
-        match self {
-            Open::Array { elements, .. } => Value::Array(elements),
-            Open::Object { members, .. } => Value::Object(members),
-        }
+    pub fn is_array(self) -> bool {
+        self.rest().starts_with('[')
     }
-}
 
-/// Returns the length of the value at the start of `text`.
-fn value_length(text: &str) -> Option<usize> {
-    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
-    values.next()?.ok()?;
-    Some(values.byte_offset())
-}
-
-/// Converts a scalar, or a container that is nested too deeply.
-fn leaf(text: &str) -> Option<Value> {
-    let parsed = || serde_json::from_str::<Value>(text).ok();
-    match text.bytes().next()? {
-        b'[' | b'{' => Some(Value::Null),
-        b'"' => parsed().or_else(|| lossy_string(text).map(Value::String)),
-        _ => parsed().or_else(|| Some(text.parse::<f64>().ok()?.clamp(f64::MIN, f64::MAX).into())),
-    }
-}
-
-/// Decodes a string literal, replacing unpaired surrogates.
-fn lossy_string(literal: &str) -> Option<String> {
-    let mut units = Vec::new();
-    let mut rest = literal.strip_prefix('"')?.strip_suffix('"')?;
-    while let Some((plain, escape)) = rest.split_once('\\') {
-        units.extend(plain.encode_utf16());
-        let (unit, length) = match escape.bytes().next()? {
-            b'u' => (u16::from_str_radix(escape.get(1..5)?, 16).ok()?, 5),
-            b'b' => (0x08, 1),
-            b't' => (0x09, 1),
-            b'n' => (0x0a, 1),
-            b'f' => (0x0c, 1),
-            b'r' => (0x0d, 1),
-            other => (other.into(), 1),
+    /// Returns the last member with this key, if the value is an object.
+    pub fn get(self, key: &str) -> Option<Node<'a>> {
+        let Value::Object(children) = self.value() else {
+            return None;
         };
-        units.push(unit);
-        rest = escape.get(length..)?;
+        let named = children.members().filter(|(name, _)| name == key);
+        named.last().map(|(_, member)| member)
     }
-    units.extend(rest.encode_utf16());
-    Some(String::from_utf16_lossy(&units))
+
+    /// Returns the text from the start of the value on.
+    fn rest(self) -> &'a str {
+        let offset = self.index[self.position] as usize;
+        self.text.get(offset..).unwrap_or_default()
+    }
+
+    /// Returns the position of the next value that is not part of this one.
+    fn end(self) -> usize {
+        match self.text.as_bytes().get(self.index[self.position] as usize) {
+            Some(b'[' | b'{') => self.index[self.position + 1] as usize,
+            _ => self.position + 1,
+        }
+    }
+}
+
+impl<'a> Children<'a> {
+    /// Returns the keys and values of an object.
+    pub fn members(mut self) -> impl Iterator<Item = (Cow<'a, str>, Node<'a>)> {
+        std::iter::from_fn(move || match self.next()?.value() {
+            Value::String(key) => Some((key, self.next()?)),
+            _ => None,
+        })
+    }
+}
+
+impl<'a> Iterator for Children<'a> {
+    type Item = Node<'a>;
+
+    fn next(&mut self) -> Option<Node<'a>> {
+        let node = Some(self.next).filter(|node| node.position < self.end)?;
+        self.next.position = node.end();
+        Some(node)
+    }
+}
+
+/// Converts a [`Value::Number`]. It is rounded by `serde_json`, as the numbers of a filter policy are.
+pub fn number(text: &str) -> f64 {
+    let saturated = |_| text.parse().unwrap_or(0.0_f64).clamp(f64::MIN, f64::MAX);
+    // Small integers are the most frequent numbers, and need no rounding.
+    match text.parse::<i32>() {
+        Ok(integer) => integer.into(),
+        Err(_) => serde_json::from_str(text).unwrap_or_else(saturated),
+    }
+}
+
+/// Decodes a valid string literal, replacing unpaired surrogates.
+fn decode_string(literal: &str) -> Cow<'_, str> {
+    let mut rest = &literal[1..literal.len() - 1];
+    if memchr(b'\\', rest.as_bytes()).is_none() {
+        return Cow::Borrowed(rest);
+    }
+    let mut decoded = String::with_capacity(rest.len());
+    while let Some(start) = memchr(b'\\', rest.as_bytes()) {
+        decoded.push_str(&rest[..start]);
+        rest = &rest[start..];
+        let units = std::iter::from_fn(|| {
+            let (unit, length) = escaped_unit(rest)?;
+            rest = &rest[length..];
+            Some(unit)
+        });
+        decoded
+            .extend(char::decode_utf16(units).map(|it| it.unwrap_or(char::REPLACEMENT_CHARACTER)));
+    }
+    Cow::Owned(decoded + rest)
+}
+
+/// Returns the UTF-16 code unit and the length of the valid escape at the start of `text`, if there is one.
+fn escaped_unit(text: &str) -> Option<(u16, usize)> {
+    Some(match text.strip_prefix('\\')?.as_bytes()[0] {
+        b'u' => (u16::from_str_radix(&text[2..6], 16).unwrap_or(0xfffd), 6),
+        b'b' => (0x08, 2),
+        b't' => (0x09, 2),
+        b'n' => (0x0a, 2),
+        b'f' => (0x0c, 2),
+        b'r' => (0x0d, 2),
+        other => (other.into(), 2),
+    })
 }
 
 #[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn ordinary_documents_are_built_as_serde_json_builds_them() {
-        let text = r#" {"a": [1, -2.5e3, {"b": null, "": ""}], "c\"]": true, "d": {}, "a2": [],
-                        "e": "é\u00e9,:", "d": {"last": false}} "#;
-        assert_eq!(build(text), serde_json::from_str(text).ok());
-    }
-
-    #[test]
-    fn valid_documents_that_serde_json_rejects_are_parsed() {
-        let text =
-            r#"{"\udc00": "a\ud83d\n\\u\ud83d\ude00", "n": [1e999, [-1e999], 0e99999999999]}"#;
-        let expected = json!({"\u{fffd}": "a\u{fffd}\n\\u😀", "n": [f64::MAX, f64::MIN, 0.0]});
-        assert_eq!(parse(text), Some(expected));
-    }
-
-    #[test]
-    fn nesting_is_unlimited() {
-        let nested = |open: &str, close: &str| open.repeat(100_000) + "1" + &close.repeat(100_000);
-        let (arrays, objects) = (nested("[", "]"), nested(r#"{"a":"#, "}"));
-        let value = parse(&format!(r#"{{"a": {arrays}, "o": {objects}, "k": "v"}}"#));
-        let members = value.map(|value| (value["a"].clone(), value["k"].clone()));
-        assert_eq!(members, Some((json!([1]), json!("v"))));
-    }
-
-    #[test]
-    fn invalid_documents_are_rejected() {
-        for text in [
-            "",
-            r#"{"a": 1e999"#,
-            r#"{"a" 1e999}"#,
-            "[1e999,]",
-            "[1e999] x",
-            r#""\ud8""#,
-        ] {
-            assert_eq!(parse(text), None, "{text}");
-        }
-    }
-}
+mod tests;

@@ -11,6 +11,8 @@ use serde::de::DeserializeOwned;
 use super::response::refusal;
 
 const JSON: &str = "application/json";
+/// Every valid body is far shorter. Decoding a tagged enum buffers its input in many times its size.
+pub(super) const JSON_BYTES_MAX: usize = 16 * 1024;
 
 pub(crate) struct JsonBody<T>(pub(super) T);
 
@@ -24,6 +26,10 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
         if !is_json {
             let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
             return Err(refusal(status, "the body must be JSON"));
+        }
+        if body.len() > JSON_BYTES_MAX {
+            let reason = format!("the body must not be longer than {JSON_BYTES_MAX} bytes");
+            return Err(refusal(StatusCode::PAYLOAD_TOO_LARGE, &reason));
         }
         let value = serde_json::from_slice(&body);
         let value = value.map_err(|error| refusal(StatusCode::BAD_REQUEST, &error.to_string()))?;

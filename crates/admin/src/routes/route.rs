@@ -80,7 +80,11 @@ impl<S: Store> Route<S> {
     ) -> Route<S> {
         Route {
             method: Method::POST,
-            parameters: |body| serde_json::to_value(serde_json::from_slice::<B>(body).ok()?).ok(),
+            parameters: |body| {
+                let body =
+                    Some(body).filter(|body| body.len() <= super::request::JSON_BYTES_MAX)?;
+                serde_json::to_value(serde_json::from_slice::<B>(body).ok()?).ok()
+            },
             ..Route::get(path, rule, handler)
         }
     }

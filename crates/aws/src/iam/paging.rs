@@ -21,11 +21,23 @@ impl Paging {
         name: &str,
         items: impl IntoIterator<Item = Result<(String, Value), IamError>>,
     ) -> Result<Value, IamError> {
+        self.page_until(name, items, || false)
+    }
+
+    /// Like [`Paging::page`], but the page also ends when `is_full` returns true after an item. IAM
+    /// documents that a page may have fewer items than requested.
+    pub(crate) fn page_until(
+        &self,
+        name: &str,
+        items: impl IntoIterator<Item = Result<(String, Value), IamError>>,
+        is_full: impl Fn() -> bool,
+    ) -> Result<Value, IamError> {
         let count_max = self.max_items.unwrap_or(COUNT_DEFAULT);
         let mut page = Vec::new();
         let mut last = None;
         let mut is_truncated = false;
-        for item in items {
+        let mut items = items.into_iter();
+        while let Some(item) = items.next() {
             let (key, value) = item?;
             if self.marker.as_ref().is_some_and(|marker| key <= *marker) {
                 continue;
@@ -36,9 +48,16 @@ impl Paging {
             }
             page.push(value);
             last = Some(key);
+            if is_full() {
+                // The hint tells whether there are more items, without computing the next one.
+                is_truncated = items.size_hint().1 != Some(0);
+                break;
+            }
         }
         let marker = last.filter(|_| is_truncated);
-        Ok(json!({name: page, "IsTruncated": is_truncated, "Marker": marker}))
+        let mut result = json!({"IsTruncated": is_truncated, "Marker": marker});
+        result[name] = page.into();
+        Ok(result)
     }
 
     /// A page of a short list, whose items have no keys but their places.

@@ -1,6 +1,6 @@
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use squorum_iam::{KeyValue, Keys};
@@ -16,14 +16,24 @@ pub(super) struct ContextEntry {
     context_key_type: String,
 }
 
+/// The entries by their lower-case names. Of two with the same name, the first is used.
+pub(super) struct ContextIndex<'a>(BTreeMap<String, &'a ContextEntry>);
+
+impl<'a> ContextIndex<'a> {
+    pub(super) fn new(entries: &'a [ContextEntry]) -> ContextIndex<'a> {
+        let named = |entry: &'a ContextEntry| (entry.context_key_name.to_ascii_lowercase(), entry);
+        ContextIndex(entries.iter().rev().map(named).collect())
+    }
+}
+
 /// The keys that a simulation has, and those that its policies looked for in vain.
 pub(super) struct SimulatedKeys<'a> {
-    entries: &'a [ContextEntry],
+    entries: &'a ContextIndex<'a>,
     missing: RefCell<BTreeSet<String>>,
 }
 
 impl<'a> SimulatedKeys<'a> {
-    pub(super) fn new(entries: &'a [ContextEntry]) -> SimulatedKeys<'a> {
+    pub(super) fn new(entries: &'a ContextIndex<'a>) -> SimulatedKeys<'a> {
         SimulatedKeys {
             entries,
             missing: RefCell::default(),
@@ -31,8 +41,7 @@ impl<'a> SimulatedKeys<'a> {
     }
 
     fn entry(&self, name: &str) -> Option<&ContextEntry> {
-        let mut entries = self.entries.iter();
-        entries.find(|entry| entry.context_key_name.eq_ignore_ascii_case(name))
+        self.entries.0.get(&name.to_ascii_lowercase()).copied()
     }
 
     pub(super) fn missing(self) -> Vec<String> {

@@ -1,11 +1,13 @@
 //! What policies would allow, without doing it.
 
+use std::cell::Cell;
 use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_iam::{
-    AttachedPolicy, Identity, Policy, PolicyKind, Principal, Request, Verdict, judge,
+    AttachedPolicy, Budget, Identity, Policy, PolicyKind, Principal, Request, Verdict,
+    evaluate_within,
 };
 use squorum_identities::{role_principal, user_principal};
 use squorum_proto::identity::{Entity, Role, User};
@@ -17,10 +19,16 @@ use super::error::IamError;
 use super::holder::Holder;
 use super::matched_statements::Sources;
 use super::paging::Paging;
-use super::simulated_keys::{ContextEntry, SimulatedKeys};
+use super::simulated_keys::{ContextEntry, ContextIndex, SimulatedKeys};
 
 /// Of all policies of a simulation together.
 const POLICIES_BYTES_MAX: usize = 131_072;
+/// A page ends early once its results have cost this many steps of a [`Budget`].
+const PAGE_STEPS_MAX: usize = Budget::STEPS_MAX / 2;
+/// The cost of a byte of a result's names, so that a page holds less than a mebibyte of them.
+const RESULT_BYTE_STEPS: usize = 16;
+/// The memory that a missing key takes in a result, in addition to its name.
+const MISSING_KEY_BYTES: usize = 32;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -63,12 +71,13 @@ pub(super) fn run(
         request.resource_arns.push("*".to_owned());
     }
     let (actions, resources) = (&request.action_names, &request.resource_arns);
-    let marker = request.paging.marker.as_deref();
-    let start = marker.and_then(|marker| marker.parse::<usize>().ok());
-    let numbers = start.map_or(0, |last| last.saturating_add(1))..actions.len() * resources.len();
+    let numbers = request.first_number()?..actions.len() * resources.len();
+    let (index, steps) = (ContextIndex::new(&request.context_entries), Cell::new(0));
+    // The budget does not count the comparison of principals.
+    let principal_steps = request.resource_policy.as_ref().map_or(0, String::len) / 4;
     let results = numbers.map(|number| {
         let resource = &resources[number % resources.len()];
-        let keys = SimulatedKeys::new(&request.context_entries);
+        let (keys, budget) = (SimulatedKeys::new(&index), Budget::default());
         let action = &actions[number / resources.len()];
         let trust = action
             .get(..4)
@@ -82,25 +91,41 @@ pub(super) fn run(
             resource_policy: policy.as_ref().or(trust),
             keys: &keys,
         };
-        let verdict = judge(&asked);
-        let mut shown = shown(&asked, &verdict, &sources);
+        let mut shown = shown(&asked, &judge(&asked, &budget)?, &sources);
         if let Some(boundary) = &boundary {
-            let verdict = judge(&Request {
+            let asked = Request {
                 principal: boundary,
                 resource_account: &boundary.account,
                 resource_policy: trust,
                 ..asked
-            });
+            };
             shown["PermissionsBoundaryDecisionDetail"] =
-                json!({"AllowedByPermissionsBoundary": verdict.is_allowed()});
+                json!({"AllowedByPermissionsBoundary": judge(&asked, &budget)?.is_allowed()});
         }
-        shown["MissingContextValues"] = keys.missing().into();
+        let missing = keys.missing();
+        let cost = budget.spent() + principal_steps + result_steps(resource, &missing);
+        steps.set(steps.get() + cost);
+        shown["MissingContextValues"] = missing.into();
         if resource != "*" {
             add_resource_results(&mut shown);
         }
         Ok((format!("{number:09}"), shown))
     });
-    request.paging.page("EvaluationResults", results)
+    let is_full = || steps.get() > PAGE_STEPS_MAX;
+    request
+        .paging
+        .page_until("EvaluationResults", results, is_full)
+}
+
+fn judge(request: &Request<'_>, budget: &Budget) -> Result<Verdict, IamError> {
+    let verdict = evaluate_within(request, budget);
+    verdict
+        .map_err(|error| IamError::InvalidInput(format!("The simulation failed because {error}.")))
+}
+
+fn result_steps(resource: &str, missing: &[String]) -> usize {
+    let keys = missing.iter().map(|key| key.len() + MISSING_KEY_BYTES);
+    (resource.len() + keys.sum::<usize>()) * RESULT_BYTE_STEPS
 }
 
 /// Returns a trust policy that leaves the decision to the caller's own policies. A simulation does
@@ -133,6 +158,20 @@ impl Simulation {
             ))),
             false => Ok(()),
         }
+    }
+
+    /// Returns the number of the page's first result. Any marker other than a result's key is rejected,
+    /// because paging would evaluate and then skip all results that sort before it.
+    fn first_number(&self) -> Result<usize, IamError> {
+        let Some(marker) = &self.paging.marker else {
+            return Ok(0);
+        };
+        let last = marker
+            .parse::<u32>()
+            .ok()
+            .filter(|last| format!("{last:09}") == *marker);
+        let last = last.ok_or_else(|| IamError::InvalidInput("Invalid Marker.".to_owned()))?;
+        Ok(last as usize + 1)
     }
 
     fn owner_of<'a>(&'a self, resource: &'a str) -> Option<&'a str> {

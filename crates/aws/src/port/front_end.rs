@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 
 use http::HeaderValue;
@@ -15,10 +16,18 @@ use super::metrics::OpenRequest;
 use super::route::Route;
 use crate::backend::Backend;
 use crate::hex::uuid;
+use crate::offload::Offload;
 use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::ApiError;
 use crate::{iam, sns, sqs, sts};
+
+/// The longest DNS name with a port. A response can repeat the host in 1,000 URLs.
+const HOST_BYTES_MAX: usize = 255 + ":65535".len();
+/// A request with a longer body, or a longer User-Agent for policies to match, can take tens of
+/// milliseconds to verify, decode and authorize. That is not done on a thread that others wait for.
+const INLINE_BODY_BYTES_MAX: usize = 512 * 1024;
+const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
 
 /// The state of the SQS port that does not depend on a connection.
 pub(crate) struct FrontEnd<S> {
@@ -28,6 +37,7 @@ pub(crate) struct FrontEnd<S> {
     public_url: Option<String>,
     pipeline: Arc<Pipeline>,
     pub(super) sns: Arc<Sns>,
+    large_requests: Offload,
 }
 
 /// What the connection knows about a request.
@@ -51,6 +61,7 @@ impl<S: Backend> FrontEnd<S> {
             public_url: public_url.map(|url| url.trim_end_matches('/').to_owned()),
             pipeline,
             sns: Arc::default(),
+            large_requests: Offload::with_share_of_cores(2),
         }
     }
 
@@ -72,14 +83,25 @@ impl<S: Backend> FrontEnd<S> {
         arrival: Arrival,
         open: Option<&mut OpenRequest>,
     ) -> Served<Response> {
+        let reservation = match is_large(request) {
+            true => Some(Box::pin(self.large_requests.reserve()).await),
+            false => None,
+        };
         let exchange = Exchange {
+            is_overloaded: matches!(reservation, Some(Err(_))),
             front_end: self,
             request,
             protocol: protocol_of(request.head),
             arrival,
             open,
         };
-        self.pipeline.serve(&*self.service, exchange, request).await
+        let mut serving = pin!(self.pipeline.serve(&*self.service, exchange, request));
+        if let Some(Ok(reservation)) = reservation
+            && let Some(served) = reservation.start(serving.as_mut()).await
+        {
+            return served;
+        }
+        serving.await
     }
 
     /// Responds to a request as if it had come from this machine.
@@ -114,10 +136,16 @@ impl<S: Backend> FrontEnd<S> {
         let scheme = if is_secure { "https://" } else { "http://" };
         let host = request.head.headers.get(http::header::HOST);
         match host.map(HeaderValue::to_str) {
-            Some(Ok(host)) if !host.is_empty() => [scheme, host].concat(),
+            Some(Ok(host)) if (1..=HOST_BYTES_MAX).contains(&host.len()) => [scheme, host].concat(),
             _ => format!("{scheme}{local}"),
         }
     }
+}
+
+fn is_large(request: Request<'_>) -> bool {
+    let user_agent = request.head.headers.get(http::header::USER_AGENT);
+    request.body.len() > INLINE_BODY_BYTES_MAX
+        || user_agent.is_some_and(|value| value.len() > INLINE_USER_AGENT_BYTES_MAX)
 }
 
 impl<S> fmt::Debug for FrontEnd<S> {
@@ -135,6 +163,8 @@ struct Exchange<'a, S> {
     protocol: Protocol,
     arrival: Arrival,
     open: Option<&'a mut OpenRequest>,
+    /// True if the request is large and no thread became available for it.
+    is_overloaded: bool,
 }
 
 impl<S: Backend> Port for Exchange<'_, S> {
@@ -154,6 +184,7 @@ impl<S: Backend> Port for Exchange<'_, S> {
     async fn authentication(&self, _: &S) -> Result<Authentication, AccessError> {
         match self.protocol {
             _ if self.arrival.lacks_tls => Err(AccessError::PlainHttp),
+            _ if self.is_overloaded => Err(AccessError::Unavailable),
             // Only SQS uses AWS JSON.
             Protocol::Json => Ok(Authentication::Signature(&[sqs::SERVICE])),
             Protocol::Query(_) | Protocol::None => Ok(Authentication::Signature(&[

@@ -20,16 +20,12 @@ use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
 use super::date_header::DateHeader;
 use super::front_end::{Arrival, FrontEnd};
 use super::metrics::{ActionCounts, OpenRequest, RequestMetrics};
-use crate::protocol::{self, protocol_of};
+use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
 use crate::sns::{Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
 const QUERY_ERROR: HeaderName = HeaderName::from_static("x-amzn-query-error");
-
-/// Longest request body. A message of one mebibyte may take six in JSON, where an escape makes six
-/// characters of one; the seventh is for the rest of the request. No valid request is longer.
-pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
 
 /// Limits that unmodified SDKs can live with.
 pub const LIMITS: Limits = Limits {

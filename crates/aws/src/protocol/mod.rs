@@ -13,12 +13,17 @@ mod unreadable;
 
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Method, header};
+use squorum_types::limits::MESSAGE_BYTES_MAX;
 
 pub(crate) use self::fault::Fault;
 pub(crate) use self::json::parse;
 pub use self::response::ResponseClass;
 pub(crate) use self::response::{Response, Unwritable};
-pub(crate) use self::unreadable::{Unreadable, echo};
+pub(crate) use self::unreadable::{Unreadable, echo, start_of};
+
+/// Longest request body. A message of one mebibyte may take six in JSON, where an escape makes six
+/// characters of one; the seventh is for the rest of the request. No valid request is longer.
+pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
 
 /// What a request's head says about its protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

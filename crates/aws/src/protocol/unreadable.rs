@@ -15,9 +15,11 @@ pub(crate) enum Unreadable {
 
 /// A client's value as an error repeats it: whole unless it is very long.
 pub(crate) fn echo(value: &str) -> String {
-    let mut end = value.len().min(ECHO_BYTES_MAX);
-    while !value.is_char_boundary(end) {
-        end -= 1;
-    }
-    value[..end].to_owned()
+    start_of(value).to_owned()
+}
+
+/// Returns the first kibibyte of a value. Names and tags are never valid if they are longer, so policies
+/// and the audit log need no more of one that has not been validated yet.
+pub(crate) fn start_of(value: &str) -> &str {
+    &value[..value.floor_char_boundary(ECHO_BYTES_MAX)]
 }

@@ -4,23 +4,24 @@ use std::marker::PhantomData;
 use serde::de::{self, Deserialize, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Serialize, Serializer};
 
+use super::element::Element;
 use super::{ELEMENTS_MAX, MAP_UNEXPECTED};
 
-/// A list of which at most [`ELEMENTS_MAX`] elements are kept.
+/// A list of which at most `KEPT` elements are kept.
 #[derive(Clone, Debug)]
-pub(crate) struct List<T> {
+pub(crate) struct List<T, const KEPT: usize = ELEMENTS_MAX> {
     pub(crate) items: Vec<T>,
     /// Elements that the request had.
     pub(crate) total: usize,
 }
 
-impl<T> List<T> {
+impl<T, const KEPT: usize> List<T, KEPT> {
     pub(crate) fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 }
 
-impl<T> Default for List<T> {
+impl<T, const KEPT: usize> Default for List<T, KEPT> {
     fn default() -> Self {
         List {
             items: Vec::new(),
@@ -29,39 +30,39 @@ impl<T> Default for List<T> {
     }
 }
 
-impl<T> From<Vec<T>> for List<T> {
+impl<T, const KEPT: usize> From<Vec<T>> for List<T, KEPT> {
     fn from(items: Vec<T>) -> Self {
         let total = items.len();
         List { items, total }
     }
 }
 
-impl<T: Serialize> Serialize for List<T> {
+impl<T: Serialize, const KEPT: usize> Serialize for List<T, KEPT> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(&self.items)
     }
 }
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for List<T> {
+impl<'de, T: Deserialize<'de>, const KEPT: usize> Deserialize<'de> for List<T, KEPT> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(ListVisitor(PhantomData))
     }
 }
 
-struct ListVisitor<T>(PhantomData<T>);
+struct ListVisitor<T, const KEPT: usize>(PhantomData<T>);
 
-impl<'de, T: Deserialize<'de>> Visitor<'de> for ListVisitor<T> {
-    type Value = List<T>;
+impl<'de, T: Deserialize<'de>, const KEPT: usize> Visitor<'de> for ListVisitor<T, KEPT> {
+    type Value = List<T, KEPT>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a list")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<List<T>, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Self::Value, A::Error> {
         let mut list = List::default();
-        while list.items.len() < ELEMENTS_MAX {
+        while list.items.len() < KEPT {
             match elements.next_element()? {
-                Some(item) => list.items.push(item),
+                Some(Element(item)) => list.items.push(item),
                 None => break,
             }
         }
@@ -72,11 +73,11 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ListVisitor<T> {
         Ok(list)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, _: A) -> Result<List<T>, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, _: A) -> Result<Self::Value, A::Error> {
         Err(de::Error::custom(MAP_UNEXPECTED))
     }
 
-    fn visit_str<E: de::Error>(self, _: &str) -> Result<List<T>, E> {
+    fn visit_str<E: de::Error>(self, _: &str) -> Result<Self::Value, E> {
         Err(E::custom("Expected list or null"))
     }
 }

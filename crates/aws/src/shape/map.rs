@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 use serde::de::{self, Deserialize, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Serialize, Serializer};
 
+use super::element::Element;
 use super::text::Text;
 use super::{ELEMENTS_MAX, LIST_UNEXPECTED};
 
@@ -61,13 +62,20 @@ impl<'de: 'a, 'a, V: Deserialize<'de> + 'a> Visitor<'de> for MapVisitor<'a, V> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Map<'a, V>, A::Error> {
         let mut map: Map<'a, V> = Map::default();
+        // The positions of the entries in the order of their keys, which may be long and similar.
+        let mut sorted = [0_u8; ELEMENTS_MAX];
         for _ in 0..ELEMENTS_MAX {
-            let Some((key, value)) = access.next_entry::<Text<'a>, V>()? else {
+            let Some((key, Element(value))) = access.next_entry::<Text<'a>, Element<V>>()? else {
                 break;
             };
-            match map.entries.iter_mut().find(|(known, _)| *known == key) {
-                Some((_, known)) => *known = value,
-                None => map.entries.push((key, value)),
+            let count = map.entries.len();
+            match sorted[..count].binary_search_by(|at| map.entries[usize::from(*at)].0.cmp(&key)) {
+                Ok(rank) => map.entries[usize::from(sorted[rank])].1 = value,
+                Err(rank) => {
+                    sorted.copy_within(rank..count, rank + 1);
+                    sorted[rank] = count as u8;
+                    map.entries.push((key, value));
+                }
             }
         }
         map.total = map.entries.len();

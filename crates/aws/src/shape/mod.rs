@@ -4,6 +4,7 @@
 //! What JSON calls wrong here gets AWS's words, because clients show them.
 
 mod blob;
+mod element;
 mod integer;
 mod list;
 mod map;
@@ -21,8 +22,8 @@ pub(crate) fn hidden<T, S: serde::Serializer>(_: &T, serializer: S) -> Result<S:
 }
 
 /// Elements of one collection that are kept; the rest is only counted. Above every limit of the
-/// protocol, and low enough that nested collections of tiny elements cannot multiply a request's
-/// size in memory.
+/// protocol. Lists that contain other collections, or are nested in them, keep fewer, because the
+/// limits multiply.
 const ELEMENTS_MAX: usize = 128;
 
 const LIST_UNEXPECTED: &str = "Start of list found where not expected";

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use prost::Message;
@@ -9,17 +10,25 @@ use squorum_identities::Identities;
 use squorum_proto::topic::Subscription;
 use squorum_topics::{FilterPolicy, SubscriptionArn, SubscriptionId, TopicArn, records};
 use squorum_types::QueueArn;
+use tokio::time::timeout;
 
-use super::error::{SnsError, internal};
+use super::error::{SnsError, internal, throttled};
 use super::topic::Topic;
+use crate::offload::Offload;
 
 /// The records of the topics in memory have so many bytes, at most, and those of one more.
 const CACHED_BYTES_MAX: usize = 16 << 20;
+/// More bytes of filter policies than this are parsed outside the request threads.
+const INLINE_FILTER_BYTES_MAX: usize = 64 * 1024;
+/// A request waits at most this long for other requests that load large topics.
+const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Catalog {
     // Held for a lookup or an insertion.
     cached: Mutex<Cached>,
+    /// Held while a topic with large filter policies is loaded, so that only one is in memory twice.
+    large: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
@@ -47,31 +56,89 @@ pub(super) struct Subscriber {
     pub(super) filters_body: bool,
 }
 
+/// The records of a topic and its confirmed subscriptions.
+struct Stored {
+    topic: Topic,
+    subscriptions: Vec<Subscription>,
+}
+
 impl Catalog {
     pub(super) async fn audience(
         &self,
         records: &impl Identities,
         arn: &TopicArn,
+        threads: &Offload,
     ) -> Result<Option<Arc<Audience>>, SnsError> {
         let revision = records.access().await?.revision;
         if let Some(known) = self.cached.lock().get(arn, revision) {
             return Ok(Some(known));
         }
+        Box::pin(self.load(records, arn, revision, threads)).await
+    }
+
+    async fn load(
+        &self,
+        records: &impl Identities,
+        arn: &TopicArn,
+        revision: u64,
+        threads: &Offload,
+    ) -> Result<Option<Arc<Audience>>, SnsError> {
+        let Some(mut stored) = Stored::read(records, arn)? else {
+            return Ok(None);
+        };
+        let filters = stored.subscriptions.iter().map(|it| it.filter_policy.len());
+        if filters.sum::<usize>() <= INLINE_FILTER_BYTES_MAX {
+            return Ok(Some(self.keep(stored.parse()?, revision)));
+        }
+        let _turn = match self.large.try_lock() {
+            Ok(turn) => turn,
+            Err(_) => {
+                drop(stored);
+                let turn = timeout(LARGE_WAIT_MAX, self.large.lock()).await;
+                let turn = turn.map_err(|_| throttled())?;
+                if let Some(known) = self.cached.lock().get(arn, revision) {
+                    return Ok(Some(known));
+                }
+                let Some(current) = Stored::read(records, arn)? else {
+                    return Ok(None);
+                };
+                stored = current;
+                turn
+            }
+        };
+        let parsed = threads.run(move || stored.parse()).await??;
+        Ok(Some(self.keep(parsed, revision)))
+    }
+
+    fn keep(&self, (audience, bytes): (Audience, usize), revision: u64) -> Arc<Audience> {
+        let audience = Arc::new(audience);
+        self.cached.lock().insert(&audience, revision, bytes);
+        audience
+    }
+}
+
+impl Stored {
+    fn read(records: &impl Identities, arn: &TopicArn) -> Result<Option<Stored>, SnsError> {
         let Some(topic) = Topic::read(records, arn)? else {
             return Ok(None);
         };
         let mut subscriptions = records::subscriptions_of(records, arn)?;
         subscriptions.retain(|subscription| !records::is_pending(subscription));
-        let bytes = topic.record.value.encoded_len()
-            + subscriptions
-                .iter()
-                .map(Message::encoded_len)
-                .sum::<usize>();
-        let subscribers: Option<_> = subscriptions.iter().map(Subscriber::of).collect();
+        Ok(Some(Stored {
+            topic,
+            subscriptions,
+        }))
+    }
+
+    /// Also returns the size of the records.
+    fn parse(self) -> Result<(Audience, usize), SnsError> {
+        let (topic, subscriptions) = (self.topic, self.subscriptions);
+        let sizes = subscriptions.iter().map(Message::encoded_len);
+        let bytes = topic.record.value.encoded_len() + sizes.sum::<usize>();
+        let subscribers = subscriptions.into_iter().map(|it| Subscriber::of(&it));
+        let subscribers: Option<_> = subscribers.collect();
         let subscribers = subscribers.ok_or_else(|| internal("a subscription cannot be read"))?;
-        let audience = Arc::new(Audience { topic, subscribers });
-        self.cached.lock().insert(&audience, revision, bytes);
-        Ok(Some(audience))
+        Ok((Audience { topic, subscribers }, bytes))
     }
 }
 
@@ -103,7 +170,7 @@ impl Subscriber {
             queue: QueueArn::parse(&subscription.endpoint)?,
             dead_letter_queue: QueueArn::parse(&subscription.dead_letter_queue),
             is_raw: subscription.is_raw,
-            filter: FilterPolicy::parse(&subscription.filter_policy).ok()?,
+            filter: FilterPolicy::parse_stored(&subscription.filter_policy).ok()?,
             filters_body: subscription.filters_body,
         })
     }

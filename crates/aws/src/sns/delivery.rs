@@ -1,23 +1,23 @@
 //! Which queues get a message. All of it is decided before anything is proposed.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use squorum_iam::{Authorized, Identity, Principal};
 use squorum_pipeline::AccessError;
 use squorum_pipeline::{AccessRequest, Pipeline, Resource};
-use squorum_proto::topic::Notification;
-use squorum_topics::{Filterable, Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
+use squorum_topics::{Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
 use squorum_types::QueueArn;
 use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
 use thiserror::Error;
 
 use super::Context;
-use super::catalog::{Audience, Subscriber};
+use super::catalog::Audience;
 use super::error::SnsError;
 use super::metrics::TopicCounts;
 use super::topic::Topic;
 use super::validation::message::Checked;
 use crate::backend::Backend;
+use crate::offload::Pacer;
 
 const SEND: &str = "sqs:SendMessage";
 
@@ -46,11 +46,12 @@ impl<S: Backend> Context<'_, S> {
     /// Gives the message its recipients, and its signature if any of them sees it.
     pub(super) async fn address(
         &self,
-        audience: &Audience,
+        audience: &Arc<Audience>,
         message: &mut Checked,
     ) -> Result<Fate, SnsError> {
         let topic = &audience.topic;
-        let takers = takers(&audience.subscribers, &message.publication.notification);
+        let notification = &message.publication.notification;
+        let takers = self.sns.filtering.select(audience, notification).await?;
         let mut fate = Fate::default();
         fate.counts.published = 1;
         fate.counts.published_bytes = message.size_bytes as u64;
@@ -60,7 +61,9 @@ impl<S: Backend> Context<'_, S> {
         } else {
             message.publication.notification.attributes.clear();
         }
+        let mut pacer = Pacer::start();
         for subscriber in takers {
+            pacer.pace().await;
             let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
             let is_valid = !is_raw || message.is_valid_raw;
             let mut queue = self
@@ -196,18 +199,4 @@ fn delivery_access<'a>(topic: &TopicArn, queue: Resource<'a>) -> AccessRequest<'
     access.keys.add("aws:securetransport", "true");
     access.keys.add("aws:sourceowner", topic.account.as_str());
     access
-}
-
-/// The subscribers whose filters let a message through.
-fn takers<'a>(subscribers: &'a [Subscriber], message: &Notification) -> Vec<&'a Subscriber> {
-    let (body, attributes) = (OnceLock::new(), OnceLock::new());
-    let takes = |subscriber: &&Subscriber| {
-        subscriber.filter.as_ref().is_none_or(|filter| {
-            filter.takes(match subscriber.filters_body {
-                true => body.get_or_init(|| Filterable::of_body(&message.message)),
-                false => attributes.get_or_init(|| Filterable::of_attributes(&message.attributes)),
-            })
-        })
-    };
-    subscribers.iter().filter(takes).collect()
 }

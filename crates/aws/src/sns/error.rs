@@ -9,6 +9,7 @@ use squorum_topics::SigningError;
 use squorum_types::service::{KeyRefusal, QuotaError, ServiceError};
 use thiserror::Error;
 
+use crate::offload::OffloadError;
 use crate::protocol::{Fault, ResponseClass, echo};
 
 #[derive(Clone, Debug, Error)]
@@ -197,6 +198,15 @@ impl From<BindError> for SnsError {
         match error {
             BindError::Policy(error) => invalid(format_args!("Policy Error: {error}")),
             BindError::Store(error) => error.into(),
+        }
+    }
+}
+
+impl From<OffloadError> for SnsError {
+    fn from(error: OffloadError) -> SnsError {
+        match error {
+            OffloadError::Busy => throttled(),
+            OffloadError::Failed(error) => internal(error),
         }
     }
 }

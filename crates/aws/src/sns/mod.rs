@@ -7,6 +7,7 @@
 //! actions      one file for the actions on one subject
 //!    │
 //! delivery     which queues get a message
+//! filtering    applies filter policies
 //! catalog      topics with their policies and filters, parsed
 //! signing      the cluster's key
 //! metrics      counts deliveries
@@ -23,6 +24,7 @@ mod context;
 mod declarations;
 mod delivery;
 mod error;
+mod filtering;
 mod generated;
 mod metrics;
 mod operation;
@@ -37,6 +39,7 @@ pub(crate) use self::certificate::GetCertificate;
 use self::context::Context;
 pub(crate) use self::declarations::is_link;
 pub use self::delivery::may_deliver;
+use self::filtering::Filtering;
 pub(crate) use self::generated::Action;
 use self::metrics::TopicMetrics;
 pub use self::metrics::{TopicCounters, TopicCounts};
@@ -51,6 +54,7 @@ pub(crate) const VERSION: &str = "2010-03-31";
 #[derive(Debug, Default)]
 pub(crate) struct Sns {
     catalog: Catalog,
+    filtering: Filtering,
     signing: Signing,
     pub(crate) metrics: TopicMetrics,
 }

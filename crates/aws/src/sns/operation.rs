@@ -87,7 +87,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
 
     async fn load(&self, call: &Call<'_, S>, request: &Value) -> Result<Target, SnsError> {
         call.backend.catch_up().await?;
-        Target::load(call, &self.sns.catalog, self.action, request).await
+        Target::load(call, self.sns, self.action, request).await
     }
 
     fn describe<'a>(

@@ -1,6 +1,5 @@
 //! The key that signs notifications. The first node that needs it generates it.
 
-use std::num::NonZero;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,12 +8,12 @@ use squorum_identities::exposure::is_always_encrypted;
 use squorum_proto::topic::SigningKey;
 use squorum_records::{Change, ChangeError, Record, Records};
 use squorum_topics::{Signer, SigningError, records};
-use tokio::sync::{Mutex, Semaphore};
-use tokio::task::spawn_blocking;
+use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use super::error::{SnsError, internal, throttled};
 use crate::backend::Backend;
+use crate::offload::Offload;
 
 /// A request waits so long for its turn.
 const TURN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -26,16 +25,15 @@ pub(super) struct Signing {
     /// Held by the request that makes the key.
     making: Mutex<()>,
     /// A signature takes a core for a millisecond or more, and so does not run where requests are read.
-    cores: Arc<Semaphore>,
+    cores: Offload,
 }
 
 impl Default for Signing {
     fn default() -> Signing {
-        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         Signing {
             signer: parking_lot::Mutex::default(),
             making: Mutex::default(),
-            cores: Arc::new(Semaphore::new(cores)),
+            cores: Offload::with_share_of_cores(1),
         }
     }
 }
@@ -97,12 +95,6 @@ impl Signing {
         &self,
         work: impl FnOnce() -> Result<T, SigningError> + Send + 'static,
     ) -> Result<T, SnsError> {
-        let core = timeout(TURN_TIMEOUT, Arc::clone(&self.cores).acquire_owned()).await;
-        let core = core.map_err(|_| throttled())?;
-        let done = spawn_blocking(move || {
-            let _core = core;
-            work()
-        });
-        Ok(done.await.map_err(internal)??)
+        Ok(self.cores.run(work).await??)
     }
 }

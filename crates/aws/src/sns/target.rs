@@ -11,13 +11,15 @@ use squorum_topics::{SubscriptionArn, TopicArn, notification, records};
 use squorum_types::{Caller, QueueArn};
 
 use super::Action;
+use super::Sns;
 use super::actions::{new_topic_arn, publish_target, subscription_of_token};
-use super::catalog::{Audience, Catalog};
+use super::catalog::Audience;
 use super::declarations::Scope;
 use super::error::{SnsError, invalid};
 use super::topic::Topic;
 use crate::backend::Backend;
 use crate::protocol::query::model;
+use crate::protocol::start_of;
 
 const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;
@@ -42,7 +44,7 @@ pub(crate) struct Target {
 impl Target {
     pub(super) async fn load<S: Backend>(
         call: &Call<'_, S>,
-        catalog: &Catalog,
+        sns: &Sns,
         action: Action,
         request: &Value,
     ) -> Result<Target, SnsError> {
@@ -62,7 +64,10 @@ impl Target {
                 .map(str::to_owned),
         };
         if let (Action::Publish | Action::PublishBatch, Some(arn)) = (action, &target.topic_arn) {
-            target.audience = catalog.audience(call.backend, arn).await?;
+            target.audience = sns
+                .catalog
+                .audience(call.backend, arn, &sns.filtering.threads)
+                .await?;
             return Ok(target);
         }
         target.reload(call.backend)
@@ -203,7 +208,7 @@ fn topic_arn(caller: &Caller, text: &str) -> Result<TopicArn, SnsError> {
 }
 
 fn check_arn(parameter: &str, text: &str) -> Result<(), SnsError> {
-    match text.split(':').count() {
+    match text.splitn(ARN_PARTS, ':').count() {
         ARN_PARTS.. => Ok(()),
         count => Err(invalid(format_args!(
             "{parameter} Reason: An ARN must have at least 6 elements, not {count}"
@@ -216,7 +221,7 @@ fn condition_keys(action: Action, request: &Value) -> ConditionKeys {
     if action == Action::Subscribe {
         for (key, name) in [("sns:protocol", "Protocol"), ("sns:endpoint", "Endpoint")] {
             if let Some(value) = request.get(name).and_then(Value::as_str) {
-                keys.add(key, value);
+                keys.add(key, start_of(value));
             }
         }
     }

@@ -18,6 +18,8 @@ use crate::sqs::validation::QueueAddress;
 const ID: &str = "amz-sdk-invocation-id";
 /// As in `attempt=2; max=3`, in any order.
 const REQUEST: &str = "amz-sdk-request";
+/// No SDK writes a longer valid request that changes a queue, so a longer one is not parsed twice.
+const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// The parameter by which a request names the queue that it changes. No request has more than one of
 /// these.
@@ -40,7 +42,7 @@ pub(crate) fn of_request(
     body: &[u8],
     caller: &Caller,
 ) -> Option<Attempt> {
-    if action.declaration().category != Category::Write {
+    if action.declaration().category != Category::Write || body.len() > BODY_BYTES_MAX {
         return None;
     }
     let id = head.headers.get(ID).filter(|id| !id.is_empty())?;

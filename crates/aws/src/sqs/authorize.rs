@@ -11,6 +11,7 @@ use super::context::{Context, Queue};
 use super::error::ApiError;
 use super::generated::Action;
 use crate::backend::Backend;
+use crate::offload::Pacer;
 
 /// Maximum number of queues that a move task stores as destinations, apart from current sources.
 const DESTINATIONS_MAX: usize = 20_000;
@@ -98,7 +99,9 @@ impl<S: Backend> Context<'_, S> {
             // Only the owning account can start a task, and sources are in the same account and region.
             let list = queue.as_ref().map(|_| ListQueues { prefix, page });
             let listed = self.service.list_queues(self.caller, list).await?;
+            let mut pacer = Pacer::start();
             for other in &listed.queues {
+                pacer.pace().await;
                 let redrive = other.attributes.redrive_policy.as_ref();
                 if redrive.is_some_and(|redrive| redrive.target == arn) {
                     self.authorize_send(other)?;
@@ -141,11 +144,13 @@ impl<S: Backend> Context<'_, S> {
         }
         let stored = queue.map(|queue| self.service.known_tags(queue));
         let stored = stored.transpose()?.unwrap_or_default();
-        let hides_another = |key: &String| {
-            let (mut others, lowered) = (tags.keys().chain(stored.keys()), key.to_lowercase());
-            others.any(|other| other != key && other.to_lowercase() == lowered)
+        let keys = tags.keys().chain(stored.keys());
+        let keys: Vec<_> = keys.map(|key| (key, key.to_lowercase())).collect();
+        let hides_another = |(key, lowered): &(&String, String)| {
+            keys.iter()
+                .any(|other| other.0 != *key && other.1 == *lowered)
         };
-        match tags.keys().any(hides_another) {
+        match keys[..tags.len()].iter().any(hides_another) {
             true => Err(ApiError::ParameterRefused(TAG_CASE)),
             false => Ok(()),
         }

@@ -17,7 +17,8 @@ mod requests {
 
     fn of(action: Action, parameters: &str) -> Value {
         let read = Parameter::read(&[parameters.as_bytes()]).unwrap();
-        to_json(action.request_layout(), &read)
+        let json = to_json(action.request_layout(), &read, usize::MAX);
+        serde_json::from_slice(&json.unwrap()).unwrap()
     }
 
     #[test]

@@ -6,8 +6,8 @@ use http::request::Parts;
 use super::error::ApiError;
 use super::generated::Action;
 use super::validation::QueueAddress;
-use crate::protocol::echo;
 use crate::protocol::query::{Parameter, to_json};
+use crate::protocol::{BODY_BYTES_MAX, echo};
 
 const TARGET_PREFIX: &str = "AmazonSQS.";
 
@@ -31,8 +31,9 @@ pub(crate) fn of_query(
     let action =
         Action::parse(name).filter(|action| !(is_of_account(*action) && is_path_of_queue(path)));
     let action = action.ok_or_else(|| ApiError::UnknownAction { action: echo(name) })?;
-    let json = to_json(action.request_layout(), parameters);
-    let json = serde_json::to_vec(&json).map_err(|_| ApiError::Internal)?;
+    let bytes_max = BODY_BYTES_MAX;
+    let json = to_json(action.request_layout(), parameters, bytes_max);
+    let json = json.ok_or(ApiError::RequestTooLarge { bytes_max })?;
     Ok((action, Bytes::from(json)))
 }
 

@@ -11,6 +11,7 @@ use super::error::ApiError;
 use super::generated::{Action, Request};
 use super::validation::{QueueAddress, check_tasks_listed};
 use crate::backend::Backend;
+use crate::protocol::start_of;
 use crate::shape::{List, Map, Text};
 
 #[derive(Debug)]
@@ -54,7 +55,7 @@ impl Target {
             (Target::Queue(queue), _) => call.queue(queue)?,
             (Target::Account, Request::CreateQueue(request)) => {
                 let name = request.queue_name.as_deref().unwrap_or_default();
-                Resource::queue_name(account, region, name)
+                Resource::queue_name(account, region, start_of(name))
             }
             // ListQueues needs its permission on the queue with the empty name, as on AWS.
             (Target::Account, _) => Resource::queue_name(account, region, ""),
@@ -85,7 +86,7 @@ impl Target {
             }
             Request::UntagQueue(request) => {
                 let keys = request.tag_keys.iter().flat_map(|keys| &keys.items);
-                access.keys.add_tag_keys(keys.map(Text::as_str));
+                access.keys.add_tag_keys(keys.map(|key| start_of(key)));
                 &[]
             }
             Request::StartMessageMoveTask(_) => &[
@@ -126,7 +127,7 @@ fn pairs<'a>(
     let entries = tags.as_ref().map_or(&[][..], |tags| &tags.entries);
     entries
         .iter()
-        .map(|(key, value)| (key.as_str(), value.as_str()))
+        .map(|(key, value)| (start_of(key), start_of(value)))
 }
 
 /// Returns the queue that a request names, and the error to return if it does not exist. Parameters

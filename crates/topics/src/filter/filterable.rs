@@ -1,36 +1,55 @@
-use serde_json::{Map, Value};
 use squorum_proto::topic::NotificationAttribute;
 
-use crate::json;
+use crate::json::{self, Document};
 
-/// What policies see of a message: a JSON object, or nothing that any could take.
+/// The part of a message that filter policies are applied to.
 #[derive(Clone, Debug)]
-pub struct Filterable(pub(super) Option<Value>);
+pub struct Filterable(pub(super) Content);
+
+#[derive(Clone, Debug)]
+pub(super) enum Content {
+    /// No policy matches: the body is not a JSON object, or there are no attributes to match.
+    Nothing,
+    Body(Document<'static>),
+    Attributes(Vec<(String, Attribute)>),
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Attribute {
+    String(String),
+    Number(f64),
+    Array(Document<'static>),
+}
 
 impl Filterable {
     pub fn of_body(body: &[u8]) -> Filterable {
-        let value = std::str::from_utf8(body).ok().and_then(json::parse);
-        Filterable(value.filter(Value::is_object))
+        let text = std::str::from_utf8(body).ok();
+        let document = text.and_then(|text| Document::parse(text.to_owned()));
+        let object = document.filter(|document| document.root().is_object());
+        Filterable(object.map_or(Content::Nothing, Content::Body))
     }
 
+    /// The attributes must have distinct names.
     pub fn of_attributes(attributes: &[NotificationAttribute]) -> Filterable {
         let member = |it: &NotificationAttribute| Some((it.name.clone(), value_of(it)?));
-        let members: Map<_, _> = attributes.iter().filter_map(member).collect();
-        Filterable((!members.is_empty()).then_some(Value::Object(members)))
+        let members: Vec<_> = attributes.iter().filter_map(member).collect();
+        Filterable(match members.is_empty() {
+            true => Content::Nothing,
+            false => Content::Attributes(members),
+        })
     }
 }
 
 /// `None` for bytes, and for an array that is none.
-fn value_of(attribute: &NotificationAttribute) -> Option<Value> {
+fn value_of(attribute: &NotificationAttribute) -> Option<Attribute> {
     let text = attribute.value.as_str();
-    let json = || json::parse(text);
     match attribute.data_type.as_str() {
-        "String.Array" => json().filter(Value::is_array),
-        kind if kind.starts_with("String") => Some(text.into()),
-        // As JSON first, so that it is rounded as the policy's numbers are.
-        kind if kind.starts_with("Number") => {
-            json().or_else(|| Some(text.parse::<f64>().ok()?.into()))
+        "String.Array" => {
+            let array = Document::parse(text.to_owned()).filter(|it| it.root().is_array());
+            array.map(Attribute::Array)
         }
+        kind if kind.starts_with("String") => Some(Attribute::String(text.to_owned())),
+        kind if kind.starts_with("Number") => Some(Attribute::Number(json::number(text))),
         _ => None,
     }
 }

@@ -1,7 +1,6 @@
 //! What a policy asks of one value.
 
 use std::net::IpAddr;
-use std::ops::RangeBounds;
 
 use ipnet::IpNet;
 use serde_json::{Map, Value};
@@ -62,21 +61,6 @@ impl Matcher {
         }
     }
 
-    pub(super) fn matches(&self, value: &Value) -> bool {
-        match self {
-            Matcher::Equal(expected) => value == expected,
-            Matcher::Number(interval) => value.as_f64().is_some_and(|it| interval.contains(&it)),
-            Matcher::Text(pattern) => value.as_str().is_some_and(|text| pattern.matches(text)),
-            Matcher::Network(network) => {
-                let address = value.as_str().and_then(|text| text.parse::<IpAddr>().ok());
-                address.is_some_and(|address| network.contains(&address))
-            }
-            Matcher::Present => !value.is_null(),
-            Matcher::Absent => false,
-            Matcher::NoneOf(others) => !others.iter().any(|other| other.matches(value)),
-        }
-    }
-
     /// How often it looks at a value, at most.
     pub(super) fn comparisons(&self) -> usize {
         match self {
@@ -132,7 +116,7 @@ fn one_or_more(value: &Value) -> Result<&[Value], FilterError> {
 }
 
 fn network(text: &str) -> Result<IpNet, FilterError> {
-    let [address, bits] = text.split('/').collect::<Vec<_>>()[..] else {
+    let [address, bits] = text.splitn(3, '/').collect::<Vec<_>>()[..] else {
         return invalid("Malformed CIDR, one '/' required");
     };
     let Ok(bits) = bits.parse::<u32>() else {

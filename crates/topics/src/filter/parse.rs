@@ -4,13 +4,32 @@ use serde_json::{Map, Value};
 
 use super::error::{FilterError, invalid};
 use super::matcher::{Matcher, OPERATORS};
-use super::{CONDITIONS_MAX, Condition, Conditions, FilterPolicy};
+use super::ranges::Groups;
+use super::tables::Tables;
+use super::{CONDITIONS_MAX, Conditions, FilterPolicy};
+use crate::json;
 
 const BYTES_MAX: usize = 262_144;
 const COMPLEXITY_MAX: usize = 150;
 /// Complexity counts a list of `anything-but` as one value, and so does not bound the work.
 const COMPARISONS_MAX: usize = 1_000;
 const WILDCARD_POINTS_MAX: usize = 100;
+/// A policy within the other limits has fewer keys and values, unless it repeats keys.
+const TOKENS_MAX: usize = 4_096;
+
+// Complexity limits the number of matchers, each of which may need a group.
+const _: () = assert!(COMPLEXITY_MAX + 2 * CONDITIONS_MAX <= Groups::MAX);
+
+/// The parts of a policy that have been read.
+#[derive(Default)]
+struct Reader {
+    paths: Vec<String>,
+    /// For each condition, the matchers of which one has to match.
+    matchers: Vec<Vec<Matcher>>,
+    is_nested: bool,
+    /// The keys that lead to the current value, each followed by a dot.
+    path: String,
+}
 
 #[derive(Clone, Copy)]
 struct Alternative {
@@ -25,6 +44,15 @@ impl FilterPolicy {
         if text.len() > BYTES_MAX {
             return invalid("must be at most 262144 bytes long in UTF-8 encoding");
         }
+        // This is checked first, because the parsed form of many small values takes much memory.
+        if json::count_tokens(text) > TOKENS_MAX {
+            return too_many_values();
+        }
+        FilterPolicy::parse_stored(text)
+    }
+
+    /// Parses a policy that was accepted earlier, possibly by a version with fewer limits.
+    pub fn parse_stored(text: &str) -> Result<Option<FilterPolicy>, FilterError> {
         let members = match serde_json::from_str(text) {
             _ if text.is_empty() => return Ok(None),
             Ok(Value::Object(members)) if members.is_empty() => return Ok(None),
@@ -32,28 +60,27 @@ impl FilterPolicy {
             Ok(_) => return invalid("Filter is not an object"),
             Err(error) => return invalid(format_args!("failed to parse JSON. {error}")),
         };
-        let mut policy = FilterPolicy {
-            conditions: Vec::new(),
-            alternatives: Vec::new(),
-            is_nested: false,
-        };
-        let alternatives = policy.read_object(&members, "", 1)?;
+        let mut reader = Reader::default();
+        let alternatives = reader.read_object(&members, 1)?;
+        drop(members);
         let complexities = alternatives.iter().map(|it| it.complexity);
-        let matchers = policy.conditions.iter().flat_map(|it| &it.matchers);
+        let matchers = reader.matchers.iter().flatten();
         if complexities.fold(0, usize::saturating_add) > COMPLEXITY_MAX {
             return invalid("Filter policy is too complex");
         }
         if matchers.map(Matcher::comparisons).sum::<usize>() > COMPARISONS_MAX {
-            return invalid(format_args!(
-                "Filter policy is too complex: Squorum does not support more than \
-                 {COMPARISONS_MAX} values"
-            ));
+            return too_many_values();
         }
-        if policy.conditions.iter().map(wildcard_points).sum::<usize>() > WILDCARD_POINTS_MAX {
+        let points = reader.matchers.iter().map(|all| wildcard_points(all));
+        if points.sum::<usize>() > WILDCARD_POINTS_MAX {
             return Err(FilterError::WildcardsInPolicy);
         }
-        policy.alternatives = alternatives.iter().map(|it| it.conditions).collect();
-        Ok(Some(policy))
+        Ok(Some(FilterPolicy {
+            paths: reader.paths,
+            tables: Tables::new(reader.matchers),
+            alternatives: alternatives.iter().map(|it| it.conditions).collect(),
+            is_nested: reader.is_nested,
+        }))
     }
 
     /// A policy's text without blanks; keys and numbers stay as they are written.
@@ -66,11 +93,12 @@ impl FilterPolicy {
         };
         text.chars().filter(is_kept).collect()
     }
+}
 
+impl Reader {
     fn read_object(
         &mut self,
         members: &Map<String, Value>,
-        path: &str,
         depth: usize,
     ) -> Result<Vec<Alternative>, FilterError> {
         if members.is_empty() {
@@ -82,13 +110,17 @@ impl FilterPolicy {
             complexity: 1,
         }];
         for (key, value) in members {
-            let below = format!("{path}{key}.");
+            let length = self.path.len();
+            if key != "$or" {
+                self.path.extend([key, "."]);
+            }
             let of_key = match value {
-                _ if key == "$or" => self.read_branches(value, path, depth)?,
-                Value::Object(members) => self.read_object(members, &below, depth + 1)?,
-                Value::Array(values) => vec![self.read_condition(values, below, depth)?],
+                _ if key == "$or" => self.read_branches(value, depth)?,
+                Value::Object(members) => self.read_object(members, depth + 1)?,
+                Value::Array(values) => vec![self.read_condition(values, depth)?],
                 _ => return invalid(format_args!("\"{key}\" must be an object or an array")),
             };
+            self.path.truncate(length);
             let pairs = all.iter().flat_map(|one| {
                 of_key.iter().map(|other| Alternative {
                     conditions: one.conditions | other.conditions,
@@ -103,7 +135,6 @@ impl FilterPolicy {
     fn read_branches(
         &mut self,
         branches: &Value,
-        path: &str,
         depth: usize,
     ) -> Result<Vec<Alternative>, FilterError> {
         let Value::Array(branches) = branches else {
@@ -119,7 +150,7 @@ impl FilterPolicy {
                     "{name} is Ruler reserved fieldName which cannot be used inside $or."
                 ));
             }
-            all.extend(self.read_object(members, path, depth)?);
+            all.extend(self.read_object(members, depth)?);
         }
         if branches.len() < 2 {
             return invalid("There must have at least 2 Objects in $or relationship.");
@@ -130,7 +161,6 @@ impl FilterPolicy {
     fn read_condition(
         &mut self,
         values: &[Value],
-        path: String,
         depth: usize,
     ) -> Result<Alternative, FilterError> {
         if values.is_empty() {
@@ -140,11 +170,12 @@ impl FilterPolicy {
             .iter()
             .map(Matcher::parse)
             .collect::<Result<_, _>>()?;
-        let position = self.conditions.len();
+        let position = self.paths.len();
         if position == CONDITIONS_MAX {
             return invalid("Filter policy can not have more than 5 keys");
         }
-        self.conditions.push(Condition { path, matchers });
+        self.paths.push(self.path.clone());
+        self.matchers.push(matchers);
         Ok(Alternative {
             conditions: 1 << position,
             complexity: values.len() * depth,
@@ -152,11 +183,13 @@ impl FilterPolicy {
     }
 }
 
-fn wildcard_points(condition: &Condition) -> usize {
-    let points: Vec<_> = condition
-        .matchers
-        .iter()
-        .flat_map(Matcher::wildcard_points)
-        .collect();
+fn too_many_values<T>() -> Result<T, FilterError> {
+    invalid(format_args!(
+        "Filter policy is too complex: Squorum does not support more than {COMPARISONS_MAX} values"
+    ))
+}
+
+fn wildcard_points(matchers: &[Matcher]) -> usize {
+    let points: Vec<_> = matchers.iter().flat_map(Matcher::wildcard_points).collect();
     points.iter().sum::<usize>() * points.len()
 }

@@ -1,5 +1,6 @@
 //! Operators on texts.
 
+use memchr::memmem;
 use serde_json::Value;
 
 use super::error::{FilterError, invalid};
@@ -11,8 +12,8 @@ const WILDCARDS_MAX: usize = 3;
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct TextPattern {
     /// In lower case if case is ignored.
-    pieces: Vec<String>,
-    ignores_case: bool,
+    pub(super) pieces: Vec<String>,
+    pub(super) ignores_case: bool,
     /// What its wildcards count towards the policy's limit.
     pub(super) points: usize,
 }
@@ -55,25 +56,44 @@ impl TextPattern {
         })
     }
 
+    /// Matches a pattern of the operator `wildcard`, which never ignores case.
     pub(super) fn matches(&self, text: &str) -> bool {
-        let lowered = self.ignores_case.then(|| lower_case(text));
-        let text = lowered.as_deref().unwrap_or(text);
         let [first, middle @ .., last] = &self.pieces[..] else {
             return self.pieces == [text];
         };
-        let mut rest = text
-            .strip_prefix(first)
-            .and_then(|rest| rest.strip_suffix(last));
-        for piece in middle {
-            rest = rest.and_then(|rest| Some(rest.split_once(piece)?.1));
+        if self.pieces.iter().map(String::len).sum::<usize>() > text.len() {
+            // This also avoids preparing a search, whose cost grows with the length of a piece.
+            return false;
         }
-        rest.is_some()
+        let rest = text.as_bytes().strip_prefix(first.as_bytes());
+        let rest = rest.and_then(|rest| rest.strip_suffix(last.as_bytes()));
+        let found = rest.and_then(|rest| middle.iter().try_fold(rest, after));
+        found.is_some()
     }
 }
 
-/// Letter by letter: `str::to_lowercase` writes a sigma by its place in the word.
+/// Returns the text after the first occurrence of a piece.
+fn after<'a>(text: &'a [u8], piece: &String) -> Option<&'a [u8]> {
+    let start = memmem::find(text, piece.as_bytes())?;
+    Some(&text[start + piece.len()..])
+}
+
 fn lower_case(text: &str) -> String {
-    text.chars().flat_map(char::to_lowercase).collect()
+    let mut lowered = String::new();
+    push_lower_case(&mut lowered, text);
+    lowered
+}
+
+/// Letter by letter: `str::to_lowercase` writes a sigma by its place in the word.
+pub(super) fn push_lower_case(lowered: &mut String, text: &str) {
+    if text.is_ascii() {
+        let start = lowered.len();
+        lowered.push_str(text);
+        return lowered[start..].make_ascii_lowercase();
+    }
+    for character in text.chars() {
+        lowered.extend(character.to_lowercase());
+    }
 }
 
 fn between_wildcards(pattern: &str) -> Result<Vec<String>, FilterError> {
@@ -86,6 +106,8 @@ fn between_wildcards(pattern: &str) -> Result<Vec<String>, FilterError> {
                     "Consecutive wildcard characters at pos {position}"
                 ));
             }
+            // A pattern with more pieces is rejected, so they need not be kept.
+            '*' if pieces.len() > WILDCARDS_MAX => {}
             '*' => pieces.push(std::mem::take(&mut piece)),
             '\\' => match characters.next() {
                 Some((_, escaped @ ('*' | '\\'))) => piece.push(escaped),

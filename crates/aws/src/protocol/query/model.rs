@@ -5,9 +5,13 @@ use std::ops::RangeInclusive;
 use serde_json::{Map, Value};
 use squorum_pipeline::ConditionKeys;
 
-use super::parameters::Parameter;
+use super::parameters::{Node, Parameter};
 pub(crate) use super::pattern::Pattern;
 use super::violations::Violations;
+use crate::protocol::start_of;
+
+/// The pattern of a text is checked if it is at most this many characters too long.
+const EXCESS_CHECKED_MAX: usize = 4_096;
 
 #[derive(Debug)]
 pub(crate) enum Shape {
@@ -114,7 +118,7 @@ fn check(
     parameters: &Parameter,
     mut violations: Violations,
 ) -> Result<Value, String> {
-    let value = structure(fields, parameters, "", &mut violations);
+    let value = structure(fields, parameters.root(), "", &mut violations);
     match violations.into_text() {
         Some(text) => Err(text),
         None => Ok(value),
@@ -123,14 +127,14 @@ fn check(
 
 fn structure(
     fields: &[Field],
-    parameter: &Parameter,
+    parameter: Node<'_>,
     place: &str,
     violations: &mut Violations,
 ) -> Value {
     let mut values = Map::new();
     for field in fields {
         let place = [place, &uncapitalized(field.name)].concat();
-        let given = parameter.parts.get(field.name);
+        let given = parameter.part(field.name);
         match given.and_then(|given| read_value(field.shape, given, &place, violations)) {
             Some(value) => {
                 values.insert(field.name.to_owned(), value);
@@ -145,7 +149,7 @@ fn structure(
 /// `None` if there is no value of this shape.
 fn read_value(
     shape: &Shape,
-    given: &Parameter,
+    given: Node<'_>,
     place: &str,
     violations: &mut Violations,
 ) -> Option<Value> {
@@ -154,27 +158,31 @@ fn read_value(
             characters,
             pattern,
         } => {
-            let text = given.value.as_deref()?;
-            violations.check_length(text, place, text.chars().count(), characters);
-            violations.check_pattern(text, place, *pattern);
+            let text = given.value?;
+            let length = text.chars().count();
+            violations.check_length(text, place, length, characters);
+            // A value that is far too long is not worth a second error.
+            if length <= characters.end().saturating_add(EXCESS_CHECKED_MAX) {
+                violations.check_pattern(text, place, *pattern);
+            }
             Some(text.into())
         }
         Shape::Choice(choices) => {
-            let text = given.value.as_deref()?;
+            let text = given.value?;
             violations.check_choice(text, place, choices);
             Some(text.into())
         }
         Shape::Integer(range) => {
-            let text = given.value.as_deref()?;
+            let text = given.value?;
             Some(violations.check_integer(text, place, range).into())
         }
         Shape::Boolean => {
-            let text = given.value.as_deref()?;
+            let text = given.value?;
             violations.check_choice(text, place, &["true", "false"]);
             Some((text == "true").into())
         }
         Shape::List { element, count_max } => {
-            let elements = given.parts.get("member").unwrap_or(given).elements();
+            let elements = given.part("member").unwrap_or(given).elements();
             violations.check_length("", place, elements.len(), &(0..=*count_max));
             let elements = elements.into_iter().enumerate();
             let elements = elements.filter_map(|(index, given)| {
@@ -188,15 +196,11 @@ fn read_value(
             value_name,
             value,
         } => {
-            let absent = Parameter {
-                value: Some(String::new()),
-                ..Parameter::default()
-            };
-            let entries = given.parts.get("entry").unwrap_or(given).elements();
+            let entries = given.part("entry").unwrap_or(given).elements();
             let entries = entries.into_iter().filter_map(|entry| {
                 let key = entry.text(key_name).unwrap_or_default();
-                let given = entry.parts.get(*value_name).unwrap_or(&absent);
-                let place = format!("{place}.{key}.member");
+                let given = entry.part(value_name).unwrap_or_else(Node::empty);
+                let place = format!("{place}.{}.member", start_of(key));
                 Some((key, read_value(value, given, &place, violations)?))
             });
             Some(entries.collect())

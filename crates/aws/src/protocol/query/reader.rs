@@ -1,44 +1,90 @@
-use serde_json::{Map, Value};
+//! Translates the parameters of a request to AWS JSON, without building a tree of values.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+
+use serde::{Serialize, Serializer};
 
 use super::layout::Layout;
-use super::parameters::Parameter;
+use super::parameters::{Node, Parameter};
 
-/// The JSON of a request. What the layout does not know is left out: parameters of signatures, and
-/// those that AWS ignores too.
-pub(crate) fn to_json(layout: &Layout, parameter: &Parameter) -> Value {
-    match layout {
-        Layout::Scalar | Layout::Plain => {
-            Value::String(parameter.value.clone().unwrap_or_default())
+/// Returns the JSON of a request, or `None` if it would be longer than `bytes_max`. An escape takes six
+/// bytes, so it can be much longer than the parameters.
+///
+/// What the layout does not know is left out: parameters of signatures, and those that AWS ignores too.
+pub(crate) fn to_json(
+    layout: &Layout,
+    parameters: &Parameter,
+    bytes_max: usize,
+) -> Option<Vec<u8>> {
+    let mut output = Bounded {
+        bytes: Vec::with_capacity(256),
+        bytes_max,
+    };
+    serde_json::to_writer(&mut output, &Translated(layout, parameters.root())).ok()?;
+    Some(output.bytes)
+}
+
+struct Translated<'a>(&'a Layout, Node<'a>);
+
+impl Serialize for Translated<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Translated(layout, node) = *self;
+        match layout {
+            Layout::Scalar | Layout::Plain => {
+                serializer.serialize_str(node.value.unwrap_or_default())
+            }
+            Layout::Structure(members) => {
+                serializer.collect_map(members.iter().filter_map(|member| {
+                    let given = node.part(member.wire_name());
+                    let given = given.or_else(|| node.part(member.older_name()))?;
+                    Some((member.name, Translated(member.layout, given)))
+                }))
+            }
+            Layout::List { element, .. } => {
+                let elements = node.elements().into_iter();
+                serializer.collect_seq(elements.map(|given| Translated(element, given)))
+            }
+            Layout::Map {
+                key_name,
+                value_name,
+                value,
+                ..
+            } => {
+                let entries = node.elements().into_iter().filter_map(|entry| {
+                    // An entry without a key is refused where keys are checked.
+                    let key = entry.text(key_name).or(entry.has_parts().then_some(""))?;
+                    Some((
+                        key,
+                        Translated(value, entry.part(value_name).unwrap_or_default()),
+                    ))
+                });
+                serializer.collect_map(entries.collect::<BTreeMap<_, _>>())
+            }
         }
-        Layout::Structure(members) => {
-            let members = members.iter().filter_map(|member| {
-                let parts = &parameter.parts;
-                let given = parts
-                    .get(member.wire_name())
-                    .or_else(|| parts.get(member.older_name()))?;
-                Some((member.name.to_owned(), to_json(member.layout, given)))
-            });
-            Value::Object(members.collect())
+    }
+}
+
+struct Bounded {
+    bytes: Vec<u8>,
+    bytes_max: usize,
+}
+
+impl Write for Bounded {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if self.bytes.len() + bytes.len() > self.bytes_max {
+            return Err(io::ErrorKind::FileTooLarge.into());
         }
-        Layout::List { element, .. } => {
-            let elements = parameter.elements().into_iter();
-            elements.map(|given| to_json(element, given)).collect()
-        }
-        Layout::Map {
-            key_name,
-            value_name,
-            value,
-            ..
-        } => {
-            let absent = Parameter::default();
-            let entries = parameter.elements().into_iter().filter_map(|entry| {
-                // An entry without a key is refused where keys are checked.
-                let key = entry.text(key_name);
-                let key = key.or((!entry.parts.is_empty()).then_some(""))?.to_owned();
-                let given = entry.parts.get(*value_name).unwrap_or(&absent);
-                Some((key, to_json(value, given)))
-            });
-            Value::Object(entries.collect::<Map<_, _>>())
-        }
+        self.bytes.extend_from_slice(bytes);
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
     }
 }

@@ -11,6 +11,7 @@ use squorum_types::service::SentMessage;
 
 use super::Answer;
 use crate::backend::Backend;
+use crate::offload::Pacer;
 use crate::protocol::echo;
 use crate::sns::Context;
 use crate::sns::catalog::Audience;
@@ -152,7 +153,9 @@ async fn publish(
     messages: Vec<Checked>,
 ) -> Result<Vec<SentMessage>, SnsError> {
     let (mut publications, mut fates) = (Vec::new(), Vec::new());
+    let mut pacer = Pacer::start();
     for mut message in messages {
+        pacer.pace().await;
         fates.push((
             message.publication.id,
             context.address(&audience, &mut message).await?,

@@ -251,7 +251,7 @@ pub(super) async fn put_data_protection(
 
 /// The policy is kept and shown; no message is judged by it.
 fn set_data_protection(topic: &mut Topic, policy: &str) -> Result<(), SnsError> {
-    let is_json = || policy.is_empty() || serde_json::from_str::<serde_json::Value>(policy).is_ok();
+    let is_json = || policy.is_empty() || squorum_topics::json::is_valid(policy);
     if policy.len() > DATA_PROTECTION_BYTES_MAX || !is_json() {
         return Err(invalid(
             "DataProtectionPolicy Reason: must be JSON of 30720 bytes at most",

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use serde_json::Value;
 use sha2::{Digest, Sha256};
 use squorum_proto::topic::Notification;
-use squorum_topics::{Publication, json};
+use squorum_topics::Publication;
+use squorum_topics::json::{self, Document, Node, Value};
+use squorum_types::limits::MESSAGE_BYTES_MAX;
 use squorum_types::{DeduplicationHash, MessageId};
 
 use super::message_attributes::{self, GivenAttribute};
@@ -99,15 +100,18 @@ impl Given {
 
     /// `None` unless the message has a text for each protocol.
     fn text_for_queues(&self) -> Result<Option<String>, SnsError> {
-        if self.message_structure.as_deref() != Some("json") {
+        // The caller rejects a message that is too long, so it is not parsed.
+        let is_too_long = self.message.len() > MESSAGE_BYTES_MAX;
+        if self.message_structure.as_deref() != Some("json") || is_too_long {
             return Ok(None);
         }
-        let texts = json::parse(&self.message)
+        let texts = Document::parse(self.message.as_str())
             .ok_or_else(|| invalid("Message Structure - JSON message body failed to parse"))?;
-        let default = texts.get("default").and_then(scalar_text);
+        let default = texts.root().get("default").and_then(scalar_text);
         let default = default
             .ok_or_else(|| invalid("Message Structure - No default entry in JSON message body"))?;
-        let own = texts.get("sqs").filter(|text| !text.is_null());
+        let own = texts.root().get("sqs");
+        let own = own.filter(|text| !matches!(text.value(), Value::Null));
         Ok(Some(own.and_then(scalar_text).unwrap_or(default)))
     }
 
@@ -141,11 +145,17 @@ impl Given {
 }
 
 /// Returns a string's content, or the JSON text of any other scalar.
-fn scalar_text(value: &Value) -> Option<String> {
-    match value {
-        Value::String(text) => Some(text.clone()),
+fn scalar_text(node: Node<'_>) -> Option<String> {
+    match node.value() {
+        Value::String(text) => Some(text.into_owned()),
         Value::Array(_) | Value::Object(_) => None,
-        scalar => Some(scalar.to_string()),
+        Value::Null => Some("null".to_owned()),
+        Value::Boolean(value) => Some(value.to_string()),
+        Value::Number(text) => {
+            let number = text.parse::<serde_json::Number>().ok();
+            let number = number.or_else(|| serde_json::Number::from_f64(json::number(text)));
+            number.as_ref().map(ToString::to_string)
+        }
     }
 }
 

@@ -4,6 +4,7 @@ use serde_json::Value;
 use squorum_iam::{Policy, PolicyKind};
 use squorum_identities::named_principals::one_or_more;
 use squorum_topics::TopicArn;
+use squorum_topics::json::Document;
 
 use super::{check_length, json};
 use crate::sns::Action;
@@ -31,12 +32,12 @@ pub(in crate::sns) fn default(topic: &TopicArn) -> String {
 
 pub(super) fn check(text: &str) -> Result<(), SnsError> {
     check_length("Policy", text, BYTES_MAX)?;
-    let mut document = serde_json::from_str(text)
-        .ok()
-        .filter(Value::is_object)
-        .ok_or(SnsError::Invalid("Invalid parameter: Policy Error: null"))?;
+    if !Document::parse(text).is_some_and(|document| document.root().is_object()) {
+        return Err(SnsError::Invalid("Invalid parameter: Policy Error: null"));
+    }
     Policy::parse(text, PolicyKind::Resource)
         .map_err(|error| invalid(format_args!("Policy Error: {error}")))?;
+    let mut document = json("Policy", text)?;
     let statements = one_or_more(document.get_mut("Statement"));
     if statements.len() > STATEMENTS_MAX {
         return Err(invalid("Policy contains too many statements!"));

@@ -69,7 +69,7 @@ pub(in crate::sns) fn with<'a>(
             _ => return Err(SnsError::UnknownAttribute(echo(name))),
         }
     }
-    let policy = FilterPolicy::parse(&subscription.filter_policy).map_err(invalid)?;
+    let policy = FilterPolicy::parse_stored(&subscription.filter_policy).map_err(invalid)?;
     if !subscription.filters_body && policy.is_some_and(|policy| policy.is_nested()) {
         return Err(invalid(
             "Filter policy scope MessageAttributes does not support nested filter policy",

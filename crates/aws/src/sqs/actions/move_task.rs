@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use squorum_types::{MessageId, QueueArn};
 
+use crate::protocol::start_of;
 use crate::sqs::error::ApiError;
 
 pub(in crate::sqs) const SOURCE_ARN: &str = "SourceArn";
@@ -31,7 +32,8 @@ impl TaskHandle {
     }
 
     pub(in crate::sqs) fn decode(text: &str) -> Result<TaskHandle, ApiError> {
-        let json = STANDARD.decode(text).ok();
+        // A handle is much shorter than this prefix, and a truncated text is not valid JSON.
+        let json = STANDARD.decode(start_of(text)).ok();
         let handle = json.and_then(|json| serde_json::from_slice(&json).ok());
         handle.ok_or(ApiError::ParameterRefused(
             "Value for parameter TaskHandle is invalid.",

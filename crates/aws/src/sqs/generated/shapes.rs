@@ -116,7 +116,7 @@ pub(crate) struct ChangeMessageVisibilityBatchRequest<'a> {
     #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
     #[serde(borrow, rename = "Entries", skip_serializing_if = "Option::is_none")]
-    pub(crate) entries: Option<List<ChangeMessageVisibilityBatchRequestEntry<'a>>>,
+    pub(crate) entries: Option<List<ChangeMessageVisibilityBatchRequestEntry<'a>, 10>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -184,7 +184,7 @@ pub(crate) struct DeleteMessageBatchRequest<'a> {
     #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
     #[serde(borrow, rename = "Entries", skip_serializing_if = "Option::is_none")]
-    pub(crate) entries: Option<List<DeleteMessageBatchRequestEntry<'a>>>,
+    pub(crate) entries: Option<List<DeleteMessageBatchRequestEntry<'a>, 10>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -406,13 +406,13 @@ pub(crate) struct MessageAttributeValue<'a> {
         rename = "StringListValues",
         skip_serializing_if = "Option::is_none"
     )]
-    pub(crate) string_list_values: Option<List<Text<'a>>>,
+    pub(crate) string_list_values: Option<List<Text<'a>, 0>>,
     #[serde(
         borrow,
         rename = "BinaryListValues",
         skip_serializing_if = "Option::is_none"
     )]
-    pub(crate) binary_list_values: Option<List<Blob<'a>>>,
+    pub(crate) binary_list_values: Option<List<Blob<'a>, 0>>,
     #[serde(borrow, rename = "DataType", skip_serializing_if = "Option::is_none")]
     pub(crate) data_type: Option<Text<'a>>,
 }
@@ -436,13 +436,13 @@ pub(crate) struct MessageSystemAttributeValue<'a> {
         rename = "StringListValues",
         skip_serializing_if = "Option::is_none"
     )]
-    pub(crate) string_list_values: Option<List<Text<'a>>>,
+    pub(crate) string_list_values: Option<List<Text<'a>, 0>>,
     #[serde(
         borrow,
         rename = "BinaryListValues",
         skip_serializing_if = "Option::is_none"
     )]
-    pub(crate) binary_list_values: Option<List<Blob<'a>>>,
+    pub(crate) binary_list_values: Option<List<Blob<'a>, 0>>,
     #[serde(borrow, rename = "DataType", skip_serializing_if = "Option::is_none")]
     pub(crate) data_type: Option<Text<'a>>,
 }
@@ -511,7 +511,7 @@ pub(crate) struct SendMessageBatchRequest<'a> {
     #[serde(borrow, rename = "QueueUrl", skip_serializing_if = "Option::is_none")]
     pub(crate) queue_url: Option<Text<'a>>,
     #[serde(borrow, rename = "Entries", skip_serializing_if = "Option::is_none")]
-    pub(crate) entries: Option<List<SendMessageBatchRequestEntry<'a>>>,
+    pub(crate) entries: Option<List<SendMessageBatchRequestEntry<'a>, 10>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]

@@ -16,7 +16,9 @@ pub(crate) trait Batch {
 }
 
 /// Checks what makes a whole batch fail, in AWS's order, and gives the entries, at most ten.
-pub(crate) fn check_batch<T: Batch>(entries: Option<List<T>>) -> Result<Vec<T>, ApiError> {
+pub(crate) fn check_batch<T: Batch>(
+    entries: Option<List<T, BATCH_ENTRIES_MAX>>,
+) -> Result<Vec<T>, ApiError> {
     let entries = entries.unwrap_or_default();
     if entries.is_empty() {
         return Err(ApiError::EmptyBatch { entry: T::ENTRY });

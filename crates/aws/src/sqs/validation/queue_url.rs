@@ -3,6 +3,9 @@ use squorum_types::{AccountId, QueueName};
 use crate::shape::Text;
 use crate::sqs::error::ApiError;
 
+/// No HTTP client can send a longer URL to a node.
+const URL_BYTES_MAX: usize = 64 * 1024;
+
 /// Where a queue URL points: only its last two path segments count, whatever host the client knows
 /// this service by.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +27,9 @@ impl QueueAddress {
 
     /// Reads a queue URL, its path, or a bare queue name.
     pub(crate) fn parse(url: &str) -> Result<QueueAddress, ApiError> {
+        if url.len() > URL_BYTES_MAX {
+            return Err(ApiError::QueueDoesNotExist);
+        }
         let path = match url.split_once("://") {
             Some((_, rest)) => rest.split_once('/').map_or("", |(_, path)| path),
             None => url,

@@ -1,0 +1,136 @@
+//! Keeps long computations from delaying other requests.
+
+use std::num::NonZero;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use thiserror::Error;
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::{JoinError, block_in_place, spawn_blocking, yield_now};
+use tokio::time::{Instant, timeout};
+
+/// A job waits at most this long for a thread.
+const WAIT_MAX: Duration = Duration::from_secs(10);
+/// A request runs about this long before it lets other requests use its thread.
+const SLICE: Duration = Duration::from_millis(2);
+
+/// Runs jobs outside the request threads: a limited number at a time, in the order of arrival.
+#[derive(Debug)]
+pub(crate) struct Offload {
+    threads: Arc<Semaphore>,
+}
+
+#[derive(Debug, Error)]
+pub(crate) enum OffloadError {
+    #[error("no thread became available")]
+    Busy,
+    #[error(transparent)]
+    Failed(#[from] JoinError),
+}
+
+impl Offload {
+    /// Uses one thread for every `divisor` cores.
+    pub(crate) fn with_share_of_cores(divisor: usize) -> Offload {
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        let threads = Arc::new(Semaphore::new(cores.div_ceil(divisor)));
+        Offload { threads }
+    }
+
+    pub(crate) async fn run<T: Send + 'static>(
+        &self,
+        job: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, OffloadError> {
+        let permit = self.reserve().await?;
+        // The job keeps the permit, because it continues if the client disconnects.
+        let done = spawn_blocking(move || {
+            let _permit = permit;
+            job()
+        });
+        Ok(done.await?)
+    }
+
+    pub(crate) async fn reserve(&self) -> Result<Reservation, OffloadError> {
+        let permit = timeout(WAIT_MAX, Arc::clone(&self.threads).acquire_owned()).await;
+        let permit = permit.ok().and_then(Result::ok).ok_or(OffloadError::Busy)?;
+        Ok(Reservation { _permit: permit })
+    }
+}
+
+/// The right to use one thread of an [`Offload`].
+#[derive(Debug)]
+pub(crate) struct Reservation {
+    _permit: OwnedSemaphorePermit,
+}
+
+impl Reservation {
+    /// Runs a future that borrows its input until it first waits. Meanwhile, another thread takes over the
+    /// other tasks of this one. Returns `None` if the future has not finished.
+    pub(crate) async fn start<F: Future>(self, mut future: Pin<&mut F>) -> Option<F::Output> {
+        // A runtime with a single thread cannot hand over its tasks.
+        if Handle::current().runtime_flavor() != RuntimeFlavor::MultiThread {
+            return None;
+        }
+        std::future::poll_fn(|cx| match block_in_place(|| future.as_mut().poll(cx)) {
+            Poll::Ready(output) => Poll::Ready(Some(output)),
+            Poll::Pending => Poll::Ready(None),
+        })
+        .await
+    }
+}
+
+/// Divides a loop on a request thread into slices, between which other requests run.
+#[derive(Debug)]
+pub(crate) struct Pacer {
+    slice_started: Instant,
+}
+
+impl Pacer {
+    pub(crate) fn start() -> Pacer {
+        let slice_started = Instant::now();
+        Pacer { slice_started }
+    }
+
+    pub(crate) async fn pace(&mut self) {
+        if self.slice_started.elapsed() >= SLICE {
+            yield_now().await;
+            *self = Pacer::start();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::pin::pin;
+    use std::sync::mpsc;
+
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn other_tasks_run_while_a_started_future_computes() {
+        let request = tokio::spawn(async {
+            let (sender, receiver) = mpsc::channel();
+            let reservation = Offload::with_share_of_cores(1).reserve().await.unwrap();
+            let blocking = async move {
+                tokio::spawn(async move { sender.send(()) });
+                receiver.recv_timeout(Duration::from_secs(60))
+            };
+            reservation.start(pin!(blocking)).await
+        });
+        assert_eq!(request.await.unwrap(), Some(Ok(())));
+    }
+
+    #[tokio::test]
+    async fn a_job_waits_while_all_threads_are_reserved() {
+        let offload = Offload::with_share_of_cores(usize::MAX);
+        let reservation = offload.reserve().await.unwrap();
+        let mut job = pin!(offload.run(|| 7));
+        assert!(timeout(Duration::from_millis(20), &mut job).await.is_err());
+        drop(reservation);
+        assert_eq!(job.await.unwrap(), 7);
+    }
+}

@@ -1,0 +1,125 @@
+//! Applies the filter policies of a topic's subscriptions to a message.
+//!
+//! Each policy reads the message once, so the work is the size of the message times the number of
+//! policies. Unless that is small, it is done outside the request threads.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use squorum_proto::topic::Notification;
+use squorum_topics::Filterable;
+
+use super::catalog::{Audience, Subscriber};
+use super::error::SnsError;
+use crate::offload::Offload;
+
+/// The most bytes that policies read on a request thread. The slowest input takes about 3 ms.
+const INLINE_BYTES_MAX: usize = 64 * 1024;
+/// After this time, a message waits for a thread again, so that it does not delay smaller ones.
+const TURN: Duration = Duration::from_millis(5);
+
+#[derive(Debug)]
+pub(super) struct Filtering {
+    pub(super) threads: Offload,
+}
+
+impl Default for Filtering {
+    fn default() -> Filtering {
+        let threads = Offload::with_share_of_cores(2);
+        Filtering { threads }
+    }
+}
+
+impl Filtering {
+    /// Returns the subscribers whose filters accept the message.
+    pub(super) async fn select<'a>(
+        &self,
+        audience: &'a Arc<Audience>,
+        message: &Notification,
+    ) -> Result<Vec<&'a Subscriber>, SnsError> {
+        let subscribers = &audience.subscribers;
+        if bytes_to_read(subscribers, message) <= INLINE_BYTES_MAX {
+            let mut parsed = Parsed::default();
+            let accepted = subscribers.iter().filter(|it| parsed.passes(it, message));
+            return Ok(accepted.collect());
+        }
+        let accepted = Box::pin(self.decide_in_turns(audience, message)).await?;
+        let decided = subscribers.iter().zip(accepted);
+        Ok(decided
+            .filter_map(|(it, passes)| passes.then_some(it))
+            .collect())
+    }
+
+    async fn decide_in_turns(
+        &self,
+        audience: &Arc<Audience>,
+        message: &Notification,
+    ) -> Result<Vec<bool>, SnsError> {
+        let mut job = Job {
+            audience: Arc::clone(audience),
+            message: message.clone(),
+            parsed: Parsed::default(),
+            accepted: Vec::new(),
+        };
+        // Every turn decides for at least one subscriber.
+        while job.accepted.len() < audience.subscribers.len() {
+            job = self.threads.run(move || job.take_turn()).await?;
+        }
+        Ok(job.accepted)
+    }
+}
+
+fn bytes_to_read(subscribers: &[Subscriber], message: &Notification) -> usize {
+    let attributes = message.attributes.iter();
+    let attribute_bytes = attributes.map(|it| it.name.len() + it.value.len()).sum();
+    let filtered = subscribers.iter().filter(|it| it.filter.is_some());
+    let bytes = filtered.map(|subscriber| match subscriber.filters_body {
+        true => message.message.len(),
+        false => attribute_bytes,
+    });
+    bytes.sum()
+}
+
+struct Job {
+    audience: Arc<Audience>,
+    message: Notification,
+    parsed: Parsed,
+    /// The decisions so far, in the order of the subscribers.
+    accepted: Vec<bool>,
+}
+
+impl Job {
+    fn take_turn(mut self) -> Job {
+        let started = Instant::now();
+        for subscriber in &self.audience.subscribers[self.accepted.len()..] {
+            self.accepted
+                .push(self.parsed.passes(subscriber, &self.message));
+            if started.elapsed() >= TURN {
+                break;
+            }
+        }
+        self
+    }
+}
+
+/// The parts of a message that a filter has needed so far.
+#[derive(Default)]
+struct Parsed {
+    body: Option<Filterable>,
+    attributes: Option<Filterable>,
+}
+
+impl Parsed {
+    fn passes(&mut self, subscriber: &Subscriber, message: &Notification) -> bool {
+        let Some(filter) = &subscriber.filter else {
+            return true;
+        };
+        let of_attributes = || Filterable::of_attributes(&message.attributes);
+        filter.takes(match subscriber.filters_body {
+            true => self
+                .body
+                .get_or_insert_with(|| Filterable::of_body(&message.message)),
+            false => self.attributes.get_or_insert_with(of_attributes),
+        })
+    }
+}

@@ -1,0 +1,236 @@
+//! The matchers of a policy, arranged so that a value is not compared with each of them.
+//!
+//! Almost every matcher is a range. For example, the strings with the prefix `ab` are those from `ab`
+//! up to `ac`, and a suffix is a prefix of the reversed string. Each range belongs to a group: group
+//! `n` holds the matchers of condition `n`, and each list of `anything-but` has a group of its own.
+
+use std::net::IpAddr;
+use std::ops::{Bound, Range};
+
+use serde_json::Value;
+
+use super::matcher::Matcher;
+use super::ranges::{Groups, Ranges, TextKey};
+use super::text::{TextPattern, push_lower_case};
+use super::{CONDITIONS_MAX, Conditions};
+
+/// The text of an IP address is never longer.
+const ADDRESS_BYTES_MAX: usize = 45;
+
+/// A value of a message that is neither an array nor an object.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Leaf<'a> {
+    Null,
+    Boolean(bool),
+    Number(f64),
+    String(&'a str),
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Tables {
+    /// The conditions that hold if the message has no value for them.
+    pub(super) when_absent: Conditions,
+    rest: Unindexed,
+    numbers: Ranges<i64>,
+    /// Addresses with their IP version.
+    addresses: Ranges<(u8, u128)>,
+    /// Strings as they are, then in lower case.
+    texts: [Texts<Ranges<TextKey>>; 2],
+}
+
+#[derive(Clone, Debug, Default)]
+struct Texts<T> {
+    forward: T,
+    reversed: T,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Unindexed {
+    null: Groups,
+    /// False, then true.
+    booleans: [Groups; 2],
+    not_null: Groups,
+    /// The limit on wildcard complexity allows about 20 of these.
+    wildcards: Vec<(TextPattern, Groups)>,
+    /// For each condition, the groups of its `anything-but` lists.
+    excluded: Vec<Groups>,
+}
+
+/// Buffers that are reused for the values of a message.
+#[derive(Debug, Default)]
+pub(super) struct Scratch {
+    lowered: String,
+    reversed: Vec<u8>,
+}
+
+type Entries<K> = Vec<(Range<K>, Groups)>;
+
+#[derive(Default)]
+struct Builder {
+    rest: Unindexed,
+    numbers: Entries<i64>,
+    addresses: Entries<(u8, u128)>,
+    texts: [Texts<Entries<TextKey>>; 2],
+}
+
+impl Tables {
+    /// Takes the matchers of each condition. The policy must be within its limits.
+    pub(super) fn new(conditions: Vec<Vec<Matcher>>) -> Tables {
+        let (mut builder, mut when_absent) = (Builder::default(), 0);
+        let mut next_group = CONDITIONS_MAX;
+        for (condition, matchers) in conditions.into_iter().enumerate() {
+            builder.rest.excluded.push(Groups::default());
+            for matcher in matchers {
+                let mut group = Groups::only(condition);
+                match matcher {
+                    Matcher::Absent => when_absent |= 1 << condition,
+                    Matcher::NoneOf(_) => {
+                        group = Groups::only(next_group);
+                        next_group += 1;
+                        builder.rest.excluded[condition] |= group;
+                    }
+                    _ => {}
+                }
+                builder.add(matcher, group);
+            }
+        }
+        Tables {
+            when_absent,
+            rest: builder.rest,
+            numbers: Ranges::new(&builder.numbers),
+            addresses: Ranges::new(&builder.addresses),
+            texts: builder.texts.map(|texts| Texts {
+                forward: Ranges::new(&texts.forward),
+                reversed: Ranges::new(&texts.reversed),
+            }),
+        }
+    }
+
+    /// Returns the conditions that a value would satisfy. Bits above those of conditions have no meaning.
+    pub(super) fn matching(&self, leaf: Leaf<'_>, scratch: &mut Scratch) -> Conditions {
+        let mut groups = match leaf {
+            Leaf::Null => self.rest.null,
+            Leaf::Boolean(value) => self.rest.booleans[usize::from(value)],
+            Leaf::Number(number) => {
+                let key = ordered(number);
+                self.numbers.find(|bound| *bound <= key)
+            }
+            Leaf::String(text) => self.find_string(text, scratch),
+        };
+        if !matches!(leaf, Leaf::Null) {
+            groups |= self.rest.not_null;
+        }
+        let lists = self.rest.excluded.iter().enumerate();
+        lists.fold(groups.lowest(), |held, (condition, lists)| {
+            held | Conditions::from(!groups.contains_all(*lists)) << condition
+        })
+    }
+
+    fn find_string(&self, text: &str, scratch: &mut Scratch) -> Groups {
+        let [exact, lowered] = &self.texts;
+        let mut groups = exact.find(text, &mut scratch.reversed);
+        if !lowered.forward.is_empty() || !lowered.reversed.is_empty() {
+            scratch.lowered.clear();
+            push_lower_case(&mut scratch.lowered, text);
+            groups |= lowered.find(&scratch.lowered, &mut scratch.reversed);
+        }
+        if !self.addresses.is_empty()
+            && text.len() <= ADDRESS_BYTES_MAX
+            && let Ok(address) = text.parse()
+        {
+            let key = address_key(address);
+            groups |= self.addresses.find(|bound| *bound <= key);
+        }
+        for (pattern, group) in &self.rest.wildcards {
+            if !groups.contains_all(*group) && pattern.matches(text) {
+                groups |= *group;
+            }
+        }
+        groups
+    }
+}
+
+impl Texts<Ranges<TextKey>> {
+    fn find(&self, text: &str, buffer: &mut Vec<u8>) -> Groups {
+        let mut groups = self.forward.find_text(text.as_bytes());
+        if !self.reversed.is_empty() {
+            buffer.clear();
+            buffer.extend(text.bytes().rev());
+            groups |= self.reversed.find_text(buffer);
+        }
+        groups
+    }
+}
+
+impl Builder {
+    fn add(&mut self, matcher: Matcher, group: Groups) {
+        match matcher {
+            Matcher::Equal(Value::String(text)) => {
+                self.texts[0].forward.push((exactly(&text), group));
+            }
+            Matcher::Equal(Value::Bool(value)) => self.rest.booleans[usize::from(value)] |= group,
+            Matcher::Equal(_) => self.rest.null |= group,
+            Matcher::Present => self.rest.not_null |= group,
+            Matcher::Absent => {}
+            Matcher::NoneOf(all) => all.into_iter().for_each(|it| self.add(it, group)),
+            Matcher::Number((lower, upper)) => {
+                let start = match lower {
+                    Bound::Included(number) => ordered(number),
+                    Bound::Excluded(number) => ordered(number) + 1,
+                    Bound::Unbounded => i64::MIN,
+                };
+                let end = match upper {
+                    Bound::Included(number) => ordered(number) + 1,
+                    Bound::Excluded(number) => ordered(number),
+                    Bound::Unbounded => i64::MAX,
+                };
+                self.numbers.push((start..end, group));
+            }
+            Matcher::Network(network) => {
+                let (version, last) = address_key(network.broadcast());
+                let start = address_key(network.network());
+                let end = (version + u8::from(last == u128::MAX), last.wrapping_add(1));
+                self.addresses.push((start..end, group));
+            }
+            Matcher::Text(pattern) => {
+                let texts = &mut self.texts[usize::from(pattern.ignores_case)];
+                match &pattern.pieces[..] {
+                    [text] => texts.forward.push((exactly(text), group)),
+                    [start, end] if end.is_empty() => {
+                        texts.forward.push((starting_with(start.as_bytes()), group));
+                    }
+                    [start, end] if start.is_empty() => {
+                        texts.reversed.push((starting_with(&reversed(end)), group));
+                    }
+                    _ => self.rest.wildcards.push((pattern, group)),
+                }
+            }
+        }
+    }
+}
+
+fn exactly(text: &str) -> Range<TextKey> {
+    TextKey::new(&[text.as_bytes()])..TextKey::new(&[text.as_bytes(), &[0]])
+}
+
+/// The byte 0xFF is greater than every byte of UTF-8.
+fn starting_with(prefix: &[u8]) -> Range<TextKey> {
+    TextKey::new(&[prefix])..TextKey::new(&[prefix, &[0xff]])
+}
+
+fn reversed(text: &str) -> Vec<u8> {
+    text.bytes().rev().collect()
+}
+
+/// Maps numbers to integers in the same order. Both zeros become 0.
+fn ordered(number: f64) -> i64 {
+    let magnitude = number.abs().to_bits() as i64;
+    if number < 0.0 { -magnitude } else { magnitude }
+}
+
+fn address_key(address: IpAddr) -> (u8, u128) {
+    match address {
+        IpAddr::V4(address) => (4, address.to_bits().into()),
+        IpAddr::V6(address) => (6, address.to_bits()),
+    }
+}
