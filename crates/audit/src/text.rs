@@ -3,6 +3,7 @@ use std::io::{self, Write};
 
 use serde::{Serialize, Serializer};
 use serde_json::ser::Formatter;
+use squorum_types::printable::needs_escape;
 use time::OffsetDateTime;
 
 /// Bytes that a text takes on the line, at most; policies may take more.
@@ -45,14 +46,9 @@ pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
 fn line_bytes(character: char) -> usize {
     match character {
         '"' | '\\' => 2,
-        _ if is_escaped(character) => 6,
+        _ if needs_escape(character) => 6,
         _ => character.len_utf8(),
     }
-}
-
-/// Whether a character controls a terminal, ends a line for some reader, or turns the direction of what follows.
-fn is_escaped(character: char) -> bool {
-    character.is_control() || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 /// JSON on one line, whatever its texts hold. JSON itself asks for escapes below U+0020 only.
@@ -66,7 +62,7 @@ impl Formatter for OneLine {
     ) -> io::Result<()> {
         let mut rest = fragment;
         while let Some((position, character)) =
-            rest.char_indices().find(|(_, found)| is_escaped(*found))
+            rest.char_indices().find(|(_, found)| needs_escape(*found))
         {
             writer.write_all(&rest.as_bytes()[..position])?;
             write!(writer, "\\u{:04x}", u32::from(character))?;

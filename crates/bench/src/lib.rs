@@ -66,7 +66,8 @@ pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
     } else {
         vec![table::render(&reports)]
     };
-    match writeln!(io::stdout(), "{}", lines.join("\n")) {
+    let text = lines.join("\n");
+    match writeln!(io::stdout(), "{}", squorum_types::printable::lines(&text)) {
         // Whoever read it has seen enough.
         Err(error) if error.kind() != ErrorKind::BrokenPipe => return Err(Error::Output(error)),
         _ => {}

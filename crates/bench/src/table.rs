@@ -143,6 +143,7 @@ fn write_account(text: &mut String, report: &Report) {
     };
     writeln!(text, "{line}: {verdict}{interrupted}").expect("writing to memory cannot fail");
     if let Some(error) = &report.last_error {
+        let error = squorum_types::printable::line(error);
         writeln!(text, "  last error: {error}").expect("writing to memory cannot fail");
     }
 }

@@ -9,6 +9,7 @@ use hyper::body::Bytes;
 pub(crate) use squorum_http::client::Address;
 use squorum_http::client::{self, ExchangeError};
 use squorum_tls::{CertificateError, client_config};
+use squorum_types::printable;
 use thiserror::Error;
 
 /// More than the status of any cluster takes.
@@ -52,15 +53,15 @@ pub(crate) enum AskError {
     TimedOut(Duration),
     #[error("the connection broke: {0}")]
     Broken(#[source] hyper::Error),
-    #[error("the answer is no use: {0}")]
+    #[error("the answer is no use: {}", printable::line(.0))]
     Unusable(String),
     #[error("cannot ask: {0}")]
     Local(String),
     /// The cluster is closed, and there was nothing to sign with.
     #[error("the node takes signed requests only: {NEXT_STEP_UNSIGNED}")]
     Unsigned,
-    /// In the node's own words.
-    #[error("{0}")]
+    /// In the node's own words. Further lines are indented, because they may quote a client.
+    #[error("{}", .0.replace('\n', "\n  "))]
     Refused(String),
 }
 

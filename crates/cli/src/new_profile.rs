@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::Path;
 
 use squorum_aws_client::parse_ini;
@@ -54,8 +54,5 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
         // An empty or unreadable file gets UTF-8.
         let _ = File::open(path).and_then(|mut file| file.read_exact(&mut start));
     }
-    let lines = format!("{}\n", text.trim_end());
-    let mut output = io::stdout().lock();
-    output.write_all(&squorum_secret_file::encode_like(&start, &lines))?;
-    output.flush()
+    crate::say::write_encoded(&format!("{}\n", text.trim_end()), &start)
 }

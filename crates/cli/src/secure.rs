@@ -13,7 +13,7 @@ use squorum_types::AccountId;
 use crate::client::{self, AdminArguments, AskError};
 use crate::new_profile::{ProfileNames, comment, print, section};
 use crate::owner::read_owner_token;
-use crate::say::{complain, tell};
+use crate::say::{complain, render, tell};
 use crate::table;
 
 /// Longer than the node holds a request that it cannot decide, for each account with queues.
@@ -81,7 +81,7 @@ fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
         let report: AccessReport = node.get()?;
         return match arguments.output {
             Output::Json => json(&report),
-            Output::Text => Ok(checked(&report)),
+            Output::Text => Ok(render(&report, checked)),
         };
     }
     let keys = if arguments.new_root_key {
@@ -100,7 +100,9 @@ fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
     if closes {
         node.take(&AccessStep::Close)?;
         // The cluster is closed even if the report cannot be read.
-        let denied = node.get().map(|report| denied_subscriptions(&report));
+        let denied = node
+            .get()
+            .map(|report| render(&report, denied_subscriptions));
         if let Some(text) = denied.ok().filter(|text| !text.is_empty()) {
             complain(format!("squorum: warning: {}", text.trim()));
         }

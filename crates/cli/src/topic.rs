@@ -8,7 +8,7 @@ use squorum_types::{AccountId, Region};
 
 use crate::client::{AdminArguments, AskError, escaped};
 use crate::look::{Output, ask, json};
-use crate::say::tell;
+use crate::say::{render, tell};
 use crate::table;
 
 /// Of 100 topics each.
@@ -77,18 +77,20 @@ fn list(arguments: &LookArguments) -> Result<String, AskError> {
     match arguments.output {
         Output::Json => json(&all),
         Output::Table if all.topics.is_empty() => Ok("There are no topics.".to_owned()),
-        Output::Table => {
-            let mut table = table::plain(&["TOPIC", "SUBSCRIPTIONS", "TROUBLED"]);
-            for topic in all.topics {
-                table.add_row([
-                    topic.arn,
-                    topic.subscriptions.to_string(),
-                    topic.troubled.to_string(),
-                ]);
-            }
-            Ok(table::text(&table) + all.next.map_or("", |_| "There are more."))
-        }
+        Output::Table => Ok(render(&all, topics_table)),
     }
+}
+
+fn topics_table(all: &ShownTopics) -> String {
+    let mut table = table::plain(&["TOPIC", "SUBSCRIPTIONS", "TROUBLED"]);
+    for topic in &all.topics {
+        table.add_row([
+            topic.arn.clone(),
+            topic.subscriptions.to_string(),
+            topic.troubled.to_string(),
+        ]);
+    }
+    table::text(&table) + all.next.as_ref().map_or("", |_| "There are more.")
 }
 
 fn show(arguments: &ShowArguments) -> Result<String, AskError> {
@@ -110,7 +112,7 @@ fn show(arguments: &ShowArguments) -> Result<String, AskError> {
         Output::Table if topic.subscriptions.is_empty() => {
             Ok("The topic has no subscriptions.".to_owned())
         }
-        Output::Table => {
+        Output::Table => Ok(render(&topic, |topic| {
             let place = format!(":{region}:{account}:");
             let short = |arn: &str| arn.rsplit(&place).next().unwrap_or(arn).to_owned();
             let mut table =
@@ -124,7 +126,7 @@ fn show(arguments: &ShowArguments) -> Result<String, AskError> {
                     it.trouble.map_or("-", |trouble| trouble.text()),
                 ]);
             }
-            Ok(table::text(&table))
-        }
+            table::text(&table)
+        })),
     }
 }

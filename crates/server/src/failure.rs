@@ -34,6 +34,10 @@ pub(crate) fn abort_on_panic() {
 
 /// As Rust writes it.
 fn report(thread: &str, info: &PanicHookInfo<'_>) -> String {
+    // The message of a panic may quote a request, so it must not start further lines.
+    let info = info.to_string();
+    let (place, message) = info.split_once('\n').unwrap_or((&info, ""));
+    let info = format!("{place}\n{}", squorum_types::printable::line(message));
     let backtrace = Backtrace::capture();
     match backtrace.status() {
         BacktraceStatus::Captured => format!("thread '{thread}' {info}\n{backtrace}\n"),

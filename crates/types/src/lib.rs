@@ -18,6 +18,7 @@ mod log_clock;
 pub mod measure;
 mod message;
 mod permission;
+pub mod printable;
 mod queue_name;
 mod queue_tags;
 mod receipt_handle;

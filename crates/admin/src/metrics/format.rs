@@ -1,6 +1,9 @@
 //! The two formats that scrapers ask for.
 
+use std::borrow::Cow;
 use std::fmt::Write;
+
+use squorum_types::printable;
 
 /// How a scrape is written down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +38,11 @@ impl Format {
 
     /// Writes OpenMetrics text in this format.
     pub(super) fn written(self, open_metrics: String) -> String {
+        // The encoder escapes only quotes, backslashes and line feeds in labels.
+        let open_metrics = match printable::metrics(&open_metrics) {
+            Cow::Owned(escaped) => escaped,
+            Cow::Borrowed(_) => open_metrics,
+        };
         match self {
             Format::OpenMetrics => open_metrics,
             Format::Text => to_text(&open_metrics),

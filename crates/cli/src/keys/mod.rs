@@ -117,7 +117,7 @@ fn overview(arguments: &KeysArguments) -> Result<String, AskError> {
     let response = client::get(&arguments.admin, "/keys?messages=true", TIMEOUT)?;
     let keys: ShownKeys = read(&response)?;
     match arguments.output {
-        Output::Table => Ok(overview::shown(&keys)),
+        Output::Table => Ok(crate::say::render(&keys, overview::shown)),
         Output::Json => json(&keys),
     }
 }

@@ -6,7 +6,7 @@ use squorum_admin::api::policy::{DecidingStatement, Explanation, ShownVerdict};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{self, AdminArguments, AskError, escaped};
-use crate::say::{complain, say};
+use crate::say::{complain, render, say};
 
 /// Longer than the node holds a request that it cannot decide.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -79,7 +79,7 @@ pub(super) fn run(arguments: &ExplainArguments) -> ExitCode {
     match ask(arguments) {
         Ok((body, explanation)) => {
             say(match arguments.output {
-                Output::Text => text(&explanation),
+                Output::Text => render(&explanation, text),
                 Output::Json => body,
             }
             .trim_end());

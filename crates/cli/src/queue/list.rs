@@ -55,7 +55,7 @@ pub(super) fn text(arguments: &ListArguments) -> Result<String, AskError> {
     }
     let answer: ShownQueues = ask(&arguments.admin, &path)?;
     match arguments.output {
-        Output::Table => Ok(table(&answer)),
+        Output::Table => Ok(super::render(&answer, table)),
         Output::Json => json(&answer),
     }
 }

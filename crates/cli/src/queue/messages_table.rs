@@ -64,16 +64,7 @@ fn row(message: &ShownMessage, now: Timestamp) -> [String; 6] {
 fn body(message: &ShownMessage) -> String {
     let text = message.body.as_ref().or(message.body_base64.as_ref());
     let text = text.map(String::as_str).unwrap_or_default();
-    // Control characters must not reach a terminal.
-    let shown: String = text
-        .chars()
-        .take(BODY_CHARACTERS_MAX)
-        .flat_map(|character| {
-            let escaped = character.is_control().then(|| character.escape_default());
-            let plain = escaped.is_none().then_some(character);
-            escaped.into_iter().flatten().chain(plain)
-        })
-        .collect();
+    let shown: String = text.chars().take(BODY_CHARACTERS_MAX).collect();
     let is_cut = text.chars().nth(BODY_CHARACTERS_MAX).is_some();
     if is_cut { shown + "…" } else { shown }
 }
@@ -121,7 +112,7 @@ mod tests {
             "\
  MESSAGE  SENT     RECEIVES  GROUP  VISIBLE   BODY
  id       1m4s ago  2         -      now       hello
- id       1m4s ago  2         g      in 2h0m   two\\nlines \\u{{1b}}[31m
+ id       1m4s ago  2         g      in 2h0m   two\\nlines \\u001b[31m
  id       1m4s ago  2         -      in 1s     {long}…
 There may be more: --token TOKEN
 "
@@ -132,7 +123,7 @@ There may be more: --token TOKEN
                 .map(|line| line.split_whitespace().map(str::to_owned).collect())
                 .collect()
         };
-        let shown = text(&answer, Timestamp(65_000));
+        let shown = crate::say::render(&answer, |page| text(page, Timestamp(65_000)));
         assert_eq!(words(&shown), words(&expected));
         let nothing = MessagesPage {
             looked_at: 9,

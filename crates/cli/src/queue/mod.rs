@@ -16,7 +16,7 @@ use self::peek::PeekArguments;
 use self::show::ShowArguments;
 use crate::client::escaped;
 use crate::look::{Output, ask, json};
-use crate::say::complain;
+use crate::say::{complain, render, write};
 
 #[derive(Debug, Args)]
 pub struct QueueArguments {
@@ -65,7 +65,7 @@ pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
     match text {
         Ok(text) => {
             // A pipe that was closed early is no failure.
-            let _ = std::io::Write::write_all(&mut std::io::stdout(), text.as_bytes());
+            let _ = write(&text);
             ExitCode::SUCCESS
         }
         Err(error) => {

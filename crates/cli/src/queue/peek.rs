@@ -76,7 +76,9 @@ fn attribute(text: &str) -> Result<(String, String), String> {
 pub(super) fn text(arguments: &PeekArguments) -> Result<String, AskError> {
     let answer = gather(arguments)?;
     match arguments.output {
-        Output::Table => Ok(messages_table::text(&answer, now())),
+        Output::Table => Ok(super::render(&answer, |page| {
+            messages_table::text(page, now())
+        })),
         Output::Json => json(&answer),
     }
 }

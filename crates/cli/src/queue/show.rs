@@ -26,7 +26,7 @@ pub(super) fn text(arguments: &ShowArguments) -> Result<String, AskError> {
     let path = format!("{}?region={region}", arguments.queue.path());
     let queue: ShownQueue = ask(&arguments.admin, &path)?;
     match arguments.output {
-        Output::Table => Ok(lines(&queue)),
+        Output::Table => Ok(super::render(&queue, lines)),
         Output::Json => json(&queue),
     }
 }

@@ -18,6 +18,7 @@ use squorum_node::{ClusterStatus, Verdict};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{self, AdminArguments, AskError, NEXT_STEP_UNSIGNED};
+use crate::say::{render, write};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -83,7 +84,7 @@ pub(crate) fn run(arguments: &StatusArguments) -> ExitCode {
         None => report(arguments),
     };
     // A pipe that was closed early is no failure of the cluster.
-    let _ = std::io::Write::write_all(&mut std::io::stdout(), text.as_bytes());
+    let _ = write(&text);
     condition.into()
 }
 
@@ -94,7 +95,7 @@ fn report(arguments: &StatusArguments) -> (String, Condition) {
         Err(error) => return unanswered(arguments.output, admin, &error),
     };
     let text = match arguments.output {
-        Output::Table => cluster_table::cluster(&status),
+        Output::Table => render(&status, cluster_table::cluster),
         Output::Json => body,
     };
     let condition = match status.verdict {

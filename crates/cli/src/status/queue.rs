@@ -19,7 +19,7 @@ pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condit
         Ok((body, queue)) => {
             let condition = condition(&queue);
             let text = match arguments.output {
-                Output::Table => rendered(&queue),
+                Output::Table => super::render(&queue, rendered),
                 Output::Json => body,
             };
             (text, condition)

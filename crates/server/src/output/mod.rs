@@ -8,6 +8,7 @@
 //! The other commands have nothing better to do than to be read; see [`squorum_cli::say`].
 
 mod directives;
+mod fields;
 mod former_targets;
 mod lines;
 
@@ -19,8 +20,10 @@ use std::time::Duration;
 
 use squorum_admin::LostLines;
 use squorum_cli::{complain, say};
+use squorum_types::printable;
 use tracing_subscriber::EnvFilter;
 
+use self::fields::EscapedFields;
 use self::lines::Lines;
 
 /// For a reader that is behind, when the process ends in order ...
@@ -48,6 +51,7 @@ pub(crate) fn start() -> io::Result<()> {
     let given = std::env::var("SQUORUM_LOG").unwrap_or_default();
     let filter = EnvFilter::try_new(directives::of(&given));
     tracing_subscriber::fmt()
+        .fmt_fields(EscapedFields)
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
         .with_writer(|| Log)
         .with_ansi(io::stderr().is_terminal())
@@ -60,7 +64,7 @@ pub(crate) fn start() -> io::Result<()> {
 /// Says something on standard output.
 pub(crate) fn greet(text: &str) {
     match STREAMS.get() {
-        Some(streams) => streams.output.push(text.as_bytes()),
+        Some(streams) => streams.output.push(printable::lines(text).as_bytes()),
         None => _ = say(text.trim_end()),
     }
 }
@@ -69,7 +73,9 @@ pub(crate) fn greet(text: &str) {
 /// for it.
 pub(crate) fn last_words(text: &str) {
     match STREAMS.get() {
-        Some(streams) => streams.errors.push_in_any_case(text.as_bytes()),
+        Some(streams) => streams
+            .errors
+            .push_in_any_case(printable::lines(text).as_bytes()),
         None => complain(text.trim_end()),
     }
 }
