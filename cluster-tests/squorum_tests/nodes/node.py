@@ -279,6 +279,9 @@ class Node:
     def resident_bytes(self) -> int:
         return self._status_kib("VmRSS") * 1024
 
+    def peak_resident_bytes(self) -> int:
+        return self._status_kib("VmHWM") * 1024
+
     def cpu_seconds(self) -> float:
         """User and system time of the process so far."""
         fields = Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
