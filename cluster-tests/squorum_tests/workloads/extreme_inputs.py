@@ -173,10 +173,12 @@ def aws_json(make: Requests) -> Cases:
     escaped = json.dumps("\t" * MESSAGE).replace("\\t", "\\u0009")
     return {
         "small objects, unsigned": (400, lambda: make.unsigned("DeleteQueue", objects)),
-        "small objects": (200, lambda: unknown(array('{"":0}', BODY))),
-        "numbers": (200, lambda: unknown(array("0", BODY))),
-        "nested arrays": (200, lambda: unknown(nested("[", "]", BODY))),
-        "nested objects": (200, lambda: unknown(nested('{"":', "}", BODY))),
+        "small objects": (400, lambda: unknown(array('{"":0}', BODY))),
+        "numbers": (400, lambda: unknown(array("0", BODY))),
+        "nested arrays": (400, lambda: unknown(nested("[", "]", BODY))),
+        "nested objects": (400, lambda: unknown(nested('{"":', "}", BODY))),
+        "most values that are read": (200, lambda: unknown(nested('{"abc":', "}", BODY))),
+        "most arrays that are read": (200, lambda: unknown(nested("[", "]", 1_990_000))),
         "unclosed arrays": (400, lambda: unknown("[" * BODY)),
         "escaped message": (200, lambda: make.json("SendMessage", f'"MessageBody":{escaped}')),
         "empty entries": (400, lambda: entries(array("{}", BODY))),

@@ -1,8 +1,12 @@
 //! AWS JSON 1.0: how a request's body is read.
 
+use memchr::memchr3_iter;
 use serde::Deserialize;
 
 use super::{Unreadable, echo};
+
+/// A valid request has fewer than a thousand values. Skipping millions of them would take too long.
+const VALUES_MAX: usize = 1_000_000;
 
 /// Reads a request's structure. An empty body counts as a structure without members.
 pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Unreadable> {
@@ -15,7 +19,34 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Unreada
         let message = "Request body is not a JSON object".to_owned();
         return Err(Unreadable::Malformed(message));
     }
+    if has_too_many_values(body) {
+        let message = format!("Request body has more than {VALUES_MAX} JSON values");
+        return Err(Unreadable::Malformed(message));
+    }
     serde_json::from_slice(body).map_err(|error| parse_error(&error))
+}
+
+/// Counts the brackets and commas outside strings, each of which precedes a value.
+fn has_too_many_values(body: &[u8]) -> bool {
+    let precedes_value = |byte: &&u8| matches!(byte, b'[' | b'{' | b',');
+    // This count includes the content of strings, but it is much faster and usually suffices.
+    if body.len() <= VALUES_MAX
+        || memchr3_iter(b'[', b'{', b',', body)
+            .nth(VALUES_MAX)
+            .is_none()
+    {
+        return false;
+    }
+    let (mut is_string, mut is_escaped) = (false, false);
+    let outside_strings = body.iter().filter(|byte| {
+        is_string ^= **byte == b'"' && !is_escaped;
+        is_escaped = **byte == b'\\' && !is_escaped;
+        !is_string
+    });
+    outside_strings
+        .filter(precedes_value)
+        .nth(VALUES_MAX)
+        .is_some()
 }
 
 fn parse_error(error: &serde_json::Error) -> Unreadable {
@@ -30,4 +61,18 @@ fn parse_error(error: &serde_json::Error) -> Unreadable {
         false => format!("Request body is not valid JSON: {text}"),
     };
     Unreadable::Malformed(message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_values_outside_strings_are_limited() {
+        let commas = ",".repeat(VALUES_MAX);
+        let is_rejected = |body: String| has_too_many_values(body.as_bytes());
+        assert!(!is_rejected(format!(r#"{{"a":"\"{commas}"}}"#)));
+        assert!(is_rejected(format!(r#"{{"a":"\\"{commas}}}"#)));
+        assert!(!is_rejected(commas));
+    }
 }

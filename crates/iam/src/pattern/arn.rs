@@ -1,4 +1,4 @@
-use super::variable::variable_length;
+use super::variable::VariableScanner;
 use super::{Case, Pattern, Syntax};
 use crate::context::Context;
 use crate::values::{ARN_PARTS, Arn};
@@ -42,12 +42,12 @@ impl ArnPattern {
 
 /// Where the first colon is that stands in no variable.
 fn end_of_part(text: &str, syntax: Syntax) -> Option<usize> {
-    let mut at = 0;
+    let (mut at, mut scanner) = (0, VariableScanner::new(text));
     // Every round takes at least one byte.
     while let Some(byte) = text.as_bytes().get(at) {
         match byte {
             b':' => return Some(at),
-            b'$' if syntax.variables => at += variable_length(&text[at..]).unwrap_or(1),
+            b'$' if syntax.variables => at += scanner.length_at(at).unwrap_or(1),
             _ => at += 1,
         }
     }

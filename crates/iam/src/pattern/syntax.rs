@@ -1,4 +1,4 @@
-use super::variable::{Variable, variable_length};
+use super::variable::{Variable, VariableScanner};
 use super::{MANY, ONE, Pattern, VARIABLE};
 
 /// Which signs mean something in a text.
@@ -10,13 +10,11 @@ pub(crate) struct Syntax {
 
 pub(super) fn parse(text: &str, syntax: Syntax) -> Pattern {
     let (mut bytes, mut variables) = (Vec::with_capacity(text.len()), Vec::new());
-    let mut at = 0;
+    let (mut at, mut scanner) = (0, VariableScanner::new(text));
     // Every round consumes at least one byte.
     while let Some(&byte) = text.as_bytes().get(at) {
         let starts_variable = syntax.variables && byte == b'$';
-        let variable = starts_variable
-            .then(|| variable_length(&text[at..]))
-            .flatten();
+        let variable = starts_variable.then(|| scanner.length_at(at)).flatten();
         match (byte, variable) {
             (_, Some(length)) => match &text[at + 2..at + length - 1] {
                 sign @ ("*" | "?" | "$") => bytes.extend_from_slice(sign.as_bytes()),

@@ -38,16 +38,62 @@ impl Variable {
     }
 }
 
-/// How long the variable is that a text begins with, braces included. A brace in quotes does not end it.
-pub(super) fn variable_length(text: &str) -> Option<usize> {
-    let inside = text.strip_prefix("${")?;
-    let inside = &inside.as_bytes()[..inside.len().min(VARIABLE_BYTES_MAX)];
-    // A fast search first, because a text of unclosed variables is scanned once for each of them.
-    inside.contains(&b'}').then_some(())?;
-    let mut is_quoted = false;
-    let end = inside.iter().position(|&byte| {
-        is_quoted ^= byte == b'\'';
-        byte == b'}' && !is_quoted
-    });
-    end.map(|end| "${}".len() + end)
+/// Finds the ends of the variables in a text, in linear time. A brace in quotes does not end a variable.
+pub(super) struct VariableScanner<'a> {
+    text: &'a [u8],
+    /// The quotes before this offset have been counted.
+    counted: usize,
+    quotes: usize,
+    /// The result of the last search that began after an even, or an odd, number of quotes.
+    ends: [usize; 2],
+}
+
+impl<'a> VariableScanner<'a> {
+    pub(super) fn new(text: &'a str) -> Self {
+        VariableScanner {
+            text: text.as_bytes(),
+            counted: 0,
+            quotes: 0,
+            ends: [0; 2],
+        }
+    }
+
+    /// Returns the length of the variable at an offset, including its braces. Offsets must not decrease.
+    pub(super) fn length_at(&mut self, at: usize) -> Option<usize> {
+        let inside = self.text[at..].strip_prefix(b"${")?;
+        let skipped = self.text[self.counted..at].iter();
+        self.quotes += skipped.filter(|byte| **byte == b'\'').count();
+        self.counted = at;
+        let end = &mut self.ends[self.quotes % 2];
+        if *end <= at {
+            let mut is_quoted = false;
+            let found = inside.iter().position(|&byte| {
+                is_quoted ^= byte == b'\'';
+                byte == b'}' && !is_quoted
+            });
+            *end = found.map_or(usize::MAX, |found| at + "${".len() + found);
+        }
+        (*end - at - "${".len() < VARIABLE_BYTES_MAX).then(|| *end + 1 - at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn earlier_searches_do_not_change_a_result() {
+        let parts = ["${", "'", "}", "a"];
+        for number in 0..4_usize.pow(7) {
+            let text: String = (0..7)
+                .map(|place| parts[number >> (2 * place) & 3])
+                .collect();
+            let mut scanner = VariableScanner::new(&text);
+            for at in 0..text.len() {
+                let alone = VariableScanner::new(&text[at..]).length_at(0);
+                assert_eq!(scanner.length_at(at), alone, "{text} at {at}");
+            }
+        }
+        assert_eq!(VariableScanner::new("${a, '}'}b").length_at(0), Some(9));
+    }
 }
