@@ -21,7 +21,8 @@ fn cases() -> u32 {
 async fn bodies_that_are_no_json_or_have_wrong_types() {
     let running = Running::start().await;
     let mut client = running.client_with_queues().await;
-    let deep = format!("{{\"x\":{}", "[".repeat(1_000_000));
+    let deep = format!("{{\"x\":{}", "[".repeat(999_999));
+    let too_deep = format!("{{\"x\":{}", "[".repeat(1_000_000));
     let nested = format!("{{\"MessageBody\":{}{}}}", "[".repeat(200), "]".repeat(200));
     for (body, message) in [
         (
@@ -40,6 +41,7 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
             "Request body is not valid JSON: trailing comma",
         ),
         (deep.as_str(), "Request body is not valid JSON: "),
+        (too_deep.as_str(), "Request body has more than 1000000 JSON"),
         (nested.as_str(), "Start of list found where not expected"),
         (
             r#"{"MessageBody":{}}"#,
