@@ -45,7 +45,7 @@ def test_image_holds_the_binary_and_its_libraries_only(image, tmp_path):
         members = {member.name: member for member in files if not member.isdir()}
         data_dir = files.getmember("var/lib/squorum")
 
-    assert data_dir.mode == 0o700
+    assert data_dir.mode & 0o7777 == 0o700
     strangers = [
         name
         for name in members

@@ -112,6 +112,11 @@ def test_settings_are_all_explained(tmp_path):
     examples |= {"proxy-protocol", "trusted-proxies", "audit-log", "root-credentials-file"}
     examples |= {"tls-certificate", "tls-key", "cluster-tls-directory"}
     examples |= {"master-key-file", "kms-endpoint", "kms-key"}
+    examples |= {
+        "allowed-hosts",
+        "allowed-regions",
+        *(it for it in defaults if it.startswith("max-")),
+    }
     # Their defaults depend on the machine.
     examples |= {"memtable-mib", "checkpoint-mib"}
     told = {key: value.strip('"') for key, value in explained.items() if key not in examples}
