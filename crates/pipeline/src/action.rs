@@ -22,7 +22,7 @@ pub enum Permission {
     Policy(&'static str),
 }
 
-/// When an action requires a valid signature.
+/// The conditions under which an action requires a valid signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signature {
     /// An unsigned request is authorized as the anonymous principal.

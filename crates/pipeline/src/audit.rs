@@ -22,7 +22,7 @@ pub(crate) struct Audit<'a> {
     pub(crate) event: Mutex<AuditEvent>,
 }
 
-/// What the steps of the pipeline have established so far.
+/// The facts that the steps of the pipeline have established so far.
 pub(crate) struct AuditEvent {
     requester: Requester,
     account: String,

@@ -11,7 +11,7 @@ use squorum_types::Region;
 
 use crate::{AccessError, Pipeline, Request, Requester};
 
-/// How a request is authenticated.
+/// The method by which a request is authenticated.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Authentication {
     /// The request is not authenticated, and no policy applies to it.

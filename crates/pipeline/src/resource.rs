@@ -1,4 +1,4 @@
-//! How a service describes an access to the pipeline.
+//! The types with which a service describes an access to the pipeline.
 
 use std::fmt;
 use std::sync::Arc;
@@ -47,7 +47,7 @@ impl fmt::Debug for Resource<'_> {
     }
 }
 
-/// What policies must say about a permission. An explicit Deny in any policy always denies it.
+/// The decision that a permission requires. An explicit Deny in any policy always denies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Requirement {
     /// The policies must allow it.

@@ -17,7 +17,7 @@ use squorum_types::service::QueueInfo;
 use crate::SERVICE;
 use crate::state::AdminState;
 
-/// Who may call a route. The strings are the permissions that policies must allow.
+/// The access rule of a route. The strings are the permissions that policies must allow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Rule {
     /// Anyone, even over plain HTTP on a node that requires TLS.

@@ -1,4 +1,4 @@
-//! What an action's handler gets in addition to its request.
+//! The context in which an action's handler runs.
 
 use prost::Message;
 use serde_json::Value;

@@ -40,7 +40,7 @@ pub(crate) struct FrontEnd<S> {
     large_requests: Offload,
 }
 
-/// What the connection knows about a request.
+/// The properties of the connection on which a request arrived.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Arrival {
     pub(super) local: SocketAddr,

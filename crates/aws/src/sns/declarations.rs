@@ -1,4 +1,4 @@
-//! What each action needs, and on which resource. An action that is missing here does not compile.
+//! The permission and the resource of each action. An action that is missing here does not compile.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! What an action's handler gets in addition to its request and its queue.
+//! The context in which an action's handler runs.
 
 use std::sync::Arc;
 

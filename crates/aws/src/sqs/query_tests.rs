@@ -1,4 +1,4 @@
-//! How the requests and responses of SQS are written in the Query protocol.
+//! Tests the encoding of SQS requests and responses in the Query protocol.
 
 #![allow(clippy::unwrap_used)]
 

@@ -37,7 +37,7 @@ pub struct KeysArguments {
     #[command(flatten)]
     admin: AdminArguments,
 
-    /// How to show them
+    /// The output format
     #[arg(short, long, value_enum, default_value = "table", global = true)]
     output: Output,
 

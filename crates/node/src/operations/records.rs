@@ -20,7 +20,7 @@ use crate::operations::sealing::is_secret;
 
 /// The feature level from which on meta keeps identities.
 const LEVEL: u32 = 3;
-/// How old what a node judges by may be.
+/// Maximum age of the metadata with which a node authorizes requests.
 const AGE_MAX: Duration = Duration::from_secs(1);
 /// The same while anybody may do anything: only a cluster that is closed meanwhile would make a difference.
 const AGE_MAX_OPEN: Duration = Duration::from_secs(10);

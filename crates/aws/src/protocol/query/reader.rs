@@ -11,7 +11,7 @@ use super::parameters::{Node, Parameter};
 /// Returns the JSON of a request, or `None` if it would be longer than `bytes_max`. An escape takes six
 /// bytes, so it can be much longer than the parameters.
 ///
-/// What the layout does not know is left out: parameters of signatures, and those that AWS ignores too.
+/// Omits parameters that are not in the layout: those of signatures, and those that AWS also ignores.
 pub(crate) fn to_json(
     layout: &Layout,
     parameters: &Parameter,
