@@ -16,7 +16,7 @@ export PATH := $(HOME)/.cargo/bin:$(PATH):$(HOME)/.cache/squorum/tools/bin
 
 SELECTION := --release --locked --workspace
 PYTHON := $(SQUORUM_VENV)/bin/python
-PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/aws/codegen $(wildcard crates/*/mutants/run crates/*/tests/mutants/run)
+PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/api/aws/codegen $(wildcard crates/*/*/mutants/run crates/*/*/tests/mutants/run)
 RUST_CLIENT := cluster-tests/clients/rust/Cargo.toml
 PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
 # Arguments of `squorum serve` for `make run`, of `squorum bench` for `make bench`.

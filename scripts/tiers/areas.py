@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from runner import Step
 
 TESTS = "cluster-tests/tests"
-LOG_MUTANTS = Step("planted bugs in the log", ["crates/log/mutants/run"])
+LOG_MUTANTS = Step("planted bugs in the log", ["crates/storage/log/mutants/run"])
 SIMULATION = Step("simulation", ["scripts/simulate"])
 PEER_LOAD = "scripts/bench-peers/peer-load/Cargo.toml"
 
@@ -13,7 +13,7 @@ PEER_LOAD = "scripts/bench-peers/peer-load/Cargo.toml"
 @dataclass(frozen=True)
 class Area:
     description: str
-    # Directories below crates/.
+    # Package names without the prefix `squorum-`.
     crates: list[str] = field(default_factory=list)
     # Paths below cluster-tests/tests. A file that an area names is excluded from its directory.
     tests: list[str] = field(default_factory=list)
@@ -35,7 +35,7 @@ AREAS = {
     "state": Area(
         "the queue and metadata state machines",
         crates=["meta", "queue"],
-        steps=[Step("planted bugs in the queue", ["crates/queue/tests/mutants/run"])],
+        steps=[Step("planted bugs in the queue", ["crates/state/queue/tests/mutants/run"])],
     ),
     "disks": Area(
         "the log and the state store; power cuts; full, slow and damaged disks",
@@ -56,7 +56,7 @@ AREAS = {
     "simulation": Area(
         "deterministic simulation of whole clusters",
         crates=["simulation"],
-        steps=[SIMULATION, Step("planted bugs in the cluster", ["crates/simulation/mutants/run"])],
+        steps=[SIMULATION, Step("planted bugs in the cluster", ["crates/tools/simulation/mutants/run"])],
     ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",

@@ -6,8 +6,8 @@ import re
 from squorum_tests.repository import ROOT
 
 LIMITS = ROOT / "crates/types/src/limits.rs"
-HANDLERS = ROOT / "crates/aws/src/sqs/actions"
-ERROR_SHAPES = ROOT / "crates/aws/src/sqs/generated/error_shape.rs"
+HANDLERS = ROOT / "crates/api/aws/src/sqs/actions"
+ERROR_SHAPES = ROOT / "crates/api/aws/src/sqs/generated/error_shape.rs"
 
 
 def limits() -> dict[str, int | tuple[int, int]]:

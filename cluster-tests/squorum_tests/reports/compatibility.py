@@ -102,7 +102,7 @@ def errors() -> str:
         elif elsewhere:
             tested = ", ".join(f"[{short(test)}]({link(test)})" for test in elsewhere)
         else:
-            tested = f"never: {never}" if never else "Rust tests of `crates/aws`"
+            tested = f"never: {never}" if never else "Rust tests of `crates/api/aws`"
         rows.append((f"`{namespace}{shape}`", f"`{code}`", status, tested))
     head = ("JSON `__type`", "Query code", "status", "tested by")
     reasons = [(action, error, why) for (action, error), why in sorted(NEVER_OF_ACTION.items())]

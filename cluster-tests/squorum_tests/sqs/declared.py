@@ -31,13 +31,13 @@ IAM_VALUES: dict[str, object] = {
 def declared_actions(service: str) -> set[str]:
     """Returns the variants of the enum that the code generator writes."""
     source = "sqs/generated/names.rs" if service == "sqs" else f"{service}/generated.rs"
-    text = (ROOT / "crates/aws/src" / source).read_text()
+    text = (ROOT / "crates/api/aws/src" / source).read_text()
     return set(re.findall(r"\w+", text.split("enum Action {")[1].split("}")[0]))
 
 
 def admin_routes() -> set[tuple[str, str]]:
     """Returns the method and the path of every route."""
-    text = (ROOT / "crates/admin/src/routes/mod.rs").read_text()
+    text = (ROOT / "crates/api/admin/src/routes/mod.rs").read_text()
     found = re.findall(r'Route::(\w+)[^(]*\(\s*"([^"]+)"', text)
     assert len(found) == text.count("Route::")
     return {(method.upper(), path) for method, path in found}

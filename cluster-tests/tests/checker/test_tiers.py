@@ -26,7 +26,11 @@ def outcomes(stages):
 
 def test_every_crate_belongs_to_one_area():
     assigned = [crate for area in AREAS.values() for crate in area.crates]
-    assert sorted(assigned) == sorted(path.name for path in (ROOT / "crates").iterdir())
+    assert sorted(assigned) == sorted(
+        manifest.parent.name
+        for manifest in (ROOT / "crates").rglob("Cargo.toml")
+        if manifest.parent.name != "fuzz"
+    )
 
 
 def test_every_test_file_belongs_to_one_area():

@@ -13,9 +13,9 @@ from planted_bugs import plant
 
 # Each list, and what its files are below.
 LISTS = {
-    "crates/log/mutants/mutants.toml": "crates",
-    "crates/queue/tests/mutants/mutants.toml": "crates/queue/src",
-    "crates/simulation/mutants/mutants.toml": "crates",
+    "crates/storage/log/mutants/mutants.toml": "crates",
+    "crates/state/queue/tests/mutants/mutants.toml": "crates/state/queue/src",
+    "crates/tools/simulation/mutants/mutants.toml": "crates",
 }
 
 

@@ -46,7 +46,7 @@ def test_every_action_asks_who_calls(node, sns, topic, user):
         "Attributes": {"a": "b"},
     }
     strangers = (user(), AccessKey(ROOT.id, "wrong"))
-    source = (REPOSITORY / "crates/aws/src/sns/generated.rs").read_text()
+    source = (REPOSITORY / "crates/api/aws/src/sns/generated.rs").read_text()
     # A token is all that a confirmation needs.
     actions = set(re.findall(r'"(\w+)" => Some', source)) - {"ConfirmSubscription"}
     assert len(actions) > 30
