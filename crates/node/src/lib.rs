@@ -6,12 +6,12 @@
 //!  QueueService ──► operations: one file a call
 //!                     │ find the queue        │ operation                 ▲ claim
 //!                     ▼                       ▼                           │
-//!              proposals::meta          proposals::session          groups::board
+//!              proposals::meta          proposals::session          replicas::board
 //!                     │                       │ batches                   ▲
 //!                     ▼ work                  ▼                           │
 //!                  workers    leader ◄── proposals::route                 │ statuses
 //!                               │             ▼ if this node leads        │
-//!    other nodes' gateways ──►  └───►  proposals::proposer ──► group ──► groups::shard_state
+//!    other nodes' gateways ──►  └───►  proposals::proposer ──► group ──► replicas::shard_state
 //!                                                       entries   applied
 //! ```
 //!
@@ -22,7 +22,6 @@ mod ballast;
 mod disk_budget;
 mod error;
 mod figures;
-mod groups;
 mod health;
 mod node;
 mod observe;
@@ -30,6 +29,7 @@ mod operations;
 mod options;
 mod proposals;
 mod quotas;
+mod replicas;
 mod routing;
 mod start;
 mod traffic;

@@ -5,10 +5,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use squorum_cluster::ClusterRecord;
 use squorum_consensus::{ApplyOn, Timings};
+use squorum_encryption::MasterKeyRing;
 use squorum_meta::command::ChangeIdentities;
 use squorum_peer::{Encryption, Start};
 use squorum_queue::Limits;
-use squorum_sealing::MasterKeyRing;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
 use crate::operations::sealing::KeyService;

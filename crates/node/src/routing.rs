@@ -1,9 +1,9 @@
 //! Which partition an operation goes to, and what a shard must know of its queue.
 
 use bytes::Bytes;
+use squorum_encryption::DigestKey;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Configure, DeadLetters, QueueSettings, TransferTarget};
-use squorum_sealing::DigestKey;
 use squorum_types::service::QueueInfo;
 use squorum_types::{DeduplicationHash, PartitionId};
 

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use squorum_aws_client::Transport;
-use squorum_kms::Kms;
+use squorum_aws_client::kms::Kms;
+use squorum_encryption::{MasterKeyError, MasterKeyRing};
 use squorum_node::KeyService;
-use squorum_sealing::{MasterKeyError, MasterKeyRing};
 use squorum_tls::client_config;
 
 use crate::changed_files;

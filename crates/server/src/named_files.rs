@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use squorum_cli::complain;
-use squorum_sealing::MasterKeys;
+use squorum_encryption::MasterKeys;
 use squorum_tls::{NodeIdentity, ServedCertificate};
 
 use crate::configuration::Configuration;

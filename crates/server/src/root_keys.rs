@@ -44,7 +44,7 @@ impl RootKeys {
 
     pub(crate) async fn read(file: &Path) -> anyhow::Result<RootKeys> {
         let context = || format!("--root-credentials-file {} is of no use", file.display());
-        let text = squorum_secret_file::read_text(file).with_context(context)?;
+        let text = squorum_encryption::secret_file::read_text(file).with_context(context)?;
         let (mut profiles, mut skipped) = (Vec::new(), Vec::new());
         for section in parse_ini(&text).with_context(context)? {
             match profile(&section).await.with_context(context)? {

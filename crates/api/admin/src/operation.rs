@@ -9,7 +9,6 @@ use http::header::AUTHORIZATION;
 use http::request::Parts;
 use http::{HeaderMap, Method, StatusCode};
 use serde_json::Value;
-use squorum_iam::Authorized;
 use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
 use squorum_pipeline::{
@@ -18,6 +17,7 @@ use squorum_pipeline::{
 };
 use squorum_store::Store;
 use squorum_topics::Topics;
+use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, QueueName, Region};
 

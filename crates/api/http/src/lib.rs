@@ -1,5 +1,4 @@
-//! HTTP/1 servers that no client can exhaust or hold up: the SQS port and the admin port. For the other side, there is
-//! a [client] for single requests.
+//! HTTP/1 servers that no client can exhaust or hold up: the SQS port and the admin port.
 //!
 //! ```text
 //! server          accepts connections, as many as there is room for; ends them in good order
@@ -23,10 +22,8 @@
 //! clients (`eviction`).
 
 mod address_limit;
-pub mod client;
 mod connection;
 mod connection_table;
-mod dial;
 mod eviction;
 mod exchange;
 mod forwarded;

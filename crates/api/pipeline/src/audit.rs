@@ -3,7 +3,7 @@
 use parking_lot::Mutex;
 use serde_json::Value;
 use squorum_audit::{ABANDONED, AuditLog, Decision, Event, EventError, UserIdentity};
-use squorum_iam::Principal;
+use squorum_policy::Principal;
 use squorum_records::Records;
 use squorum_sigv4::read_claim;
 use squorum_types::{AccountId, Caller, MessageId, Timestamp};

@@ -1,7 +1,7 @@
 //! Evaluates the policies that apply to an access. Requests, deliveries by services and
 //! `squorum policy explain` all use this code.
 
-use squorum_iam::{Budget, Identity, Keys, PolicyType, Principal, Verdict, evaluate_within};
+use squorum_policy::{Budget, Identity, Keys, PolicyType, Principal, Verdict, evaluate_within};
 use squorum_types::Timestamp;
 
 use crate::condition_keys::RequestContext;
@@ -70,7 +70,7 @@ impl<'a> Evaluator<'a> {
         budget: &Budget,
     ) -> Result<Verdict, Box<Denial>> {
         let policy = access.resource.policy.as_deref();
-        let request = squorum_iam::Request {
+        let request = squorum_policy::Request {
             principal: self.principal,
             action: permission,
             resource: &access.resource.arn,
@@ -78,7 +78,7 @@ impl<'a> Evaluator<'a> {
             resource_policy: policy.filter(|_| requirement != Requirement::NotDeniedByIdentity),
             keys,
         };
-        let judge = |request: &squorum_iam::Request<'_>| {
+        let judge = |request: &squorum_policy::Request<'_>| {
             evaluate_within(request, budget).map_err(|error| Denial::over_budget(request, error))
         };
         let verdict = match (judge(&request)?, requirement) {
@@ -98,7 +98,7 @@ impl<'a> Evaluator<'a> {
                 );
                 return Err(Box::new(denial));
             }
-            (_, Requirement::AllowedByIdentity) => judge(&squorum_iam::Request {
+            (_, Requirement::AllowedByIdentity) => judge(&squorum_policy::Request {
                 resource_policy: None,
                 ..request
             })?,

@@ -7,9 +7,10 @@ use std::task::Poll;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_iam::{Authorized, Principal};
 use squorum_identities::{AccessState, Identities, ObservedRefusal};
+use squorum_policy::Principal;
 use squorum_types::Caller;
+use squorum_types::service::Authorized;
 use tracing::Instrument;
 
 use crate::audit::{Audit, AuditEvent};

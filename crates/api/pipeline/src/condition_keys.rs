@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::cell::OnceCell;
 
-use squorum_iam::{KeyValue, Keys};
+use squorum_policy::{KeyValue, Keys};
 use squorum_types::Timestamp;
 use time::OffsetDateTime;
 

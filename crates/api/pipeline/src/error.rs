@@ -1,6 +1,6 @@
 //! The errors with which the pipeline rejects a request.
 
-use squorum_iam::{OverBudget, PolicyType, Request, Verdict};
+use squorum_policy::{OverBudget, PolicyType, Request, Verdict};
 use squorum_records::RecordError;
 use squorum_sigv4::{SignatureError, SignatureErrorKind};
 

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use squorum_http::Origin;
-use squorum_iam::{Identity, KeyValue, Keys, Principal, Verdict};
 use squorum_identities::{AccessState, Credential, Identities};
+use squorum_policy::{Identity, KeyValue, Keys, Principal, Verdict};
 use squorum_types::{AccountId, Region};
 
 use crate::authorize::{Decision, Evaluator};

@@ -1,7 +1,7 @@
 //! The interface between a service and the pipeline.
 
 use serde_json::Value;
-use squorum_iam::Authorized;
+use squorum_types::service::Authorized;
 
 use crate::{AccessError, AccessRequest, Action, Call};
 

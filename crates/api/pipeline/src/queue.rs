@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::RwLock;
-use squorum_iam::Policy;
 use squorum_identities::named_principals;
+use squorum_policy::Policy;
 use squorum_records::Records;
 use squorum_types::service::{QueueInfo, Queues};
 use squorum_types::{AccountId, QueueId, Region};

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_http::client_network;
-use squorum_iam::Identity;
+use squorum_policy::Identity;
 use squorum_types::measure::Counter;
 use tokio::time::Instant;
 

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, LazyLock};
 
-use squorum_iam::Principal;
 use squorum_identities::{AccessState, Credential};
+use squorum_policy::Principal;
 use squorum_records::Records;
 use squorum_sigv4::SignatureError;
 use squorum_types::{Region, Timestamp};

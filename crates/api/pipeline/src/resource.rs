@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use squorum_iam::Policy;
+use squorum_policy::Policy;
 use squorum_types::Region;
 
 use crate::{AccessError, ConditionKeys};

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use squorum_encryption::DigestKey;
 use squorum_identities::cluster_keys::{self, KeyPurpose, current_deduplication_key};
 use squorum_proto::identity::KeyRing;
 use squorum_records::{ChangeError, Record, RecordError};
-use squorum_sealing::DigestKey;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{ReceiptHandle, ReceiptHandleKey, Timestamp};

@@ -12,9 +12,9 @@ use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::Instant;
 
 use crate::error::{failed_read, internal};
-use crate::groups::BoardTotals;
 use crate::operations::Gateway;
 use crate::proposals::ShardHandle;
+use crate::replicas::BoardTotals;
 use crate::traffic::QueueTraffic;
 
 /// Time for another member to say what its clients did. Members that do not answer in time are named.

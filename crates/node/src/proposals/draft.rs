@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 use super::batch::{Batch, Submitted, SubmittedBatch};
 use super::entry::{self, ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
-use crate::groups::Claim;
+use crate::replicas::Claim;
 
 /// Entries under way at once. Two keep the disk and the apply thread busy together.
 const ENTRIES_IN_FLIGHT_MAX: usize = 2;

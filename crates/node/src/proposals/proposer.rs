@@ -24,7 +24,7 @@ use super::draft::{Admitted, Draft, is_large};
 use super::gathering::Gathering;
 use super::outcome::Applied;
 use crate::figures::Figures;
-use crate::groups::{Arrivals, Board, Outcomes};
+use crate::replicas::{Arrivals, Board, Outcomes};
 
 /// Batches that wait, at most; who comes then waits for room.
 const BATCHES_MAX: usize = 256;

@@ -12,8 +12,8 @@ use tokio::time::Instant;
 use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use super::proposer::ProposerHandle;
 use crate::figures::Figures;
-use crate::groups::Outcomes;
 use crate::proposals::LeaderClient;
+use crate::replicas::Outcomes;
 
 /// Between two tries when there is no event to wait for.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);

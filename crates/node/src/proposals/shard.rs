@@ -15,7 +15,7 @@ use super::proposer::{Proposer, ProposerHandle};
 use super::route::Route;
 use super::sends_under_way::SendsUnderWay;
 use super::session::{Session, SessionHandle};
-use crate::groups::{Arrivals, Board, Digests, GroupParts, Outcomes, ShardState};
+use crate::replicas::{Arrivals, Board, Digests, GroupParts, Outcomes, ShardState};
 
 /// A shard's handle. Cheap to clone.
 #[derive(Clone, Debug)]

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterRecord, ClusterView};
+use squorum_encryption::{MasterKeyRing, MasterKeys};
 use squorum_identities::cluster_keys::{KeyPurpose, new_encrypted_ring};
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
 use squorum_proto::identity::{EncryptionStart, Sealing, ServiceKeys};
 use squorum_records::{Change, Record, RecordKey};
-use squorum_sealing::{MasterKeyRing, MasterKeys};
 use squorum_types::{AUTHORIZATION_LEVEL, Clock, Entropy};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

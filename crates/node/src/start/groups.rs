@@ -16,9 +16,9 @@ use tokio::time::Instant;
 
 use super::first_records::FirstRecords;
 use crate::error::NodeError;
-use crate::groups::GroupParts;
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle};
+use crate::replicas::GroupParts;
 use crate::workers::{Ticker, make_room};
 
 /// Between two tries to found what a quorum has to agree to.

@@ -7,9 +7,9 @@ use squorum_types::ShardId;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::groups::GroupParts;
 use crate::operations::{Gateway, Started};
 use crate::options::NodeOptions;
+use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, Encrypter, KeyUses, LevelKeeper, Membership, Mover,
     NodeLeaderships, PrincipalSweeper, Pump, Resealer, ServiceKeys, Watchdog,

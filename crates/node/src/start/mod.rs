@@ -25,13 +25,13 @@ use self::first_records::FirstRecords;
 use self::groups::{Groups, found_meta, is_founder, note_started, start_groups};
 use self::keepers::Keepers;
 use crate::error::NodeError;
-use crate::groups::GroupParts;
 use crate::node::{Inner, Node, NodeParts};
 use crate::operations::sealing::Sealer;
 use crate::operations::{Capacity, DiskRoom, Gateway, Started, StartingMeta};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, WorkDriver};
 use crate::quotas::AccountQuotas;
+use crate::replicas::GroupParts;
 use crate::workers::found_shards;
 
 impl<S: Store> Node<S> {

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use squorum_cluster::{Disk, DiskSpace, GroupReport, Introducer, Refused, ReportSource, Starts};
 use squorum_consensus::Group;
+use squorum_encryption::MasterKeyRing;
 use squorum_log::LogId;
 use squorum_peer::Encryption;
 use squorum_proto::cluster::{EncryptionReport, SpaceReport};
-use squorum_sealing::MasterKeyRing;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
 
-use crate::groups::Digests;
 use crate::operations::Started;
+use crate::replicas::Digests;
 use crate::workers::reaches_all;
 
 pub(super) struct Reports<S> {

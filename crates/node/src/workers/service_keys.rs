@@ -6,11 +6,11 @@
 
 use std::time::Duration;
 
+use squorum_aws_client::kms::{GeneratedKey, KmsError};
 use squorum_cluster::stopped;
-use squorum_kms::{GeneratedKey, KmsError};
+use squorum_encryption::MasterKeyRing;
 use squorum_proto::identity::{Sealing, ServiceKey, ServiceKeys as KeyRecords};
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
-use squorum_sealing::MasterKeyRing;
 use squorum_store::Store;
 use squorum_types::{QueueId, Timestamp};
 use tokio::sync::watch;

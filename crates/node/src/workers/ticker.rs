@@ -9,8 +9,8 @@ use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
 use tokio::sync::watch;
 
-use crate::groups::{Board, Outcomes};
 use crate::proposals::{SessionHandle, ShardHandle};
+use crate::replicas::{Board, Outcomes};
 
 /// Partitions of one tick, at most.
 const PARTITIONS_MAX: usize = 256;

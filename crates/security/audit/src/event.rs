@@ -1,7 +1,7 @@
 use std::net::IpAddr;
 
 use serde_json::Value;
-use squorum_iam::{PolicyType, Verdict};
+use squorum_policy::{PolicyType, Verdict};
 
 use crate::UserIdentity;
 

@@ -1,6 +1,6 @@
 //! Events for tests.
 
-use squorum_iam::{Identity, Principal};
+use squorum_policy::{Identity, Principal};
 
 use crate::{Event, NodeLabel, UserIdentity};
 

@@ -1,5 +1,5 @@
 use serde::Serialize;
-use squorum_iam::{Identity, Principal};
+use squorum_policy::{Identity, Principal};
 
 use crate::parameters::HIDDEN;
 use crate::text::{Text, iso_8601};

@@ -3,7 +3,9 @@
 //! The SDK supplies credentials, profiles, regions, signing and retries. Its requests use the same
 //! transport as Squorum's own, so certificates are verified in the same way everywhere.
 
+pub mod http_client;
 mod ini;
+pub mod kms;
 mod profiles;
 mod transport;
 mod user_credentials;

@@ -99,7 +99,7 @@ pub fn expand_home(path: &str) -> PathBuf {
 
 fn read(name: &str, default: &str) -> Result<Vec<Section>, ProfilesError> {
     let path = expand_home(variable(name).as_deref().unwrap_or(default));
-    match squorum_secret_file::read_text(&path) {
+    match squorum_encryption::secret_file::read_text(&path) {
         Ok(text) => parse_ini(&text).map_err(|error| ProfilesError::Syntax { path, error }),
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             Ok(Vec::new())

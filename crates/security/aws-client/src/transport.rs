@@ -4,6 +4,7 @@ use std::error::Error;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use crate::http_client::{Address, exchange};
 use aws_smithy_runtime_api::client::http::{
     HttpClient, HttpConnector, HttpConnectorFuture, HttpConnectorSettings, SharedHttpConnector,
 };
@@ -14,7 +15,6 @@ use aws_smithy_types::body::SdkBody;
 use bytes::Bytes;
 use http::header::HOST;
 use http::{HeaderValue, Request};
-use squorum_http::client::{Address, exchange};
 use squorum_tls::{CertificateError, ClientConfig, client_config};
 use tokio::time::timeout;
 

@@ -7,6 +7,7 @@
 use std::error::Error;
 use std::time::Duration;
 
+use crate::http_client::Address;
 use aws_config::Region;
 use aws_config::credential_process::CredentialProcessProvider;
 use aws_config::environment::{
@@ -20,7 +21,6 @@ use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, future};
 use aws_smithy_types::error::ErrorMetadata;
-use squorum_http::client::Address;
 use thiserror::Error;
 
 use crate::Transport;

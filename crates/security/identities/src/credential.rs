@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use squorum_iam::Principal;
+use squorum_policy::Principal;
 use squorum_sigv4::SigningKey;
 use squorum_types::{AccountId, Timestamp};
 

@@ -14,7 +14,7 @@
 //! exposure          whether a secret was ever stored in plaintext
 //! ```
 //!
-//! They are stored in `squorum-records`, and `squorum-iam` evaluates their policies.
+//! They are stored in `squorum-records`, and `squorum-policy` evaluates their policies.
 
 mod access_key;
 mod arn;

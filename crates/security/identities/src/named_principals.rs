@@ -5,7 +5,7 @@
 //! shows the unique id of the deleted principal.
 
 use serde_json::Value;
-use squorum_iam::PolicyError;
+use squorum_policy::PolicyError;
 use squorum_proto::identity::{Entity, NamedPrincipal, QueuePrincipals, Role, User};
 use squorum_records::{RecordError, RecordKey, Records};
 use squorum_types::service::QueueInfo;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use squorum_iam::{AttachedPolicy, Identity, Policy, PolicyKind, Principal};
+use squorum_policy::{AttachedPolicy, Identity, Policy, PolicyKind, Principal};
 use squorum_proto::identity::{
     AccessKey, Entity, InlinePolicy, KeyHolder, ManagedPolicy, Role, Root, SessionToken, Tag, User,
 };

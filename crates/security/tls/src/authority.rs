@@ -116,7 +116,7 @@ impl Authority {
             reason: reason.to_string(),
         };
         let key = KeyPair::try_from(&read_key(&files.key)?).map_err(|error| damaged(&error))?;
-        let bundle = squorum_secret_file::read_text(&files.certificate);
+        let bundle = squorum_encryption::secret_file::read_text(&files.certificate);
         let bundle = bundle.map_err(|error| damaged(&error))?;
         if !bundle.contains("-----BEGIN ") {
             return Err(damaged(&format!("{CA} must be in PEM")));
@@ -204,7 +204,7 @@ fn make_directory(path: &Path) -> Result<(), AuthorityError> {
 }
 
 fn write(path: &Path, text: &str) -> Result<(), AuthorityError> {
-    squorum_secret_file::write(path, text).map_err(|source| AuthorityError::Write {
+    squorum_encryption::secret_file::write(path, text).map_err(|source| AuthorityError::Write {
         path: path.to_owned(),
         source,
     })

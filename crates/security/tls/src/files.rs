@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use squorum_secret_file::{decode, read_bytes};
+use squorum_encryption::secret_file::{decode, read_bytes};
 use x509_parser::asn1_rs::{Any, Class, Oid, Tag, oid};
 use x509_parser::prelude::{FromDer, X509Certificate};
 

@@ -5,7 +5,7 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::str::FromStr;
 
 use serde::Deserialize;
-use squorum_http::client::Address;
+use squorum_aws_client::http_client::Address;
 
 /// Where a node listens. A name is looked up when the setting is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

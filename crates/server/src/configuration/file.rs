@@ -6,7 +6,7 @@ use anyhow::Context;
 use serde::de::DeserializeOwned;
 
 pub(super) fn read_file<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
-    let text = squorum_secret_file::read_text(path)
+    let text = squorum_encryption::secret_file::read_text(path)
         .with_context(|| format!("cannot read the configuration {}", path.display()))?;
     parse(&text).with_context(|| format!("cannot use the configuration {}", path.display()))
 }

@@ -16,8 +16,8 @@ mod tests;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use squorum_aws_client::http_client::Address;
 use squorum_http::Ingress;
-use squorum_http::client::Address;
 use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
 

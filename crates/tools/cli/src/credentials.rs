@@ -5,11 +5,11 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use hyper::http::request::Parts;
+use squorum_aws_client::http_client::Address;
 use squorum_aws_client::{
     ProfileCredentialsError, Profiles, ProfilesError, Transport, environment_credentials,
     expand_home, profile_credentials, user_region, variable,
 };
-use squorum_http::client::Address;
 use squorum_sigv4::{Credentials, sign};
 use squorum_tls::{CertificateError, client_config};
 use squorum_types::Region;

@@ -16,7 +16,9 @@ impl ProfileNames {
     /// Reads the file to which standard output is redirected, if there is one.
     pub(crate) fn of_standard_output() -> ProfileNames {
         let path = Path::new(STANDARD_OUTPUT);
-        let text = path.is_file().then(|| squorum_secret_file::read_text(path));
+        let text = path
+            .is_file()
+            .then(|| squorum_encryption::secret_file::read_text(path));
         let sections = text.and_then(|text| parse_ini(&text.ok()?).ok());
         let names = sections.into_iter().flatten().map(|section| section.name);
         ProfileNames(names.collect())

@@ -19,7 +19,7 @@ use squorum_types::printable;
 /// Writes text to standard output, in the encoding of a file that begins with the bytes `start`.
 pub(crate) fn write_encoded(text: &str, start: &[u8]) -> io::Result<()> {
     let mut output = io::stdout().lock();
-    output.write_all(&squorum_secret_file::encode_like(
+    output.write_all(&squorum_encryption::secret_file::encode_like(
         start,
         &printable::lines(text),
     ))?;

@@ -2,6 +2,7 @@
 //! validated form. The front end knows protocols and their rules on texts, sizes and ranges; the
 //! node knows queues, shards and Raft.
 
+mod authorized;
 mod delivery;
 mod error;
 mod move_task;
@@ -10,6 +11,7 @@ mod queue;
 mod quota;
 mod request;
 
+pub use authorized::Authorized;
 pub use delivery::{Delivery, PendingReceive, ReceivedMessage};
 pub use error::{KeyRefusal, MessageError, ServiceError};
 pub use move_task::{MoveFailure, MoveStatus, MoveTask, StartMove};
@@ -23,8 +25,6 @@ pub use request::{
 
 use std::future::Future;
 use std::sync::Arc;
-
-pub use squorum_iam::Authorized;
 
 use crate::{AccountId, AttributeChanges, Caller, Permission, QueueName, QueueTags};
 

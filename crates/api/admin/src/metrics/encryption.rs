@@ -14,7 +14,7 @@ pub(super) fn write(sheet: &mut Sheet<'_>, encryption: &EncryptionObservation) -
         u64::from(encryption.is_pending),
     )?;
     sheet.gauge(
-        "squorum_kms_failing",
+        "squorum_aws_client::kms_failing",
         "1 if this node cannot use its KMS",
         u64::from(encryption.is_kms_failing),
     )?;

@@ -16,9 +16,9 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_iam::Authorized;
 use squorum_node::Gateway;
 use squorum_store::Store;
+use squorum_types::service::Authorized;
 use squorum_types::service::{
     MessageState, PeekPosition, QueueInfo, ServiceError, UnreadableMessage,
 };

@@ -12,9 +12,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use clap::ValueEnum;
 use serde::Deserialize;
-use squorum_iam::Authorized;
 use squorum_node::{QueueOverview, QueuesOverview};
 use squorum_store::Store;
+use squorum_types::service::Authorized;
 
 use super::Target;
 use super::response::{json, refusal};

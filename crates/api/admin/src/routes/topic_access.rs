@@ -3,7 +3,7 @@
 use std::error::Error;
 
 use squorum_aws::may_deliver;
-use squorum_iam::Policy;
+use squorum_policy::Policy;
 use squorum_proto::topic::Topic;
 use squorum_records::{RecordError, Records};
 use squorum_store::Store;

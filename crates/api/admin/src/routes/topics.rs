@@ -8,12 +8,12 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_aws::may_deliver;
-use squorum_iam::Authorized;
 use squorum_identities::AccessState;
 use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::Records;
 use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
+use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, Region};
 

@@ -2,9 +2,9 @@
 
 use prost::Message;
 use serde_json::Value;
-use squorum_iam::Identity;
 use squorum_identities::{Credential, Identities};
 use squorum_pipeline::{AccessError, Call};
+use squorum_policy::Identity;
 use squorum_records::{Change, Record, RecordKey, Records};
 use squorum_types::AccountId;
 

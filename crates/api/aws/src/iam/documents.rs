@@ -1,6 +1,6 @@
 //! Policy documents, as they come and as they are kept.
 
-use squorum_iam::{Policy, PolicyKind};
+use squorum_policy::{Policy, PolicyKind};
 
 use super::error::IamError;
 

@@ -1,9 +1,9 @@
 //! Every error that a client of IAM and STS can get, with AWS's words.
 
-use squorum_iam::PolicyError;
 use squorum_identities::CredentialError;
 use squorum_identities::named_principals::BindError;
 use squorum_pipeline::AccessError;
+use squorum_policy::PolicyError;
 use squorum_records::{ChangeError, RecordError};
 use thiserror::Error;
 

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::PolicyKind;
+use squorum_policy::PolicyKind;
 use squorum_proto::identity::InlinePolicy;
 use squorum_records::Records;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use squorum_iam::Reason;
+use squorum_policy::Reason;
 
 /// AWS's name for the `ResourcePolicy` parameter.
 const RESOURCE_POLICY: &str = "ResourcePolicy";

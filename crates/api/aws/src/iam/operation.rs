@@ -3,9 +3,9 @@
 use std::sync::LazyLock;
 
 use serde_json::Value;
-use squorum_iam::Authorized;
 use squorum_identities::Identities;
 use squorum_pipeline::{AccessRequest, Call, Category, Permission, Requirement, Signature};
+use squorum_types::service::Authorized;
 
 use super::{Action, Context, IamError, NAMESPACE, SERVICE, Subject, run};
 use crate::protocol::Response;

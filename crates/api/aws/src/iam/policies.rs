@@ -2,8 +2,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::PolicyKind;
 use squorum_identities::{AWS_MANAGED, AwsManaged, new_unique_id};
+use squorum_policy::PolicyKind;
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion, Role, User};
 use squorum_records::{Change, Record, RecordKey, Records};
 

@@ -1,6 +1,6 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::PolicyKind;
+use squorum_policy::PolicyKind;
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
 use squorum_records::Records;
 

@@ -3,7 +3,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
-use squorum_iam::{KeyValue, Keys};
+use squorum_policy::{KeyValue, Keys};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]

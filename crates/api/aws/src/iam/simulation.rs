@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::{
+use squorum_identities::{role_principal, user_principal};
+use squorum_policy::{
     AttachedPolicy, Budget, Identity, Policy, PolicyKind, Principal, Request, Verdict,
     evaluate_within,
 };
-use squorum_identities::{role_principal, user_principal};
 use squorum_proto::identity::{Entity, Role, User};
 use squorum_records::Records;
 use squorum_types::AccountId;

@@ -1,7 +1,7 @@
 //! Trust policies, which say who may assume a role.
 
-use squorum_iam::PolicyKind;
 use squorum_identities::named_principals;
+use squorum_policy::PolicyKind;
 use squorum_proto::identity::Role;
 use squorum_records::Records;
 

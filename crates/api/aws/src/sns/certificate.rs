@@ -3,12 +3,12 @@
 use http::request::Parts;
 use http::{HeaderValue, Method};
 use serde_json::Value;
-use squorum_iam::Authorized;
 use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_pipeline::{
     AccessRequest, Action, Call, Category, Operation, Permission, Resource, Signature,
 };
 use squorum_topics::Signer;
+use squorum_types::service::Authorized;
 
 use super::error::SnsError;
 use super::{SERVICE, xml};

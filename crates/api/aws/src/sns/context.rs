@@ -1,9 +1,9 @@
 //! The context in which an action's handler runs.
 
-use squorum_iam::Authorized;
 use squorum_pipeline::{Call, Permission};
 use squorum_proto::topic::Subscription;
 use squorum_topics::TopicArn;
+use squorum_types::service::Authorized;
 use squorum_types::{Caller, MessageId};
 
 use super::error::{SnsError, internal};

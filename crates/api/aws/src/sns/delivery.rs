@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use squorum_iam::{Authorized, Identity, Principal};
 use squorum_pipeline::AccessError;
 use squorum_pipeline::{AccessRequest, Pipeline, Resource};
+use squorum_policy::{Identity, Principal};
 use squorum_topics::{Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
 use squorum_types::QueueArn;
+use squorum_types::service::Authorized;
 use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
 use thiserror::Error;
 

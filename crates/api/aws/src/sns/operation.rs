@@ -1,8 +1,8 @@
 //! SNS as an operation of the pipeline.
 
 use serde_json::Value;
-use squorum_iam::Authorized;
 use squorum_pipeline::{AccessRequest, Call, Category};
+use squorum_types::service::Authorized;
 
 use super::error::{SnsError, invalid};
 use super::target::Target;

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
-use squorum_iam::Policy;
 use squorum_identities::named_principals;
+use squorum_policy::Policy;
 use squorum_proto::topic as proto;
 use squorum_records::{Change, Record, Records};
 use squorum_topics::records::{self, SUBSCRIPTIONS_MAX};

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use squorum_iam::Authorized;
 use squorum_pipeline::{AccessRequest, Call};
+use squorum_types::service::Authorized;
 
 use super::context::Context;
 use super::error::ApiError;

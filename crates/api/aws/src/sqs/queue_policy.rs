@@ -1,8 +1,8 @@
 //! Binds the users and roles that a queue's policy names.
 
-use squorum_iam::{Policy, PolicyKind};
 use squorum_identities::named_principals::{self, BindError};
 use squorum_pipeline::{AccessError, Resource};
+use squorum_policy::{Policy, PolicyKind};
 use squorum_proto::identity::{NamedPrincipal, QueuePrincipals};
 use squorum_records::{Change, ChangeError, Record, RecordKey};
 use squorum_types::service::ServiceError;

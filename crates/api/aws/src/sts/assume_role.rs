@@ -2,9 +2,9 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::{Identity, Policy, PolicyKind};
 use squorum_identities::role_arn;
 use squorum_pipeline::AccessRequest;
+use squorum_policy::{Identity, Policy, PolicyKind};
 use squorum_proto::identity::{Role, SessionToken};
 use squorum_records::{ChangeError, RecordKey, Records};
 use squorum_types::{AUTHORIZATION_LEVEL, AccountId, Caller};

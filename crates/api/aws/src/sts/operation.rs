@@ -1,9 +1,9 @@
 //! STS as an operation of the pipeline.
 
 use serde_json::{Value, json};
-use squorum_iam::Authorized;
 use squorum_identities::Identities;
 use squorum_pipeline::{AccessRequest, Call, Category, Permission, Signature};
+use squorum_types::service::Authorized;
 
 use super::assume_role::AssumedRole;
 use super::{Action, NAMESPACE, SERVICE, session_token};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
-use squorum_iam::Principal;
 use squorum_pipeline::{AccessRequest, Requirement};
+use squorum_policy::Principal;
 use squorum_proto::identity::{SessionToken, Tag};
 
 use crate::iam::IamError;

@@ -1,6 +1,6 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_iam::Identity;
+use squorum_policy::Identity;
 use squorum_proto::identity::SessionToken;
 use squorum_records::Records;
 

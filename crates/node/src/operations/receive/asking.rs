@@ -11,9 +11,9 @@ use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::time::Instant;
 
 use super::Wanted;
-use crate::groups::Claim;
 use crate::operations::Gateway;
 use crate::proposals::{Applied, OperationError, ShardHandle, Terms};
+use crate::replicas::Claim;
 
 /// A replica that is further behind than this asks the leader once more than needed.
 const SEEN_TIMEOUT: Duration = Duration::from_millis(100);

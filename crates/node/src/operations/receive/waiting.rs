@@ -13,8 +13,8 @@ use tokio::time::Instant;
 
 use super::Wanted;
 use crate::error::unavailable;
-use crate::groups::{Board, Claim};
 use crate::operations::Gateway;
+use crate::replicas::{Board, Claim};
 
 /// After a claim that gave nothing: a poll of another node was faster, or too many messages are in
 /// flight. It doubles with each such claim.

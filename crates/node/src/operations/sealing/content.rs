@@ -1,8 +1,8 @@
 use bytes::Bytes;
 use prost::Message;
+use squorum_encryption::AccountKey;
 use squorum_proto::queue::{self as proto, SealedContent};
 use squorum_queue::StoredMessage;
-use squorum_sealing::AccountKey;
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId, Timestamp};
@@ -142,7 +142,7 @@ fn context(key: &str, id: MessageId) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use squorum_sealing::Key;
+    use squorum_encryption::Key;
 
     use super::*;
 

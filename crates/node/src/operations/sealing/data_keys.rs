@@ -7,9 +7,9 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
-use squorum_kms::{DecryptedKey, KeyCache, Kms, KmsError};
+use squorum_aws_client::kms::{DecryptedKey, KeyCache, Kms, KmsError};
+use squorum_encryption::AccountKey;
 use squorum_meta::ClusterId;
-use squorum_sealing::AccountKey;
 use tokio::time::{Instant, timeout_at};
 
 use super::unreadable::Unreadable;

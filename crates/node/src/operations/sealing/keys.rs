@@ -3,10 +3,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use squorum_encryption::{AccountKey, DataKey, Key, MasterKeyRing, MasterKeys};
 use squorum_meta::{ClusterId, read};
 use squorum_proto::identity::{AccountKey as KeyRecord, Sealing, ServiceKeys};
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, RecordKind, Records};
-use squorum_sealing::{AccountKey, DataKey, Key, MasterKeyRing, MasterKeys};
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Timestamp};

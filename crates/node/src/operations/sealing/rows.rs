@@ -2,8 +2,8 @@
 //! come the length and the name of the master key, and what it has sealed. Persisted: never change.
 
 use bytes::Bytes;
+use squorum_encryption::MasterKeys;
 use squorum_records::{RecordError, RecordKind};
-use squorum_sealing::MasterKeys;
 use squorum_types::Entropy;
 
 use super::Sealer;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_kms::{KeyCache, Kms, KmsError};
+use squorum_aws_client::kms::{KeyCache, Kms, KmsError};
 use squorum_store::Store;
 use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
 use squorum_types::{QueueId, Timestamp};

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use prost::Message;
+use squorum_encryption::DigestKey;
 use squorum_proto::queue as proto;
-use squorum_sealing::DigestKey;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry};
 use squorum_types::{Caller, MessageEnvelope, MessageId, Timestamp, tenant_of};
 

@@ -28,11 +28,11 @@ use super::HOLD;
 use super::batch::SubmitError;
 use super::proposer::submit_error;
 use crate::error::{NodeError, failed_read, unavailable};
-use crate::groups::{
+use crate::proposals::LeaderClient;
+use crate::replicas::{
     AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, News, RecentOutcomes,
     StoredLevel,
 };
-use crate::proposals::LeaderClient;
 use crate::routing;
 
 /// Between two tries when there is no event to wait for.

@@ -4,7 +4,7 @@ use squorum_log::Space;
 use squorum_store::Store;
 
 use crate::disk_budget::{Budget, Level};
-use crate::groups::GroupParts;
+use crate::replicas::GroupParts;
 
 /// To be called before the groups start: they apply what the log has beyond the store, and that takes
 /// room. Where there is little, the log first gives up what the store has.

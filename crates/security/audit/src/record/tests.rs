@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use proptest::prelude::*;
-use squorum_iam::{PolicyType, Principal, Reason, Verdict};
+use squorum_policy::{PolicyType, Principal, Reason, Verdict};
 
 use super::*;
 use crate::testing::{event, node, user};

@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use squorum_admin::api::keys::{
     ClusterKeyKind, ClusterKeysRotated, KeyRotated, KeyRotation, ShownKeys,
 };
-use squorum_sealing::{add_master_key, unused_master_key_id};
+use squorum_encryption::{add_master_key, unused_master_key_id};
 use squorum_types::AccountId;
 use time::OffsetDateTime;
 

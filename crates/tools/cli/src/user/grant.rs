@@ -87,7 +87,7 @@ pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account:
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use squorum_iam::{Identity, Policy, PolicyKind, Principal, Request, judge};
+    use squorum_policy::{Identity, Policy, PolicyKind, Principal, Request, judge};
 
     use super::*;
 
@@ -132,7 +132,7 @@ mod tests {
             id: String::new(),
         };
         let mut ana = Principal::without_policies("111122223333".to_owned(), identity);
-        ana.policies = vec![squorum_iam::AttachedPolicy {
+        ana.policies = vec![squorum_policy::AttachedPolicy {
             name: "queues".to_owned(),
             is_managed: false,
             policy: policy.into(),

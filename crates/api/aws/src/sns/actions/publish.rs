@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::Deserialize;
-use squorum_iam::Authorized;
 use squorum_topics::Publish;
 use squorum_types::limits::{BATCH_ENTRIES_MAX, BATCH_ENTRY_ID_BYTES_MAX};
+use squorum_types::service::Authorized;
 use squorum_types::service::SentMessage;
 
 use super::Answer;

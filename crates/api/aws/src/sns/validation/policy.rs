@@ -1,8 +1,8 @@
 //! A topic's policy.
 
 use serde_json::Value;
-use squorum_iam::{Policy, PolicyKind};
 use squorum_identities::named_principals::one_or_more;
+use squorum_policy::{Policy, PolicyKind};
 use squorum_topics::TopicArn;
 use squorum_topics::json::Document;
 

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
-use squorum_iam::Authorized;
 use squorum_types::Caller;
+use squorum_types::service::Authorized;
 use squorum_types::service::{CreateQueue, NewResource, QueueInfo, ServiceError};
 
 use super::required;

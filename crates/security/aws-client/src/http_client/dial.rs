@@ -1,0 +1,78 @@
+//! Opens a TCP connection to a host that may have several addresses.
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use tokio::net::{TcpStream, lookup_host};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// The head start of each address over the next one, as recommended by RFC 8305.
+const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
+const ADDRESSES_MAX: usize = 16;
+
+/// Connects to the first address of `host` that accepts. The caller sets the deadline.
+pub(super) async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
+    let addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
+    first_to_connect(addresses, TcpStream::connect).await
+}
+
+/// Starts overlapping attempts in order, so that a silent address does not use up the deadline.
+async fn first_to_connect<A, T, F>(addresses: Vec<A>, connect: impl Fn(A) -> F) -> io::Result<T>
+where
+    T: Send + 'static,
+    F: Future<Output = io::Result<T>> + Send + 'static,
+{
+    let mut waiting = addresses.into_iter().take(ADDRESSES_MAX);
+    let mut attempts = JoinSet::new();
+    let mut last_error = io::Error::new(io::ErrorKind::NotFound, "the host has no address");
+    loop {
+        let finished = match waiting.next() {
+            Some(address) => {
+                attempts.spawn(connect(address));
+                match timeout(ATTEMPT_DELAY, attempts.join_next()).await {
+                    Ok(finished) => finished,
+                    Err(_) => continue,
+                }
+            }
+            None => attempts.join_next().await,
+        };
+        match finished {
+            Some(Ok(Ok(stream))) => return Ok(stream),
+            Some(Ok(Err(error))) => last_error = error,
+            Some(Err(error)) => last_error = io::Error::other(error),
+            None => return Err(last_error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::Instant;
+
+    use super::*;
+
+    async fn connect(address: &'static str) -> io::Result<&'static str> {
+        match address {
+            "silent" => std::future::pending().await,
+            "closed" => Err(io::ErrorKind::ConnectionRefused.into()),
+            open => Ok(open),
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_silent_address_delays_the_next_one_only_briefly() {
+        let started = Instant::now();
+        let connected = first_to_connect(vec!["silent", "closed", "open"], connect).await;
+        assert_eq!(connected.ok(), Some("open"));
+        assert_eq!(started.elapsed(), ATTEMPT_DELAY);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_error_is_returned_when_every_address_fails() {
+        let connected = first_to_connect(vec!["closed", "closed"], connect).await;
+        let kind = connected.err().map(|error| error.kind());
+        assert_eq!(kind, Some(io::ErrorKind::ConnectionRefused));
+    }
+}

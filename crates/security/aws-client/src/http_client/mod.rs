@@ -1,0 +1,126 @@
+//! One request on one connection, for whoever asks seldom. The caller sets the deadline.
+
+mod dial;
+
+use std::fmt;
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::{Request, Response, Uri};
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
+use thiserror::Error;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::ClientConfig;
+use tokio_rustls::rustls::pki_types::ServerName;
+
+/// A port of a host, which speaks TLS or not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Address {
+    pub is_encrypted: bool,
+    /// With brackets around an IPv6 address.
+    pub host: String,
+    pub port: u16,
+}
+
+impl Address {
+    /// Of a URL with nothing else in it; `port` is the default one, encrypted or not.
+    pub fn parse(url: &str, port: impl FnOnce(bool) -> u16) -> Option<Address> {
+        let uri: Uri = url.parse().ok()?;
+        let is_encrypted = match uri.scheme_str()? {
+            "http" => false,
+            "https" => true,
+            _ => return None,
+        };
+        if !matches!(uri.path(), "" | "/") || uri.query().is_some() {
+            return None;
+        }
+        let host = uri.host().filter(|host| !host.is_empty())?;
+        Some(Address {
+            is_encrypted,
+            host: host.to_owned(),
+            port: uri.port_u16().unwrap_or_else(|| port(is_encrypted)),
+        })
+    }
+
+    pub fn authority(&self) -> String {
+        format!("{}:{}", self.host, self.port)
+    }
+
+    /// Without the brackets, which HTTP demands and resolvers do not take.
+    fn name(&self) -> &str {
+        self.host.trim_matches(['[', ']'])
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let scheme = match self.is_encrypted {
+            true => "https",
+            false => "http",
+        };
+        write!(f, "{scheme}://{}", self.authority())
+    }
+}
+
+/// Why there is no answer.
+#[derive(Debug, Error)]
+pub enum ExchangeError {
+    #[error("cannot connect: {0}")]
+    Connect(#[source] io::Error),
+    #[error("cannot speak TLS with it: {0}")]
+    Encrypt(#[source] io::Error),
+    #[error("the connection broke: {0}")]
+    Broken(#[source] hyper::Error),
+    #[error("the answer is no use: {0}")]
+    Unusable(String),
+}
+
+/// Sends a request and reads the whole answer, of `answer_bytes_max` at most. `tls` is for an encrypted address.
+pub async fn exchange(
+    address: &Address,
+    tls: Option<Arc<ClientConfig>>,
+    request: Request<Bytes>,
+    answer_bytes_max: usize,
+) -> Result<Response<Bytes>, ExchangeError> {
+    let stream = TokioIo::new(connect(address, tls).await?);
+    let (mut sender, connection) = http1::handshake(stream)
+        .await
+        .map_err(ExchangeError::Broken)?;
+    let asked = async {
+        let response = sender.send_request(request.map(Full::new)).await;
+        let (head, body) = response.map_err(ExchangeError::Broken)?.into_parts();
+        let body = Limited::new(body, answer_bytes_max).collect().await;
+        let body = body.map_err(|error| ExchangeError::Unusable(error.to_string()))?;
+        Ok(Response::from_parts(head, body.to_bytes()))
+    };
+    let mut asked = std::pin::pin!(asked);
+    tokio::select! {
+        answer = &mut asked => answer,
+        // It may end as soon as the answer is there.
+        _ = connection => asked.await,
+    }
+}
+
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+async fn connect(
+    address: &Address,
+    tls: Option<Arc<ClientConfig>>,
+) -> Result<Box<dyn Stream>, ExchangeError> {
+    let stream = dial::dial(address.name(), address.port).await;
+    let stream = stream.map_err(ExchangeError::Connect)?;
+    if !address.is_encrypted {
+        return Ok(Box::new(stream));
+    }
+    let failed = |error| ExchangeError::Encrypt(io::Error::other(error));
+    let tls = tls.ok_or_else(|| ExchangeError::Encrypt(io::ErrorKind::Unsupported.into()))?;
+    let name = ServerName::try_from(address.name().to_owned()).map_err(failed)?;
+    let stream = TlsConnector::from(tls).connect(name, stream).await;
+    Ok(Box::new(stream.map_err(ExchangeError::Encrypt)?))
+}

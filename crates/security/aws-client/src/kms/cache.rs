@@ -1,0 +1,177 @@
+//! Keys of the service that a node reuses for a while.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+use tokio::time::Instant;
+
+use crate::kms::KmsError;
+
+/// Keys in memory, at most.
+const KEYS_MAX: usize = 4096;
+/// For so long after the service has failed, callers with an old key do not wait for it again.
+const OUTAGE_PAUSE: Duration = Duration::from_secs(30);
+
+/// Keys by name. Callers who need the same key share one call, so nobody waits behind a line of timeouts.
+///
+/// An old key serves on while the service is away, and ends when the service refuses it.
+#[derive(Debug)]
+pub struct KeyCache<K>(Mutex<State<K>>);
+
+type Call<K> = Arc<OnceCell<Result<K, KmsError>>>;
+
+#[derive(Debug)]
+struct State<K> {
+    keys: HashMap<String, (K, Instant)>,
+    calls: HashMap<String, Call<K>>,
+    failed_at: Option<Instant>,
+}
+
+impl<K> Default for KeyCache<K> {
+    fn default() -> Self {
+        KeyCache(Mutex::new(State {
+            keys: HashMap::new(),
+            calls: HashMap::new(),
+            failed_at: None,
+        }))
+    }
+}
+
+impl<K: Clone> KeyCache<K> {
+    /// The key of this name. `ask` calls the service if there is none, or if it is older than `age_max`.
+    pub async fn get<F: Future<Output = Result<K, KmsError>>>(
+        &self,
+        name: &str,
+        age_max: Duration,
+        ask: impl FnOnce() -> F,
+    ) -> Result<K, KmsError> {
+        let call = {
+            let mut state = self.0.lock();
+            match state.usable(name, age_max) {
+                Some(key) => return Ok(key),
+                None => state.call(name),
+            }
+        };
+        let answered = call.get_or_init(|| async {
+            let answer = Box::pin(ask()).await;
+            self.0.lock().answered(name, answer)
+        });
+        answered.await.clone()
+    }
+
+    /// Returns the key if [`get`](Self::get) would return it without calling the KMS.
+    pub fn cached(&self, name: &str, age_max: Duration) -> Option<K> {
+        self.0.lock().usable(name, age_max)
+    }
+
+    /// Keeps a key that the service has just given.
+    pub fn insert(&self, name: &str, key: K) {
+        self.0.lock().insert(name, key);
+    }
+
+    pub fn remove(&self, name: &str) {
+        self.0.lock().keys.remove(name);
+    }
+}
+
+impl<K: Clone> State<K> {
+    fn usable(&self, name: &str, age_max: Duration) -> Option<K> {
+        let (key, given_at) = self.keys.get(name)?;
+        let is_paused = || self.failed_at.is_some_and(|at| at.elapsed() < OUTAGE_PAUSE);
+        (given_at.elapsed() < age_max || is_paused()).then(|| key.clone())
+    }
+
+    /// The call that is under way for this key, or a new one.
+    fn call(&mut self, name: &str) -> Call<K> {
+        // A call whose callers have all left is never answered.
+        self.calls.retain(|_, call| Arc::strong_count(call) > 1);
+        Arc::clone(self.calls.entry(name.to_owned()).or_default())
+    }
+
+    fn answered(&mut self, name: &str, answer: Result<K, KmsError>) -> Result<K, KmsError> {
+        self.calls.remove(name);
+        match &answer {
+            Ok(key) => self.insert(name, key.clone()),
+            Err(error) if !error.is_transient() => {
+                self.keys.remove(name);
+            }
+            Err(error) => {
+                if let Some((old, _)) = self.keys.get(name) {
+                    tracing::warn!(%error, "data keys serve beyond their reuse period");
+                    self.failed_at = Some(Instant::now());
+                    return Ok(old.clone());
+                }
+            }
+        }
+        answer
+    }
+
+    fn insert(&mut self, name: &str, key: K) {
+        self.keys.insert(name.to_owned(), (key, Instant::now()));
+        if self.keys.len() > KEYS_MAX {
+            let oldest = self.keys.iter().min_by_key(|(_, (_, given_at))| *given_at);
+            if let Some(oldest) = oldest.map(|(name, _)| name.clone()) {
+                self.keys.remove(&oldest);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_types::service::KeyRefusal;
+    use tokio::time::sleep;
+
+    use super::*;
+    use crate::kms::{KmsRefusal, TIMEOUT};
+
+    const PERIOD: Duration = Duration::from_secs(60);
+
+    async fn hang() -> Result<u8, KmsError> {
+        sleep(TIMEOUT).await;
+        Err(KmsError::Unavailable("no answer".to_owned()))
+    }
+
+    async fn refuse() -> Result<u8, KmsError> {
+        let (kind, message) = (KeyRefusal::Disabled, String::new());
+        Err(KmsRefusal { kind, message }.into())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn callers_share_one_timeout() {
+        let (cache, began) = (KeyCache::default(), Instant::now());
+        let get = || cache.get("a", PERIOD, hang);
+        let answers = tokio::join!(get(), get(), get());
+        assert!(matches!(answers, (Err(_), Err(_), Err(_))));
+        assert_eq!(began.elapsed(), TIMEOUT);
+        assert_eq!(cache.get("a", PERIOD, async || Ok(1)).await, Ok(1));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn old_keys_serve_through_an_outage() {
+        let cache = KeyCache::default();
+        cache.insert("a", 1);
+        cache.insert("b", 1);
+        sleep(PERIOD).await;
+        let began = Instant::now();
+        for name in ["a", "a", "b"] {
+            assert_eq!(cache.get(name, PERIOD, hang).await, Ok(1));
+        }
+        assert_eq!(began.elapsed(), TIMEOUT);
+        sleep(OUTAGE_PAUSE).await;
+        assert_eq!(cache.get("a", PERIOD, async || Ok(2)).await, Ok(2));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_disabled_key_ends_with_its_reuse_period() {
+        let cache = KeyCache::default();
+        cache.insert("a", 1);
+        assert_eq!(cache.get("a", PERIOD, refuse).await, Ok(1));
+        sleep(PERIOD).await;
+        assert_eq!(cache.get("a", PERIOD, refuse).await, refuse().await);
+        assert_eq!(cache.get("a", PERIOD, hang).await, hang().await);
+    }
+}

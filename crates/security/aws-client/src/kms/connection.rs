@@ -1,0 +1,88 @@
+//! Builds the SDK client, and rebuilds it to pick up new credentials.
+//!
+//! The SDK refreshes credentials that state their expiry, but it reads the shared credentials file only
+//! once. Agents that rewrite that file therefore need a new client.
+
+use std::time::Duration;
+
+use crate::http_client::Address;
+use crate::{Profiles, Transport, config_loader};
+use aws_config::environment::EnvironmentVariableRegionProvider;
+use aws_config::meta::region::RegionProviderChain;
+use aws_config::retry::RetryConfig;
+use aws_sdk_kms::Client;
+use aws_sdk_kms::config::{Builder, Region};
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::kms::region;
+
+/// Failures rebuild the client at most once in this time.
+const AGE_MIN: Duration = Duration::from_secs(1);
+const AGE_MAX: Duration = Duration::from_secs(15 * 60);
+/// The default backoff of one second would use up the deadline of a call.
+const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
+const DEFAULT_REGION: &str = "us-east-1";
+
+#[derive(Debug)]
+pub(crate) struct Connection {
+    endpoint: String,
+    implied_region: Option<Region>,
+    transport: Transport,
+    client: Mutex<Option<(Client, Instant)>>,
+}
+
+impl Connection {
+    pub(crate) fn new(address: &Address, key_id: &str, transport: Transport) -> Connection {
+        let region = region::implied_by(key_id, &address.host);
+        Connection {
+            endpoint: address.to_string(),
+            implied_region: region.map(|name| Region::new(name.to_owned())),
+            transport,
+            client: Mutex::default(),
+        }
+    }
+
+    pub(crate) async fn client(&self) -> Client {
+        let cached = self.client.lock().clone();
+        if let Some((client, _)) = cached.filter(|(_, built)| built.elapsed() < AGE_MAX) {
+            return client;
+        }
+        let client = Box::pin(self.build()).await;
+        *self.client.lock() = Some((client.clone(), Instant::now()));
+        client
+    }
+
+    /// Makes the next call load its credentials again. Returns false if they were just loaded.
+    pub(crate) fn reset(&self) -> bool {
+        let mut client = self.client.lock();
+        client.take_if(|(_, built)| built.elapsed() >= AGE_MIN);
+        client.is_none()
+    }
+
+    async fn build(&self) -> Client {
+        let mut loader = config_loader(self.transport.clone());
+        let mut profile_region = None;
+        match Profiles::load() {
+            Ok(profiles) => {
+                profile_region = profiles.get("region").map(|it| Region::new(it.to_owned()));
+                loader = loader.profile_files(profiles.sdk_files());
+                loader = loader.profile_name(profiles.sdk_name());
+            }
+            // The environment may have credentials. If not, the SDK reports the same files.
+            Err(error) => tracing::debug!(%error, "cannot read the AWS profiles"),
+        }
+        // Unlike the default chain, this one never queries instance metadata.
+        let region = RegionProviderChain::first_try(self.implied_region.clone())
+            .or_else(EnvironmentVariableRegionProvider::new())
+            .or_else(profile_region)
+            .or_else(DEFAULT_REGION);
+        let config = Builder::from(&loader.region(region).load().await)
+            .endpoint_url(&self.endpoint)
+            // The SDK rejects these options in combination with an explicit endpoint.
+            .use_fips(false)
+            .use_dual_stack(false)
+            .retry_config(RetryConfig::standard().with_initial_backoff(INITIAL_BACKOFF));
+        Client::from_conf(config.build())
+    }
+}

@@ -1,0 +1,156 @@
+//! A client for key management services that implement the AWS KMS API.
+//!
+//! The KMS generates a data key and returns it twice: in plaintext for immediate use, and wrapped, to be
+//! stored with the data that it encrypts. Any caller with access to the KMS key can unwrap it later.
+
+mod cache;
+mod connection;
+mod error;
+mod region;
+
+use std::time::Duration;
+
+use crate::Transport;
+use crate::http_client::Address;
+use aws_sdk_kms::Client;
+use aws_sdk_kms::primitives::Blob;
+use aws_sdk_kms::types::DataKeySpec;
+use parking_lot::Mutex;
+use squorum_encryption::Key;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout};
+
+pub use self::cache::KeyCache;
+use self::connection::Connection;
+use self::error::Failure;
+pub use self::error::{KmsError, KmsRefusal};
+
+/// The deadline of one call, including its retries. It is shorter than the time clients wait for a send.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// Each call takes a file descriptor, and storage must not run out of them.
+const CONCURRENT_CALLS_MAX: usize = 32;
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+/// The encryption context binds a wrapped key to its cluster and appears in the KMS's audit log. The name
+/// is part of the persisted format.
+const CLUSTER_CONTEXT: &str = "squorum:cluster";
+
+/// A data key that the KMS has unwrapped.
+#[derive(Clone, Debug)]
+pub struct DecryptedKey {
+    pub key: Key,
+    /// The KMS key that wraps it, if the response names one.
+    pub kms_key_arn: Option<String>,
+}
+
+/// A new data key that this node is known to be able to unwrap.
+#[derive(Clone, Debug)]
+pub struct GeneratedKey {
+    pub plaintext: DecryptedKey,
+    pub wrapped: Vec<u8>,
+}
+
+/// A KMS endpoint, called with the node's AWS credentials.
+#[derive(Debug)]
+pub struct Kms {
+    connection: Connection,
+    calls: Semaphore,
+    outage: Mutex<Option<String>>,
+    failure_logged_at: Mutex<Option<Instant>>,
+}
+
+impl Kms {
+    /// Makes no request. If `key_id` is an ARN, it determines the region.
+    pub fn new(address: &Address, key_id: &str, transport: Transport) -> Kms {
+        Kms {
+            connection: Connection::new(address, key_id, transport),
+            calls: Semaphore::new(CONCURRENT_CALLS_MAX),
+            outage: Mutex::default(),
+            failure_logged_at: Mutex::default(),
+        }
+    }
+
+    /// Generates a data key under the KMS key with this id, ARN or alias.
+    ///
+    /// The key is verified with Decrypt first. Otherwise a node that may call only GenerateDataKey would
+    /// store data that it cannot read after a restart.
+    pub async fn generate(&self, key_id: &str, cluster: &str) -> Result<GeneratedKey, KmsError> {
+        let generated = self.call(|client| async move {
+            let request = client
+                .generate_data_key()
+                .key_id(key_id)
+                .key_spec(DataKeySpec::Aes256)
+                .encryption_context(CLUSTER_CONTEXT, cluster);
+            let response = Box::pin(request.send()).await?;
+            let wrapped = response.ciphertext_blob.map(Blob::into_inner);
+            let wrapped = wrapped.ok_or_else(|| Failure::malformed("it has no CiphertextBlob"))?;
+            Ok((key_of(response.plaintext)?, wrapped))
+        });
+        let (key, wrapped) = Box::pin(generated).await?;
+        let plaintext = self.decrypt(&wrapped, cluster).await?;
+        if plaintext.key != key {
+            let reason = "Decrypt returns a different key than GenerateDataKey";
+            return Err(KmsError::Unavailable(reason.to_owned()));
+        }
+        Ok(GeneratedKey { plaintext, wrapped })
+    }
+
+    /// Unwraps a data key.
+    pub async fn decrypt(&self, wrapped: &[u8], cluster: &str) -> Result<DecryptedKey, KmsError> {
+        let decrypted = self.call(|client| async move {
+            let request = client
+                .decrypt()
+                .ciphertext_blob(Blob::new(wrapped))
+                .encryption_context(CLUSTER_CONTEXT, cluster);
+            let response = Box::pin(request.send()).await?;
+            Ok(DecryptedKey {
+                key: key_of(response.plaintext)?,
+                kms_key_arn: response.key_id,
+            })
+        });
+        Box::pin(decrypted).await
+    }
+
+    /// Returns the error of the last call if it was transient, and `None` if the KMS is responding.
+    pub fn outage(&self) -> Option<String> {
+        self.outage.lock().clone()
+    }
+
+    /// Runs a request, and once more with reloaded credentials if they may be the cause of its failure.
+    async fn call<T, F>(&self, request: impl Fn(Client) -> F) -> Result<T, KmsError>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let attempts = async {
+            let _permit = self.calls.acquire().await;
+            match request(self.connection.client().await).await {
+                Err(failure) if failure.suspects_credentials && self.connection.reset() => {
+                    request(self.connection.client().await).await
+                }
+                result => result,
+            }
+        };
+        let result = match timeout(TIMEOUT, attempts).await {
+            Ok(result) => result.map_err(|failure| failure.error),
+            Err(_) => Err(KmsError::Unavailable(format!(
+                "no response within {} s",
+                TIMEOUT.as_secs()
+            ))),
+        };
+        let transient = result.as_ref().err().filter(|error| error.is_transient());
+        *self.outage.lock() = transient.map(ToString::to_string);
+        result.inspect_err(|error| self.log_failure(error))
+    }
+
+    fn log_failure(&self, error: &KmsError) {
+        let mut logged_at = self.failure_logged_at.lock();
+        if logged_at.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
+            *logged_at = Some(Instant::now());
+            tracing::warn!(error = error.to_string(), "a KMS call failed");
+        }
+    }
+}
+
+fn key_of(plaintext: Option<Blob>) -> Result<Key, Failure> {
+    let key = plaintext.and_then(|bytes| Key::from_slice(bytes.as_ref()));
+    key.ok_or_else(|| Failure::malformed("it has no 32-byte Plaintext"))
+}

@@ -1,0 +1,271 @@
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use aws_lc_rs::aead::LessSafeKey;
+use aws_lc_rs::hmac;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use thiserror::Error;
+use zeroize::Zeroizing;
+
+use crate::aead::{NONCE_BYTES, cipher, open, seal};
+use crate::{Key, SealError};
+
+const ID_CHARACTERS_MAX: usize = 64;
+/// What tells keys apart that have the same id on different nodes. Part of the persisted format.
+const FINGERPRINT_OF: &[u8] = b"squorum master key";
+const FINGERPRINT_BYTES: usize = 4;
+
+/// Why a file of master keys is of no use. No key is repeated.
+#[derive(Debug, Error)]
+pub enum MasterKeyError {
+    #[error("cannot read {}: {error}", path.display())]
+    Read { path: PathBuf, error: io::Error },
+    #[error("cannot write {}: {source}", path.display())]
+    Write { path: PathBuf, source: io::Error },
+    #[error(
+        "{path} has mode {mode:04o}, which gives other users access: use 0600, or 0640 or 0440 if \
+         root owns the file (in Kubernetes, set defaultMode: 0440 and fsGroup)"
+    )]
+    Readable { path: String, mode: u32 },
+    #[error("{0} has no key: a line is ID:KEY, with 32 random bytes in base64")]
+    Empty(String),
+    #[error(
+        "line {line} of {path} is not ID:KEY, with up to {ID_CHARACTERS_MAX} letters, digits, hyphens and underscores, \
+         and 32 random bytes in base64"
+    )]
+    Line { path: String, line: usize },
+    #[error("{path} has the key {id} twice")]
+    Twice { path: String, id: String },
+    #[error("{path} already has a key with the id {id}; choose another --id")]
+    IdInUse { path: String, id: String },
+    #[error("{} lacks the master key {name}, which stored data still needs", path.display())]
+    LacksNeededKey { path: PathBuf, name: String },
+}
+
+/// The master keys of a cluster. The last one seals, all of them open.
+///
+/// A key's name is its id and a fingerprint: another key with the same id is another key.
+#[derive(Clone, Default)]
+pub struct MasterKeys(Vec<MasterKey>);
+
+#[derive(Clone)]
+struct MasterKey {
+    id: String,
+    name: String,
+    cipher: Arc<LessSafeKey>,
+}
+
+impl MasterKeys {
+    /// Reads a file with a line `ID:KEY` for each key.
+    pub fn read(path: &Path) -> Result<MasterKeys, MasterKeyError> {
+        MasterKeys::parse(&read_private(path)?, path.display().to_string())
+    }
+
+    pub(crate) fn parse(text: &str, path: String) -> Result<MasterKeys, MasterKeyError> {
+        let mut keys: Vec<MasterKey> = Vec::new();
+        for (line, text) in (1..).zip(text.lines()) {
+            let text = text.trim();
+            if text.is_empty() || text.starts_with('#') {
+                continue;
+            }
+            let Some((id, key)) = text.split_once(':').and_then(parse_line) else {
+                return Err(MasterKeyError::Line { path, line });
+            };
+            if keys.iter().any(|known| known.id == id) {
+                let id = id.to_owned();
+                return Err(MasterKeyError::Twice { path, id });
+            }
+            keys.push(MasterKey::new(id, &key));
+        }
+        match keys.is_empty() {
+            true => Err(MasterKeyError::Empty(path)),
+            false => Ok(MasterKeys(keys)),
+        }
+    }
+
+    pub(crate) fn has_id(&self, id: &str) -> bool {
+        self.0.iter().any(|key| key.id == id)
+    }
+
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        self.cipher(name).is_some()
+    }
+
+    /// The same keys with one more, which seals.
+    pub(crate) fn with(&self, id: &str, key: &Key) -> MasterKeys {
+        let mut keys = self.clone();
+        keys.0.push(MasterKey::new(id, key));
+        keys
+    }
+
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|key| key.name.as_str())
+    }
+
+    /// The name of the key that seals.
+    pub fn newest(&self) -> &str {
+        self.0.last().map_or("", |key| &key.name)
+    }
+
+    /// Seals something small, such as a key, by one of the keys. `nonce` is random. `None`: there is no such key.
+    pub fn seal(
+        &self,
+        name: &str,
+        nonce: [u8; NONCE_BYTES],
+        context: &[u8],
+        secret: &[u8],
+    ) -> Option<Vec<u8>> {
+        let cipher = self.cipher(name)?;
+        let mut sealed = Vec::with_capacity(NONCE_BYTES + secret.len() + 16);
+        sealed.extend_from_slice(&nonce);
+        sealed.extend_from_slice(secret);
+        seal(cipher, nonce, context, &mut sealed, NONCE_BYTES);
+        Some(sealed)
+    }
+
+    /// Opens what was sealed by the key of this name and the same context. `None`: there is no such key.
+    pub fn open(
+        &self,
+        name: &str,
+        context: &[u8],
+        sealed: &[u8],
+    ) -> Option<Result<Vec<u8>, SealError>> {
+        let cipher = self.cipher(name)?;
+        let Some((nonce, _)) = sealed.split_first_chunk::<NONCE_BYTES>() else {
+            return Some(Err(SealError));
+        };
+        Some(open(cipher, *nonce, context, sealed.to_vec(), NONCE_BYTES))
+    }
+
+    fn cipher(&self, name: &str) -> Option<&LessSafeKey> {
+        let mut keys = self.0.iter();
+        keys.find(|key| key.name == name).map(|key| &*key.cipher)
+    }
+}
+
+impl MasterKey {
+    fn new(id: &str, key: &Key) -> MasterKey {
+        MasterKey {
+            id: id.to_owned(),
+            name: format!("{id}/{}", fingerprint(key)),
+            cipher: Arc::new(cipher(key)),
+        }
+    }
+}
+
+/// Reads a file after checking its permissions.
+pub(crate) fn read_private(path: &Path) -> Result<Zeroizing<String>, MasterKeyError> {
+    let failed = |error| MasterKeyError::Read {
+        path: path.to_owned(),
+        error,
+    };
+    let file = std::fs::File::open(path).map_err(failed)?;
+    let metadata = file.metadata().map_err(failed)?;
+    let mode = metadata.mode() & 0o777;
+    // Reading a directory fails with a more useful error.
+    if !metadata.is_dir() && !is_private(metadata.uid(), mode) {
+        let path = path.display().to_string();
+        return Err(MasterKeyError::Readable { path, mode });
+    }
+    let bytes = crate::secret_file::read_bytes(&file).map_err(failed)?;
+    Ok(crate::secret_file::decode(&bytes))
+}
+
+/// Applies PostgreSQL's rule for private keys: only the owner has access, except that the group may
+/// read a file that root owns. Kubernetes secrets and systemd credentials have that form.
+fn is_private(owner: u32, mode: u32) -> bool {
+    let forbidden = if owner == 0 { 0o037 } else { 0o077 };
+    mode & forbidden == 0
+}
+
+fn fingerprint(key: &Key) -> String {
+    let key = hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes());
+    let tag = hmac::sign(&key, FINGERPRINT_OF);
+    let bytes = tag.as_ref().iter().take(FINGERPRINT_BYTES);
+    bytes.map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn parse_line<'a>((id, key): (&'a str, &str)) -> Option<(&'a str, Key)> {
+    let id = id.trim_end();
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
+    let is_id = (1..=ID_CHARACTERS_MAX).contains(&id.len()) && id.bytes().all(is_allowed);
+    let key = Zeroizing::new(STANDARD.decode(key.trim()).ok()?);
+    Some((id, Key::from_slice(&key)?)).filter(|_| is_id)
+}
+
+impl std::fmt::Debug for MasterKeys {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(self.names()).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    const KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
+
+    fn parse(text: &str) -> Result<MasterKeys, String> {
+        let parsed = MasterKeys::parse(&text.replace('%', KEY), "keys".to_owned());
+        parsed.map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn the_last_key_seals_and_all_open() {
+        let old = parse("one:%\n").unwrap();
+        let both = parse("# keys\r\none:%\r\n\r\n two : %").unwrap();
+        assert!(both.newest().starts_with("two/") && both.names().count() == 2);
+        let one = old.newest();
+        let sealed = old.seal(one, [7; NONCE_BYTES], b"a", b"secret").unwrap();
+        assert_eq!(both.open(one, b"a", &sealed).unwrap().unwrap(), b"secret");
+        assert_eq!(both.open(one, b"b", &sealed), Some(Err(SealError)));
+        assert_eq!(both.open(one, b"a", b"short"), Some(Err(SealError)));
+        let same_id = parse(&format!("one:{}", KEY.replace("AAEC", "AAEB"))).unwrap();
+        assert_eq!(same_id.open(one, b"a", &sealed), None);
+        assert!(!format!("{both:?}").contains(KEY));
+    }
+
+    #[test]
+    fn what_is_wrong_is_said_without_keys() {
+        for (text, told) in [
+            ("", "has no key"),
+            ("# one:%", "has no key"),
+            ("one:%\n%", "line 2 of keys is not ID:KEY"),
+            ("one:AAEC", "line 1 of keys"),
+            ("o ne:%", "line 1 of keys"),
+            (":%", "line 1 of keys"),
+            ("one:%\none:%", "keys has the key one twice"),
+        ] {
+            let error = parse(text).unwrap_err();
+            assert!(
+                error.contains(told) && !error.contains(KEY),
+                "{text}: {error}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_group_may_read_only_a_file_that_root_owns() {
+        for mode in [0o440, 0o640] {
+            assert!(is_private(0, mode) && !is_private(10_001, mode));
+        }
+        assert!(!is_private(0, 0o444) && !is_private(0, 0o460));
+    }
+
+    #[test]
+    fn a_file_that_others_can_read_is_refused() {
+        use std::os::unix::fs::PermissionsExt;
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("keys");
+        std::fs::write(&path, format!("one:{KEY}\n")).unwrap();
+        for (mode, is_taken) in [(0o600, true), (0o400, true), (0o660, false), (0o604, false)] {
+            std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
+            assert_eq!(MasterKeys::read(&path).is_ok(), is_taken, "{mode:o}");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Reads text files in the encodings that editors, shells and secret managers produce.
+
+use std::fs::File;
+use std::io::{self, ErrorKind, Read};
+use std::path::Path;
+
+use zeroize::Zeroizing;
+
+use super::encoding::Encoding;
+
+/// Far larger than a bundle of all public CAs. The limit stops a path such as `/dev/zero`.
+const FILE_BYTES_MAX: u64 = 16 << 20;
+const BYTE_ORDER_MARK: char = '\u{feff}';
+/// Written by DOS tools such as `copy a+b`.
+const END_OF_FILE_MARK: char = '\u{1a}';
+
+/// Reads a file and [decodes](decode) it.
+pub fn read_text(path: &Path) -> io::Result<Zeroizing<String>> {
+    Ok(decode(&read_bytes(&File::open(path)?)?))
+}
+
+/// Reads an open file to its end. Fails if the file is implausibly large.
+pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
+    // A buffer that grows would leave copies of secrets in freed memory.
+    let expected = file.metadata()?.len().min(FILE_BYTES_MAX) + 1;
+    let mut bytes = Zeroizing::new(Vec::with_capacity(expected as usize));
+    file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        let reason = format!("the file is larger than {} MiB", FILE_BYTES_MAX >> 20);
+        return Err(io::Error::new(ErrorKind::FileTooLarge, reason));
+    }
+    Ok(bytes)
+}
+
+/// Decodes UTF-8 or UTF-16, removes byte order marks, and converts all line endings to `\n`.
+///
+/// Invalid sequences become U+FFFD, so that a comment in a legacy encoding does no harm. Callers
+/// must reject that character in the values that they use.
+pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
+    let decoded = Zeroizing::new(match Encoding::of(bytes) {
+        Encoding::Utf16Le => decode_utf16(bytes, u16::from_le_bytes),
+        Encoding::Utf16Be => decode_utf16(bytes, u16::from_be_bytes),
+        Encoding::Utf8 => String::from_utf8_lossy(bytes).into_owned(),
+    });
+    let mut text = Zeroizing::new(String::with_capacity(decoded.len()));
+    let content = decoded.trim_end_matches(['\0', END_OF_FILE_MARK]);
+    let mut characters = content.chars().peekable();
+    while let Some(character) = characters.next() {
+        match character {
+            // Concatenated files have a mark at the start of each part.
+            BYTE_ORDER_MARK => {}
+            '\r' if matches!(characters.peek(), Some('\r' | '\n')) => {}
+            '\r' => text.push('\n'),
+            other => text.push(other),
+        }
+    }
+    text
+}
+
+fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
+    let (pairs, _) = bytes.as_chunks();
+    char::decode_utf16(pairs.iter().copied().map(unit))
+        .map(|character| character.unwrap_or(char::REPLACEMENT_CHARACTER))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn encodings_and_line_endings_give_the_same_text() {
+        let text = "# é\nkey\n";
+        for mark in ["", "\u{feff}"] {
+            for ending in ["\n", "\r\n", "\r", "\r\r\n"] {
+                let saved = format!("{mark}{}", text.replace('\n', ending));
+                let units = || saved.encode_utf16();
+                let little: Vec<u8> = units().flat_map(u16::to_le_bytes).collect();
+                let big: Vec<u8> = units().flat_map(u16::to_be_bytes).collect();
+                for bytes in [saved.as_bytes(), &little, &big] {
+                    assert_eq!(*decode(bytes), text, "{bytes:?}");
+                }
+            }
+        }
+        assert_eq!(*decode(b"# \xe9\nkey\n\x1a"), "# \u{fffd}\nkey\n");
+    }
+
+    #[test]
+    fn an_endless_file_is_an_error() {
+        let kind = read_text(Path::new("/dev/zero")).map_err(|error| error.kind());
+        assert_eq!(kind.err(), Some(ErrorKind::FileTooLarge));
+    }
+}

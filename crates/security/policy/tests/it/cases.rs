@@ -1,0 +1,237 @@
+use squorum_policy::Verdict;
+
+use crate::notation::Policies;
+
+/// Policies and what becomes of requests: `yes`, `no` if nothing allows them, `deny` if a statement does. `same`
+/// are the policies of the row above.
+const CASES: &str = "
+                                                     | U Send: no
+i: Allow * on *                                      | U Send: yes
+i: Allow * on alice_queue_*                          | U CreateQueue alice_queue_1: yes; U Send bob_queue: no
+q: Allow user:ana Send + i: Allow Receive            | U Send: yes; U Receive: yes
+i: Allow Send                                        | U SendBatch: yes; U DeleteMessage: no
+i: Allow Get*,List* on *; Deny *Attributes on *      | U GetQueueUrl: yes; U GetQueueAttributes: deny; U PurgeQueue: no
+                                                     | root PurgeQueue: yes
+q: Deny * Send                                       | root Send: deny
+                                                     | anon Receive: no
+q: Allow * Receive                                   | anon Receive: yes
+q: Allow account:O Receive                           | anon Receive: no
+
+q: Allow session:S Send + b: Allow Receive + s: Allow Receive | S Send: yes
+q: Allow role:R Send                                 | S Send: yes
+q: Allow role:R Send + b: Allow Receive              | S Send: no
+q: Allow role:R Send + s: Allow Receive              | S Send: no
+q: Allow user:ana Send + b: Allow Receive            | U Send: yes
+q: Allow user:ana Send + b: Allow * on *; Deny Send  | U Send: deny
+q: Allow account:O Send                              | U Send: no
+q: Allow account:O Send + i: Allow Send              | U Send: yes
+q: Allow account:O Send + i: Allow Send + b: Allow Receive | S Send: no
+q: Allow * Send + b: Allow Receive                   | S Send: yes
+q: Allow * Send if ArnEquals PrincipalArn role:R + b: Allow Receive + s: Allow Receive | S Send: yes
+q: Allow * Send if ArnEquals PrincipalArn role:R + i: Deny Send | S Send: deny
+i: Allow * + s: Allow Receive                        | S Send: no
+i: Allow Send + b: Allow Receive                     | U Send: no
+b: Allow * on *                                      | U Send: no
+
+q: Allow account:X Send + i: Allow Send              | X/U Send: yes
+q: Allow account:X Send                              | X/U Send: no
+q: Allow X/user:ana Send                             | X/U Send: no
+q: Allow * Send                                      | X/U Send: no
+i: Allow * on *                                      | X/U Send: no
+q: Allow account:X Send                              | X/root Send: yes
+q: Allow account:X * + i: Allow * on *               | X/U DeleteQueue: no
+q: Allow account:X *; Deny account:X Send + i: Allow * on * | X/U Send: deny
+
+q: Allow * Receive if DateGreaterThan CurrentTime 2009-01-31T12:00Z and DateLessThan CurrentTime 2009-01-31T15:00Z | anon Receive CurrentTime=2009-01-31T13:00Z: yes; anon Receive CurrentTime=2009-01-31T15:00Z: no
+q: Allow * Send if IpAddress SourceIp 192.0.2.0/24 and NotIpAddress SourceIp 192.0.2.188/32; Deny * * if IpAddress SourceIp 12.148.72.0/23 | anon Send SourceIp=192.0.2.7: yes; anon Send SourceIp=192.0.2.188: no
+same                                                 | anon Send SourceIp=12.148.73.255: deny; anon Send SourceIp=12.148.74.0: no
+q: Deny * Send if StringNotEquals SourceVpce vpce-1 + i: Allow Send | U Send SourceVpce=vpce-1: yes; U Send SourceVpce=vpce-2: deny; U Send: deny
+q: Deny * * if Bool SecureTransport false + i: Allow Send | U Send SecureTransport=false: deny; U Send SecureTransport=true: yes
+q: Allow sns Send if ArnEquals SourceArn topic:t     | SNS Send: yes
+q: Allow sns Send if ArnEquals SourceArn topic:t2    | SNS Send: no
+q: Allow sns Send if ArnEquals SourceArn topic:t     | U Send: no
+q: Allow * Send                                      | SNS Send: yes
+q: Deny !account:O,user:ana * + i: Allow *           | U Send: yes
+q: Deny !account:O,role:R * + i: Allow *             | S Send: deny
+q: Deny !account:O,role:R,session:S * + i: Allow *   | S Send: yes
+q: Deny * * if ArnNotEquals PrincipalArn user:ana; Allow * * | U Send: yes; anon Send: deny
+q: Allow * *; Deny * * if StringNotEqualsIfExists SourceVpc vpc-1 and BoolIfExists PrincipalIsAWSService false | U Send: deny; U Send SourceVpc=vpc-1: yes; SNS Send: yes
+
+i: Allow Send if StringEquals username john          | John Send: no
+i: Allow Send if StringEqualsIgnoreCase username john | John Send: yes
+i: Allow Send if StringEquals username an*           | U Send: no
+i: Allow Send if StringLike username an?             | U Send: yes
+i: Allow Send if DateGreaterThan TokenIssueTime 2020-01-01 | U Send: no
+i: Allow Send if Null TokenIssueTime false           | S Send: yes; U Send: no
+i: Allow *; Deny * if BoolIfExists MultiFactorAuthPresent false | U Send: deny
+i: Allow *; Deny * if Bool MultiFactorAuthPresent false | U Send: yes
+i: Allow Send if StringEquals PrincipalTag/dept hr,legal and ArnNotLike PrincipalArn user:m*,user:n* | U Send PrincipalTag/dept=legal: yes; U Send PrincipalTag/dept=it: no; mary Send PrincipalTag/dept=hr: no
+i: Allow TagQueue if ForAllValues:StringEquals TagKeys env,cost | U TagQueue TagKeys=env,cost: yes; U TagQueue TagKeys=env,dept: no; U TagQueue: yes
+i: Allow TagQueue if ForAnyValue:StringEquals TagKeys env,cost | U TagQueue TagKeys=env,dept: yes; U TagQueue: no
+i: Allow TagQueue if StringEquals TagKeys env,cost   | U TagQueue TagKeys=env: no
+i: Allow TagQueue if ForAllValues:StringEquals TagKeys env,cost and Null TagKeys false | U TagQueue: no
+
+i: Allow SQS:sendmessage                             | U Send: yes
+i: Allow Send on Orders                              | U Send orders: no
+i: Allow * on ${aws:username}-queue                  | U Send ana-queue: yes; U Send bob-queue: no
+i-2008: Allow * on ${aws:username}-queue             | U Send ana-queue: no
+i: Allow * on ${aws:username}-queue                  | S Send R-queue: no
+i: Allow * on ${aws:PrincipalTag/team,'all'}-queue   | U Send qa-queue PrincipalTag/team=qa: yes; U Send all-queue: yes; U Send qa-queue PrincipalTag/team=*: no
+i: Allow !iam:* on *                                 | U Send: yes
+i: Allow * on *; Deny * on !pay,pay-*                | U Send pay-1: yes; U Send orders: deny
+i: Deny * on !pay                                    | U Send pay: no
+";
+
+#[test]
+fn verdicts() {
+    let mut policies = "";
+    let mut judged = 0;
+    for row in CASES.lines().filter(|row| !row.is_empty()) {
+        let (own, requests) = row.split_once(" | ").unwrap();
+        if own.trim() != "same" {
+            policies = own;
+        }
+        let parsed = Policies::parse(policies);
+        for request in requests.split("; ") {
+            let (request, expected) = request.rsplit_once(": ").unwrap();
+            let verdict = match parsed.judge(request) {
+                Verdict::Allowed(_) => "yes",
+                Verdict::Denied(_) => "deny",
+                Verdict::NotAllowed(_) => "no",
+            };
+            assert_eq!(verdict, expected, "{request} with {policies}");
+            judged += 1;
+        }
+    }
+    assert_eq!(judged, 94);
+}
+
+/// The colon in a name ends no part of an ARN.
+#[test]
+fn variables_stand_anywhere_in_the_arns_of_conditions() {
+    let own = "arn:aws:iam::${aws:PrincipalAccount}:user/${aws:username}";
+    let policies = Policies::parse(&format!("i: Allow * if ArnLike PrincipalArn {own}"));
+    assert!(policies.judge("U Send").is_allowed() && !policies.judge("S Send").is_allowed());
+}
+
+/// Whatever a value is made of, it stands for itself.
+#[test]
+fn values_are_no_patterns() {
+    for policy in [
+        "i: Allow * on q${aws:PrincipalTag/t}",
+        "i: Allow * on * if StringLike RequestTag/t q${aws:PrincipalTag/t}",
+        "i: Allow * on * if StringEquals RequestTag/t q${aws:PrincipalTag/t}",
+    ] {
+        let policies = Policies::parse(policy);
+        for sign in ["*", "?", ".", ")", "${*}", "\\w", "[a-z]"] {
+            let judge = |name: &str| {
+                let request = format!("U Send {name} PrincipalTag/t={sign} RequestTag/t={name}");
+                policies.judge(&request).is_allowed()
+            };
+            assert!(
+                judge(&format!("q{sign}")) && !judge("qa"),
+                "{sign} in {policy}"
+            );
+        }
+    }
+}
+
+/// The owner's root can replace a policy that locks everybody out, and do nothing else against it.
+#[test]
+fn a_locked_queue_is_opened_by_its_owner() {
+    let policies = Policies::parse("q: Deny * *");
+    for (request, expected) in [
+        ("root SetQueueAttributes", true),
+        ("root GetQueueAttributes", true),
+        ("root Receive", false),
+        ("root DeleteQueue", false),
+        ("X/root SetQueueAttributes", false),
+        ("U SetQueueAttributes", false),
+    ] {
+        assert_eq!(policies.judge(request).is_allowed(), expected, "{request}");
+    }
+}
+
+/// Whom a role trusts: the caller by name is enough in one account, the account leaves it to the caller's policies,
+/// and another account needs both. What the caller's own policies allow is never enough.
+#[test]
+fn roles_are_assumed_by_those_they_trust() {
+    let own = " + i: Allow sts:AssumeRole on *";
+    for (trust, caller, alone, with_own) in [
+        ("", "U", false, false),
+        ("t: Allow user:ana sts:AssumeRole", "U", true, true),
+        ("t: Allow user:bob sts:AssumeRole", "U", false, false),
+        ("t: Allow account:O sts:AssumeRole", "U", false, true),
+        ("t: Allow role:R sts:AssumeRole", "S", true, true),
+        ("t: Allow X/user:ana sts:AssumeRole", "X/U", false, true),
+        ("t: Allow account:X sts:AssumeRole", "X/U", false, true),
+        ("t: Allow sns sts:AssumeRole", "SNS", true, true),
+        ("t: Allow account:O sts:AssumeRole", "root", false, false),
+        ("t: Allow * sts:AssumeRole", "anon", false, false),
+    ] {
+        let request = format!("{caller} sts:AssumeRole");
+        let is_allowed = |policies: &str| Policies::parse(policies).judge(&request).is_allowed();
+        let found = (is_allowed(trust), is_allowed(&format!("{trust}{own}")));
+        assert_eq!(found, (alone, with_own), "{caller} with {trust}");
+    }
+}
+
+#[test]
+fn refusals_are_in_the_words_of_aws() {
+    let user = "User: arn:aws:iam::111122223333:user/ana is not authorized to perform: ";
+    let session = "User: arn:aws:sts::111122223333:assumed-role/R/S is not authorized to perform: ";
+    let queue = " on resource: arn:aws:sqs:us-east-1:111122223333:q";
+    let send = "sqs:sendmessage";
+    for (policies, request, expected) in [
+        (
+            "",
+            "U SendBatch",
+            format!(
+                "{user}{send}{queue} because no identity-based policy allows the {send} action"
+            ),
+        ),
+        (
+            "",
+            "anon Send",
+            format!(
+                "User: anonymous is not authorized to perform: {send}{queue} because no resource-based policy allows the {send} action"
+            ),
+        ),
+        (
+            "q: Deny * Send + i: Deny Send",
+            "U Send",
+            format!("{user}{send}{queue} with an explicit deny in a resource-based policy"),
+        ),
+        (
+            "i: Deny Send",
+            "S Send",
+            format!("{session}{send}{queue} with an explicit deny in an identity-based policy"),
+        ),
+        (
+            "i: Allow Send + b: Allow Receive",
+            "U Send",
+            format!("{user}{send}{queue} because no permissions boundary allows the {send} action"),
+        ),
+        (
+            "i: Allow Send + s: Deny Send on *",
+            "S Send",
+            format!(
+                "{session}{send}{queue} with an explicit deny in a session policy: arn:aws:iam::aws:policy/p"
+            ),
+        ),
+        (
+            "",
+            "U iam:CreateUser",
+            format!(
+                "{user}iam:CreateUser{queue} because no identity-based policy allows the iam:CreateUser action"
+            ),
+        ),
+        (
+            "",
+            "U sts:AssumeRole",
+            format!("{user}sts:AssumeRole{queue}"),
+        ),
+    ] {
+        assert_eq!(Policies::parse(policies).refusal(request), expected);
+    }
+}

@@ -1,0 +1,419 @@
+//! What becomes of a request, worked out anew from the rules: slowly, on the documents as they are written, and
+//! with no code of the crate.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv6Addr};
+
+use serde_json::Value;
+use squorum_policy::{Identity, Principal};
+
+/// Documents; `None`: there is no such policy.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Documents {
+    pub(crate) resource: Option<Value>,
+    pub(crate) identity: Option<Value>,
+    pub(crate) boundary: Option<Value>,
+    pub(crate) session: Option<Value>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Call {
+    /// Without policies.
+    pub(crate) caller: Principal,
+    pub(crate) has_boundary: bool,
+    pub(crate) action: String,
+    pub(crate) resource: String,
+    pub(crate) owner: String,
+    /// By names in lower case; `true`: there can be several.
+    pub(crate) keys: BTreeMap<String, (bool, Vec<String>)>,
+}
+
+/// `yes`, `no` or `deny`.
+pub(crate) fn verdict(documents: &Documents, call: &Call) -> &'static str {
+    let own_account = call.caller.account == call.owner;
+    let is_root = call.caller.identity == Identity::Root;
+    let names_action = |names: &[&str]| names.contains(&&*call.action);
+    let unlocks = ["sqs:GetQueueAttributes", "sqs:SetQueueAttributes"];
+    let unlocks = own_account && is_root && names_action(&unlocks);
+    let fits = |document: &Option<Value>, effect: &str| {
+        statements(document)
+            .any(|(version, one)| one["Effect"] == effect && fits(one, version, call))
+    };
+    let own = [&documents.identity, &documents.boundary, &documents.session];
+    let is_denied = !unlocks && fits(&documents.resource, "Deny");
+    if is_denied || own.iter().any(|document| fits(document, "Deny")) {
+        return "deny";
+    }
+    let limited = |document: &Option<Value>| document.is_none() || fits(document, "Allow");
+    let is_limited = !limited(&documents.boundary) || !limited(&documents.session);
+    let has_leave = is_root || fits(&documents.identity, "Allow");
+    let granted = statements(&documents.resource)
+        .filter(|(version, one)| one["Effect"] == "Allow" && fits_at_all(one, version, call));
+    let granted: Vec<&str> = granted
+        .filter_map(|(_, one)| granted_to(one, call))
+        .collect();
+    let unshared = ["sqs:DeleteQueue", "sqs:SetQueueAttributes"];
+    let allows = match &call.caller.identity {
+        Identity::Anonymous | Identity::Service { .. } => {
+            !granted.is_empty() && !names_action(&unshared)
+        }
+        _ if !own_account => {
+            !granted.is_empty() && !names_action(&unshared) && has_leave && !is_limited
+        }
+        _ if granted.contains(&"himself") => true,
+        _ if granted.contains(&"role") && !is_limited => true,
+        _ => has_leave && !is_limited,
+    };
+    if allows { "yes" } else { "no" }
+}
+
+fn statements(document: &Option<Value>) -> impl Iterator<Item = (&str, &Value)> {
+    let statements = document.iter().flat_map(|document| {
+        let version = document["Version"].as_str().unwrap_or_default();
+        let statements = document["Statement"].as_array().unwrap();
+        statements.iter().map(move |statement| (version, statement))
+    });
+    statements.collect::<Vec<_>>().into_iter()
+}
+
+fn fits(statement: &Value, version: &str, call: &Call) -> bool {
+    is_denied_to(statement, call) && fits_at_all(statement, version, call)
+}
+
+fn list(value: &Value) -> Vec<String> {
+    let text = |value: &Value| {
+        value
+            .as_str()
+            .map_or_else(|| value.to_string(), str::to_owned)
+    };
+    match value {
+        Value::Array(values) => values.iter().map(text).collect(),
+        value => vec![text(value)],
+    }
+}
+
+/// Names of the caller that `element` has.
+fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
+    let mut names = Vec::new();
+    let aws = list(&element["AWS"]);
+    let has = |name: &str| aws.iter().any(|other| other == name);
+    if *element == "*" || has("*") {
+        names.push("everybody");
+    }
+    let account = &call.caller.account;
+    if has(account) || has(&format!("arn:aws:iam::{account}:root")) {
+        names.push("account");
+    }
+    match &call.caller.identity {
+        Identity::User { arn, id, .. } if has(arn) || has(id) => names.push("himself"),
+        Identity::Session {
+            arn,
+            role_arn,
+            role_id,
+            ..
+        } => {
+            if has(arn) {
+                names.push("himself");
+            }
+            if has(role_arn) || has(role_id) {
+                names.push("role");
+            }
+        }
+        Identity::Service { name, .. } if list(&element["Service"]).contains(name) => {
+            names.push("himself");
+        }
+        _ => {}
+    }
+    names
+}
+
+/// What an Allow of the resource's policy names, if it is about the caller.
+fn granted_to(statement: &Value, call: &Call) -> Option<&'static str> {
+    if let Some(spared) = statement.get("NotPrincipal") {
+        return names_in(spared, call).is_empty().then_some("himself");
+    }
+    let names = names_in(&statement["Principal"], call);
+    let by = |name| names.contains(&name);
+    if by("everybody") || by("himself") {
+        return Some("himself");
+    }
+    if by("role") {
+        return Some("role");
+    }
+    by("account").then_some("account")
+}
+
+fn is_denied_to(statement: &Value, call: &Call) -> bool {
+    if let Some(spared) = statement.get("NotPrincipal") {
+        let names = names_in(spared, call);
+        let by = |name: &str| names.contains(&name);
+        let is_spared = by("everybody")
+            || match call.caller.identity {
+                Identity::Anonymous => false,
+                Identity::Service { .. } => by("himself"),
+                Identity::Root => by("account"),
+                Identity::User { .. } => by("account") && by("himself"),
+                Identity::Session { .. } => by("account") && by("role") && by("himself"),
+            };
+        return call.has_boundary || !is_spared;
+    }
+    let principal = statement.get("Principal");
+    principal.is_none_or(|principal| !names_in(principal, call).is_empty())
+}
+
+fn fits_at_all(statement: &Value, version: &str, call: &Call) -> bool {
+    let has_variables = version == "2012-10-17";
+    let action = call.action.trim_end_matches("Batch").to_lowercase();
+    let is_action = |pattern: &String| glob(&plain(&pattern.to_lowercase()), &action);
+    let is_resource = |pattern: &String| is_resource(pattern, has_variables, call);
+    let action_fits = match statement.get("NotAction") {
+        Some(others) => !list(others).iter().any(is_action),
+        None => list(&statement["Action"]).iter().any(is_action),
+    };
+    let resource_fits = match (statement.get("NotResource"), statement.get("Resource")) {
+        (Some(others), _) => !list(others).iter().any(is_resource),
+        (None, Some(these)) => list(these).iter().any(is_resource),
+        (None, None) => true,
+    };
+    let no_conditions = serde_json::Map::new();
+    let conditions = statement.get("Condition").and_then(Value::as_object);
+    let mut conditions = conditions.unwrap_or(&no_conditions).iter();
+    action_fits
+        && resource_fits
+        && conditions.all(|(operator, keys)| {
+            let mut keys = keys.as_object().unwrap().iter();
+            keys.all(|(key, values)| holds(operator, key, &list(values), has_variables, call))
+        })
+}
+
+fn is_resource(pattern: &str, has_variables: bool, call: &Call) -> bool {
+    if pattern == "*" {
+        return true;
+    }
+    let mut parts: Vec<&str> = pattern.splitn(6, ':').collect();
+    parts.resize(6, "*");
+    let resource: Vec<&str> = call.resource.splitn(6, ':').collect();
+    parts
+        .iter()
+        .zip(&resource)
+        .enumerate()
+        .all(|(at, (pattern, part))| {
+            let signs = match at == 5 && has_variables {
+                true => with_values(pattern, call),
+                false => Some(plain(pattern)),
+            };
+            signs.is_some_and(|signs| glob(&signs, part))
+        })
+}
+
+/// One sign of a pattern: `Err` is a wildcard.
+type Sign = Result<char, char>;
+
+fn plain(pattern: &str) -> Vec<Sign> {
+    let sign = |sign| {
+        if matches!(sign, '*' | '?') {
+            Err(sign)
+        } else {
+            Ok(sign)
+        }
+    };
+    pattern.chars().map(sign).collect()
+}
+
+fn with_values(pattern: &str, call: &Call) -> Option<Vec<Sign>> {
+    let Some((before, rest)) = pattern.split_once("${") else {
+        return Some(plain(pattern));
+    };
+    let (name, after) = rest.split_once('}').unwrap();
+    let value = match name.split_once(", ") {
+        _ if ["*", "?", "$"].contains(&name) => Some(name.to_owned()),
+        Some((name, default)) => match value(name, call) {
+            Some(value) => single(value),
+            None => Some(default.trim_matches('\'').to_owned()),
+        },
+        None => value(name, call).and_then(single),
+    };
+    let mut signs = plain(before);
+    signs.extend(value?.chars().map(Ok));
+    signs.extend(with_values(after, call)?);
+    Some(signs)
+}
+
+fn single((is_set, values): (bool, Vec<String>)) -> Option<String> {
+    (!is_set).then(|| values[0].clone())
+}
+
+fn glob(pattern: &[Sign], text: &str) -> bool {
+    let Some((first, rest)) = pattern.split_first() else {
+        return text.is_empty();
+    };
+    let mut others = text.chars();
+    let next = others.next();
+    match first {
+        Err('*') => glob(rest, text) || (next.is_some() && glob(pattern, others.as_str())),
+        Err(_) => next.is_some() && glob(rest, others.as_str()),
+        Ok(sign) => next == Some(*sign) && glob(rest, others.as_str()),
+    }
+}
+
+/// The value of a key: whether it can have several, and those that it has.
+fn value(name: &str, call: &Call) -> Option<(bool, Vec<String>)> {
+    let caller = &call.caller;
+    let name = name.to_lowercase();
+    let is_service = matches!(caller.identity, Identity::Service { .. });
+    let has_signed = caller.identity != Identity::Anonymous;
+    let one = match (name.as_str(), &caller.identity) {
+        ("aws:username", Identity::User { name, .. }) => name.clone(),
+        ("aws:principalarn", Identity::User { arn, .. }) => arn.clone(),
+        ("aws:principalarn", Identity::Session { role_arn, .. }) => role_arn.clone(),
+        ("aws:principalarn", Identity::Root) => format!("arn:aws:iam::{}:root", caller.account),
+        ("aws:sourcearn", Identity::Service { source_arn, .. }) => source_arn.clone(),
+        ("aws:principalisawsservice", _) if has_signed => is_service.to_string(),
+        ("aws:tokenissuetime", _) if caller.token_issued_at_ms.is_some() => "2026-01-01".to_owned(),
+        ("aws:username" | "aws:principalarn" | "aws:sourcearn" | "aws:tokenissuetime", _)
+        | ("aws:principalisawsservice", _) => return None,
+        ("aws:principaltag/team", _) => {
+            let tag = caller
+                .tags
+                .iter()
+                .find(|(tag, _)| tag.to_lowercase() == "team");
+            tag?.1.clone()
+        }
+        (name, _) => {
+            let value = call.keys.get(name).cloned();
+            return value.filter(|(_, values)| !values.is_empty());
+        }
+    };
+    Some((false, vec![one]))
+}
+
+fn holds(operator: &str, key: &str, expected: &[String], has_variables: bool, call: &Call) -> bool {
+    let found = value(key, call);
+    if operator == "Null" {
+        return expected.contains(&found.is_none().to_string());
+    }
+    let (quantifier, operator) = operator.split_once(':').unwrap_or(("", operator));
+    let plain_operator = operator.trim_end_matches("IfExists");
+    let is_negated = plain_operator.contains("Not");
+    let Some((is_set, values)) = found else {
+        return match quantifier {
+            _ if operator != plain_operator => true,
+            "ForAllValues" => true,
+            "ForAnyValue" => false,
+            _ => is_negated,
+        };
+    };
+    let relation = plain_operator.replace("Not", "");
+    let is_right = |value: &String| {
+        let results: Option<Vec<bool>> = expected
+            .iter()
+            .map(|expected| compare(&relation, value, expected, has_variables, call))
+            .collect();
+        // No value of the right kind: neither.
+        results.is_some_and(|results| results.contains(&true) != is_negated)
+    };
+    match quantifier {
+        "ForAllValues" => values.iter().all(is_right),
+        "ForAnyValue" => values.iter().any(is_right),
+        _ => !is_set && is_right(&values[0]),
+    }
+}
+
+fn compare(
+    relation: &str,
+    value: &str,
+    expected: &str,
+    has_variables: bool,
+    call: &Call,
+) -> Option<bool> {
+    let signs = match has_variables {
+        true => with_values(expected, call),
+        false => Some(plain(expected)),
+    };
+    let text = |signs: Vec<Sign>| -> String {
+        signs
+            .iter()
+            .map(|sign| sign.unwrap_or_else(|wild| wild))
+            .collect()
+    };
+    Some(match relation {
+        "StringEquals" => signs.map(text).as_deref() == Some(value),
+        "StringEqualsIgnoreCase" => {
+            signs.map(text).map(|text| text.to_lowercase()) == Some(value.to_lowercase())
+        }
+        "StringLike" => signs.is_some_and(|signs| glob(&signs, value)),
+        // The generator writes no colon that would end a part early.
+        "ArnEquals" | "ArnLike" => {
+            let parts = expected.splitn(6, ':').zip(value.splitn(6, ':'));
+            let parts: Vec<_> = parts.collect();
+            parts.len() == 6
+                && parts
+                    .iter()
+                    .all(|(pattern, part)| glob(&plain(pattern), part))
+        }
+        "Bool" => truth(value)? == truth(expected)?,
+        "IpAddress" => is_in(value, expected)?,
+        relation if relation.starts_with("Date") => {
+            ordered(relation, seconds(value)?, seconds(expected)?)
+        }
+        relation => ordered(relation, tenths(value)?, tenths(expected)?),
+    })
+}
+
+fn ordered(relation: &str, value: i64, expected: i64) -> bool {
+    match relation
+        .trim_start_matches("Date")
+        .trim_start_matches("Numeric")
+    {
+        "Equals" => value == expected,
+        "LessThan" => value < expected,
+        "LessThanEquals" => value <= expected,
+        "GreaterThan" => value > expected,
+        "GreaterThanEquals" => value >= expected,
+        _ => panic!("{relation} is no relation"),
+    }
+}
+
+fn truth(text: &str) -> Option<bool> {
+    text.to_lowercase().parse().ok()
+}
+
+/// The dates that the generator writes.
+fn seconds(text: &str) -> Option<i64> {
+    Some(match text {
+        "2026-01-01" | "2026-01-01T02:00:00+02:00" | "1767225600" => 1_767_225_600,
+        "2026-06-01T00:00Z" => 1_780_272_000,
+        "2026-06-01T00:00:00.5Z" => 1_780_272_001,
+        _ => return None,
+    })
+}
+
+/// The numbers that the generator writes.
+fn tenths(text: &str) -> Option<i64> {
+    Some(match text {
+        "5" | "5.0" | "+5" | "05" => 50,
+        "5.5" => 55,
+        "1e1" | "10" => 100,
+        _ => return None,
+    })
+}
+
+/// Compares all addresses as those of IPv6.
+fn is_in(address: &str, network: &str) -> Option<bool> {
+    let bits = |text: &str| -> Option<(u128, u32)> {
+        Some(match text.parse().ok()? {
+            IpAddr::V4(address) => (address.to_ipv6_mapped().to_bits(), 96),
+            IpAddr::V6(address) => (Ipv6Addr::to_bits(address), 0),
+        })
+    };
+    let (network, prefix) = match network.split_once('/') {
+        Some((network, prefix)) => (bits(network)?, prefix.parse().ok()?),
+        None => (bits(network)?, 128 - bits(network)?.1),
+    };
+    let prefix = prefix + network.1;
+    let cut = |bits: u128| bits.checked_shr(128 - prefix).unwrap_or(0);
+    let address = bits(address)?.0;
+    // `::/0` is all of IPv6, and no address of IPv4.
+    let is_one_family = prefix >= 96 || Ipv6Addr::from_bits(address).to_ipv4_mapped().is_none();
+    Some(is_one_family && cut(address) == cut(network.0))
+}

@@ -1,0 +1,249 @@
+//! Policies and requests in a few words.
+//!
+//! ```text
+//! q: Allow user:ana,role:R Send on jobs if StringEquals SourceVpc vpc-1 and Bool SecureTransport true
+//! ```
+//!
+//! is the policy of a queue; `t:` is that of a role, about who may assume it; `i:`, `b:` and `s:` are the caller's own, his boundary and his session's, whose
+//! statements name nobody. `;` stands between statements, ` + ` between policies, `!` before a list is `Not…`, and
+//! `i-2008:` has the old version. The resource is the queue `q` unless `on` says more.
+//!
+//! `S Send jobs SourceVpc=vpc-1` is a request: caller, action, queue if it is not `q`, and keys.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use squorum_policy::{
+    AttachedPolicy, Identity, KeyValue, Keys, Policy, PolicyKind, Principal, Request, Verdict,
+    judge,
+};
+
+/// Owns every queue.
+pub(crate) const OWNER: &str = "111122223333";
+/// Another account.
+const OTHER: &str = "444455556666";
+const TOPIC: &str = "t";
+
+#[derive(Debug, Default)]
+pub(crate) struct Policies {
+    pub(crate) queue: Option<Policy>,
+    pub(crate) identity: Vec<AttachedPolicy>,
+    boundary: Option<AttachedPolicy>,
+    session: Option<Vec<AttachedPolicy>>,
+}
+
+impl Policies {
+    pub(crate) fn parse(text: &str) -> Policies {
+        let mut policies = Policies::default();
+        for policy in text.split(" + ").filter(|policy| !policy.trim().is_empty()) {
+            let (kind, statements) = policy.trim().split_once(": ").unwrap();
+            let (kind, version) = kind.split_once('-').unwrap_or((kind, "2012"));
+            let names_principals = matches!(kind, "q" | "t");
+            let statements = statements
+                .split("; ")
+                .map(|text| statement(text, names_principals));
+            let mut statements: Vec<Value> = statements.collect();
+            if kind == "t" {
+                let members = statements.iter_mut().filter_map(Value::as_object_mut);
+                members.for_each(|members| drop(members.remove("Resource")));
+            }
+            let document = json!({
+                "Version": format!("{version}-10-17"),
+                "Statement": statements,
+            });
+            let parse = |kind| Policy::parse(&document.to_string(), kind).unwrap();
+            let attached = || AttachedPolicy {
+                name: "arn:aws:iam::aws:policy/p".to_owned(),
+                is_managed: kind == "s",
+                policy: Arc::new(parse(PolicyKind::Identity)),
+            };
+            match kind {
+                "q" => policies.queue = Some(parse(PolicyKind::Resource)),
+                "t" => policies.queue = Some(parse(PolicyKind::Trust)),
+                "i" => policies.identity.push(attached()),
+                "b" => policies.boundary = Some(attached()),
+                "s" => policies.session = Some(vec![attached()]),
+                _ => panic!("{kind} is no kind of policy"),
+            }
+        }
+        policies
+    }
+
+    pub(crate) fn judge(&self, request: &str) -> Verdict {
+        self.ask(request, judge)
+    }
+
+    /// The error that the client gets.
+    pub(crate) fn refusal(&self, request: &str) -> String {
+        self.ask(request, |request| judge(request).refusal(request))
+    }
+
+    fn ask<T>(&self, request: &str, answer: impl Fn(&Request<'_>) -> T) -> T {
+        let mut words = request.split(' ').peekable();
+        let mut principal = caller(words.next().unwrap());
+        principal.policies.clone_from(&self.identity);
+        principal.boundary.clone_from(&self.boundary);
+        principal.session_policies.clone_from(&self.session);
+        let action = action(words.next().unwrap());
+        let queue = words.next_if(|word| !word.contains('=')).unwrap_or("q");
+        let mut keys = Named::default();
+        for word in words {
+            let (key, value) = word.split_once('=').unwrap();
+            match key.strip_prefix("PrincipalTag/") {
+                Some(tag) => principal.tags.push((tag.to_owned(), value.to_owned())),
+                None => drop(
+                    keys.0
+                        .insert(format!("aws:{}", key.to_lowercase()), value.to_owned()),
+                ),
+            }
+        }
+        answer(&Request {
+            principal: &principal,
+            action: &action,
+            resource: &queue_arn(queue),
+            resource_account: OWNER,
+            resource_policy: self.queue.as_ref(),
+            keys: &keys,
+        })
+    }
+}
+
+/// Keys with values; `TagKeys` has several.
+#[derive(Debug, Default)]
+struct Named(BTreeMap<String, String>);
+
+impl Keys for Named {
+    fn value(&self, name: &str) -> Option<KeyValue<'_>> {
+        let value = self.0.get(name)?;
+        Some(match name {
+            "aws:tagkeys" => KeyValue::Set(value.split(',').map(Cow::Borrowed).collect()),
+            _ => KeyValue::One(Cow::Borrowed(value)),
+        })
+    }
+}
+
+fn caller(text: &str) -> Principal {
+    let (account, name) = match text.split_once('/') {
+        Some((_, name)) => (OTHER, name),
+        None => (OWNER, text),
+    };
+    let identity = match name {
+        "anon" => return Principal::anonymous(),
+        "root" => return Principal::root(account),
+        "SNS" => {
+            let identity = Identity::Service {
+                name: "sns.amazonaws.com".to_owned(),
+                source_arn: arn(&format!("topic:{TOPIC}")),
+                source_account: OWNER.to_owned(),
+            };
+            return Principal::without_policies(String::new(), identity);
+        }
+        "S" => Identity::Session {
+            arn: arn("session:S"),
+            role_arn: arn("role:R"),
+            role_id: "AROAR".to_owned(),
+            session: "S".to_owned(),
+        },
+        name => {
+            let name = if name == "U" { "ana" } else { name };
+            Identity::User {
+                name: name.to_owned(),
+                arn: format!("arn:aws:iam::{account}:user/{name}"),
+                id: format!("AIDA{}", name.to_uppercase()),
+            }
+        }
+    };
+    let is_session = matches!(identity, Identity::Session { .. });
+    Principal {
+        token_issued_at_ms: is_session.then_some(1_767_225_600_000),
+        ..Principal::without_policies(account.to_owned(), identity)
+    }
+}
+
+fn statement(text: &str, names_principals: bool) -> Value {
+    let (text, conditions) = text.split_once(" if ").unwrap_or((text, ""));
+    let (text, resources) = text.split_once(" on ").unwrap_or((text, "q"));
+    let words: Vec<&str> = text.split(' ').collect();
+    let actions = words[words.len() - 1];
+    let mut statement = json!({"Effect": words[0]});
+    put(&mut statement, "Action", actions, |name| {
+        json!(action(name))
+    });
+    put(&mut statement, "Resource", resources, |name| {
+        json!(queue_arn(name))
+    });
+    if names_principals {
+        match words[1] {
+            "*" => statement["Principal"] = json!("*"),
+            "sns" => statement["Principal"] = json!({"Service": "sns.amazonaws.com"}),
+            names => put(&mut statement, "Principal", names, |name| json!(arn(name))),
+        }
+        for name in ["Principal", "NotPrincipal"] {
+            if let Some(list @ Value::Array(_)) = statement.get(name).cloned() {
+                statement[name] = json!({"AWS": list});
+            }
+        }
+    }
+    for condition in conditions
+        .split(" and ")
+        .filter(|condition| !condition.is_empty())
+    {
+        let [operator, key, values] = condition.split(' ').collect::<Vec<_>>()[..] else {
+            panic!("{condition} is no condition");
+        };
+        let values: Vec<String> = values.split(',').map(arn).collect();
+        statement["Condition"][operator][format!("aws:{key}")] = json!(values);
+    }
+    statement
+}
+
+/// An element or, with `!`, its negation.
+fn put(statement: &mut Value, element: &str, list: &str, value: impl Fn(&str) -> Value) {
+    let (element, list) = match list.strip_prefix('!') {
+        Some(list) => (format!("Not{element}"), list),
+        None => (element.to_owned(), list),
+    };
+    // The comma in a variable separates nothing.
+    let values: Vec<&str> = match list.contains('{') {
+        true => vec![list],
+        false => list.split(',').collect(),
+    };
+    statement[element] = values.into_iter().map(value).collect();
+}
+
+fn action(name: &str) -> String {
+    match name {
+        "*" => "*".to_owned(),
+        "Send" => "sqs:SendMessage".to_owned(),
+        "SendBatch" => "sqs:SendMessageBatch".to_owned(),
+        "Receive" => "sqs:ReceiveMessage".to_owned(),
+        name if name.contains(':') => name.to_owned(),
+        name => format!("sqs:{name}"),
+    }
+}
+
+fn queue_arn(name: &str) -> String {
+    match name {
+        "*" => "*".to_owned(),
+        name => format!("arn:aws:sqs:us-east-1:{OWNER}:{name}"),
+    }
+}
+
+/// `user:ana`, `X/user:ana` of the other account; a text that is no such name is itself.
+fn arn(text: &str) -> String {
+    let (account, name) = match text.strip_prefix("X/") {
+        Some(name) => (OTHER, name),
+        None => (OWNER, text),
+    };
+    match name.split_once(':') {
+        Some(("account", "O")) => OWNER.to_owned(),
+        Some(("account", "X")) => OTHER.to_owned(),
+        Some(("user", name)) => format!("arn:aws:iam::{account}:user/{name}"),
+        Some(("role", name)) => format!("arn:aws:iam::{account}:role/{name}"),
+        Some(("session", name)) => format!("arn:aws:sts::{account}:assumed-role/R/{name}"),
+        Some(("topic", name)) => format!("arn:aws:sns:us-east-1:{account}:{name}"),
+        _ => text.to_owned(),
+    }
+}
