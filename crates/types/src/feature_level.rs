@@ -1,20 +1,83 @@
-/// What this program knows of how the cluster replicates. Rises with every release that changes what
-/// applying an entry does, what entries hold, or what is written to disk:
-///
-/// 1. Everything of the first release.
-/// 2. Shards have a level of their own; meta knows the attempts of clients' calls.
-/// 3. Meta keeps users, roles, access keys and policies.
-/// 4. Shards fan out what topics are told.
-/// 5. Messages get new identifiers when they move between queues, shards defer messages that cannot be
-///    decrypted, and meta stores the members' names.
-/// 6. Queues store the principals that their policies name, move tasks store the destinations that
-///    their creators may send to, and sessions carry tags and a source identity. The cluster's signing
-///    keys can be rotated, secrets record whether they were always encrypted, and new FIFO queues and
-///    topics use keyed deduplication digests.
-///
-/// A program knows its own level and all below. How they are switched on, and how to ask: `FeatureLevel`
-/// of `squorum-meta`.
+//! Feature levels, which let a cluster upgrade one node at a time.
+//!
+//! Every change to how entries are applied, to the contents of entries, or to the disk format is a
+//! [`Feature`]. A feature stays disabled until the cluster reaches its level. See `FeatureLevel` in
+//! `squorum-meta` for how levels rise.
+
+/// The highest feature level that this build supports. Level 1 is the first release.
 pub const FEATURE_LEVEL: u32 = 6;
 
-/// The level that introduces stored authorization decisions and session tags.
-pub const AUTHORIZATION_LEVEL: u32 = 6;
+/// A behaviour that the cluster enables when it reaches a feature level.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Feature {
+    /// Every shard stores its own feature level, and members report the level that they support.
+    ReportedLevels,
+    /// The metadata group recognizes the retries of a client's request.
+    RetryDetection,
+    /// Entries carry a monotonic clock in addition to the wall clock.
+    MonotonicLogClock,
+    /// Messages can be scheduled for an absolute time.
+    ScheduledMessages,
+    /// Every node counts its restarts, so that cloned data directories can be detected.
+    Incarnations,
+    /// The metadata group stores records, such as users, roles, access keys and policies.
+    Records,
+    /// Shards fan out the messages that are published to topics.
+    Topics,
+    /// Messages get new IDs when they move between queues.
+    NewIdsOnMove,
+    /// Shards defer messages that cannot be decrypted.
+    DeferredMessages,
+    /// The retry of a FIFO receive is rejected if its messages have changed. Without this feature it
+    /// is treated as a new receive.
+    ReceiveRetryRejection,
+    /// The metadata group stores the names of the members.
+    MemberNames,
+    /// `RedriveAllowPolicy` also applies to existing source queues.
+    RedriveAllowPolicy,
+    /// Subscriptions store a delivery policy. An older node would erase it when it rewrites the record.
+    DeliveryPolicies,
+    /// A node with a full disk can go on standby. An older node would still transfer leadership to it.
+    Standby,
+    /// Queues store the principals that their policies name, and move tasks store the destinations that
+    /// their creators may send to.
+    StoredAuthorization,
+    /// Sessions carry tags and a source identity.
+    SessionTags,
+    /// The cluster's signing keys can be rotated, and new FIFO queues and topics use keyed
+    /// deduplication digests.
+    ClusterKeys,
+    /// Secrets record whether they have always been encrypted.
+    ExposureTracking,
+}
+
+impl Feature {
+    /// Returns the feature level that enables this feature.
+    pub const fn level(self) -> u32 {
+        match self {
+            Feature::ReportedLevels
+            | Feature::RetryDetection
+            | Feature::MonotonicLogClock
+            | Feature::ScheduledMessages
+            | Feature::Incarnations => 2,
+            Feature::Records => 3,
+            Feature::Topics => 4,
+            Feature::NewIdsOnMove
+            | Feature::DeferredMessages
+            | Feature::ReceiveRetryRejection
+            | Feature::MemberNames
+            | Feature::RedriveAllowPolicy
+            | Feature::DeliveryPolicies
+            | Feature::Standby => 5,
+            Feature::StoredAuthorization
+            | Feature::SessionTags
+            | Feature::ClusterKeys
+            | Feature::ExposureTracking => 6,
+        }
+    }
+
+    /// Returns `true` if this feature is enabled at `feature_level`.
+    pub const fn is_enabled_at(self, feature_level: u32) -> bool {
+        self.level() <= feature_level
+    }
+}

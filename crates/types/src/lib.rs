@@ -32,7 +32,7 @@ pub use attributes::{
 pub use caller::{AccountId, Attempt, Caller, Region};
 pub use clock::{Clock, Timestamp};
 pub use entropy::Entropy;
-pub use feature_level::{AUTHORIZATION_LEVEL, FEATURE_LEVEL};
+pub use feature_level::{FEATURE_LEVEL, Feature};
 pub use group_membership::GroupMembership;
 pub use id::{GroupId, MessageId, NodeId, PartitionId, QueueId, ShardId};
 pub use log_clock::{LOG_CLOCK_STEP_MS_MAX, log_clock_after};

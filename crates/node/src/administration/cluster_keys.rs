@@ -8,7 +8,7 @@ use squorum_proto::identity::{ClusterKey, KeyRing};
 use squorum_records::{Change, RecordError, Records};
 use squorum_store::Store;
 use squorum_topics::Signer;
-use squorum_types::{AUTHORIZATION_LEVEL, Timestamp};
+use squorum_types::{Feature, Timestamp};
 
 use crate::node::Node;
 
@@ -49,7 +49,7 @@ impl<S: Store> Node<S> {
         revoke: bool,
     ) -> Result<(), RotationError> {
         let gateway = self.gateway();
-        if gateway.feature_level() < AUTHORIZATION_LEVEL {
+        if !Feature::ClusterKeys.is_enabled_at(gateway.feature_level()) {
             return Err(RotationError::AwaitsUpgrade);
         }
         let mut keys = Vec::new();

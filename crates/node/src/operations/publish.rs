@@ -9,9 +9,9 @@ use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_store::Store;
-use squorum_topics::{FEATURE_LEVEL, Publication, Publish, Recipient, notification};
+use squorum_topics::{Publication, Publish, Recipient, notification};
 use squorum_types::service::{SentMessage, ServiceError};
-use squorum_types::{PartitionId, tenant_of};
+use squorum_types::{Feature, PartitionId, tenant_of};
 use tokio::time::timeout;
 
 use super::sealing::SealingKey;
@@ -35,7 +35,7 @@ impl<S: Store> Gateway<S> {
         if self
             .shards
             .iter()
-            .any(|shard| *shard.feature_level.borrow() < FEATURE_LEVEL)
+            .any(|shard| !Feature::Topics.is_enabled_at(*shard.feature_level.borrow()))
         {
             return Err(unavailable(
                 "the update of the cluster has not reached every shard",

@@ -10,7 +10,7 @@ use squorum_proto::identity;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::{Store, StoreError};
 use squorum_types::service::ServiceError;
-use squorum_types::{Entropy, GroupId, Timestamp};
+use squorum_types::{Entropy, Feature, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
 
 use super::queues::unexpected;
@@ -61,7 +61,7 @@ impl<S: Store> Records for Gateway<S> {
 
     async fn commit(&self, change: Change) -> Result<(), ChangeError> {
         if change.is_about_topics() {
-            return match self.feature_level() >= squorum_topics::FEATURE_LEVEL {
+            return match Feature::Topics.is_enabled_at(self.feature_level()) {
                 true => self.change_records(change).await,
                 false => Err(ChangeError::NotYet),
             };

@@ -9,6 +9,7 @@ use squorum_consensus::ReplicatedState;
 use squorum_meta::{Applied, Meta, MetaError, Outcome, QueueChange, Roster, read};
 use squorum_proto::meta::Entry;
 use squorum_store::{Overlay, Store, StoreError};
+use squorum_types::Feature;
 use tokio::sync::{Notify, watch};
 
 use super::directory::Directory;
@@ -91,7 +92,8 @@ impl MetaState {
             now: self.meta.clock(),
             wall_ahead_ms: self.meta.wall_ahead_ms(),
         };
-        self.stamper.applied(stamp, level >= 2);
+        self.stamper
+            .applied(stamp, Feature::MonotonicLogClock.is_enabled_at(level));
         self.feature_level
             .send_if_modified(|known| std::mem::replace(known, level) != level);
     }

@@ -12,7 +12,7 @@ use squorum_queue::{
     read_statuses,
 };
 use squorum_store::{Overlay, Store, StoreError};
-use squorum_types::{PartitionId, ShardId};
+use squorum_types::{Feature, PartitionId, ShardId};
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
@@ -101,7 +101,10 @@ impl ShardState {
             now: self.shard.clock(),
             wall_ahead_ms: self.shard.wall_ahead_ms(),
         };
-        self.stamper.applied(stamp, self.shard.feature_level() >= 2);
+        self.stamper.applied(
+            stamp,
+            Feature::MonotonicLogClock.is_enabled_at(self.shard.feature_level()),
+        );
         let (waiting, level) = (self.shard.transfers_waiting(), self.shard.feature_level());
         self.transfers
             .send_if_modified(|known| std::mem::replace(known, waiting) != waiting);

@@ -12,7 +12,7 @@ use squorum_identities::cluster_keys::{KeyPurpose, new_encrypted_ring};
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
 use squorum_proto::identity::{EncryptionStart, Sealing, ServiceKeys};
 use squorum_records::{Change, Record, RecordKey};
-use squorum_types::{AUTHORIZATION_LEVEL, Clock, Entropy};
+use squorum_types::{Clock, Entropy, Feature};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -88,7 +88,7 @@ impl FirstRecords<'_> {
             ..Sealing::default()
         };
         let mut rings = Change::default();
-        if self.record.feature_level >= AUTHORIZATION_LEVEL {
+        if Feature::ClusterKeys.is_enabled_at(self.record.feature_level) {
             sealing.set_start(EncryptionStart::AtCreation);
             // The receipt-handle key in the cluster's row is in plaintext, so it is never used.
             for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {

@@ -11,8 +11,8 @@ use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
 use squorum_meta::{Command, Outcome, QueueKey, read};
 use squorum_records::{RecordKey, RecordKind};
 use squorum_store::Store;
+use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
-use squorum_types::{AUTHORIZATION_LEVEL, QueueArn};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -35,7 +35,8 @@ impl<S: Store> PrincipalSweeper<S> {
             loop {
                 // A node that has not seen level 6 yet may have written a record and be about to
                 // create its queue. That request has ended by the time the pause has.
-                let is_due = *self.meta.feature_level.borrow() >= AUTHORIZATION_LEVEL;
+                let is_due =
+                    Feature::StoredAuthorization.is_enabled_at(*self.meta.feature_level.borrow());
                 sleep(INTERVAL).await;
                 if is_due && self.meta.group.can_serve_locally() {
                     start = self.round(start).await.unwrap_or_else(|error| {

@@ -5,7 +5,7 @@
 
 use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionStart, Sealing};
 use squorum_records::{Record, RecordError, RecordKey, Records};
-use squorum_types::{AUTHORIZATION_LEVEL, Timestamp};
+use squorum_types::{Feature, Timestamp};
 
 use crate::cluster_keys::KeyPurpose;
 
@@ -21,7 +21,7 @@ pub enum Exposure {
 /// Encryption never ends, so every later write of the secret is encrypted too, including rejected ones,
 /// which also reach the log. The flag must not be computed again when a write is retried.
 pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
-    let has_flag = records.feature_level() >= AUTHORIZATION_LEVEL;
+    let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
     Ok(has_flag && records.read(&RecordKey::sealing())?.is_some())
 }
 
@@ -38,7 +38,7 @@ pub fn with_master_key(
         ..Sealing::default()
     };
     match previous {
-        _ if feature_level < AUTHORIZATION_LEVEL => {}
+        _ if !Feature::ExposureTracking.is_enabled_at(feature_level) => {}
         None => value.set_start(EncryptionStart::Later),
         Some(previous) => {
             value.start = previous.value.start;

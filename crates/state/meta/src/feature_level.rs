@@ -6,11 +6,11 @@
 //! written in a form that the older program cannot read. Such a change comes with a higher
 //! [`FEATURE_LEVEL`](squorum_types::FEATURE_LEVEL), and its code asks first:
 //!
-//! | where | whether level 2 is on |
+//! | where | whether a [`Feature`] is enabled |
 //! |---|---|
-//! | a command of meta, while it is applied | `cluster.feature_level.has(2)` |
-//! | a shard, while it applies | `shard.feature_level() >= 2` |
-//! | a node, before it proposes to either | `*handle.feature_level.borrow() >= 2` of the group's handle |
+//! | a command of meta, while it is applied | `cluster.feature_level.has(feature)` |
+//! | a shard, while it applies | `feature.is_enabled_at(shard.feature_level())` |
+//! | a node, before it proposes to either | `feature.is_enabled_at(*handle.feature_level.borrow())` of the group's handle |
 //!
 //! Each group has its level from its own log, and asks for no other's: replicas apply the groups at
 //! different paces. Whoever sees a level in a replica may propose what it allows: the entry comes
@@ -20,6 +20,7 @@
 //! new program founds begins with it.
 
 use squorum_proto::meta as proto;
+use squorum_types::Feature;
 use thiserror::Error;
 
 /// What a cluster uses.
@@ -45,9 +46,9 @@ impl FeatureLevel {
         FeatureLevel { level, minimum }
     }
 
-    /// Whether everybody does what came with `level`.
-    pub const fn has(self, level: u32) -> bool {
-        level <= self.minimum
+    /// Returns `true` if `feature` is enabled, which means that every member supports it.
+    pub const fn has(self, feature: Feature) -> bool {
+        feature.is_enabled_at(self.minimum)
     }
 
     /// Whether a program that knows `known` may run in this cluster: an older binary refuses to

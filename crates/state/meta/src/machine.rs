@@ -13,7 +13,7 @@
 
 use squorum_proto::meta as proto;
 use squorum_store::{Overlay, Txn, View, chain_digest};
-use squorum_types::{Timestamp, log_clock_after};
+use squorum_types::{Feature, Timestamp, log_clock_after};
 
 use crate::context::{Context, State};
 use crate::{Applied, Cluster, FEATURE_LEVEL, MetaError, apply, calls, deleted_names, keys, rows};
@@ -81,7 +81,7 @@ impl Meta {
         let mut state = self.state;
         state.clock = log_clock_after(state.clock, Timestamp(entry.now_ms), entry.first_stamp);
         let cluster = self.cluster.as_ref();
-        if cluster.is_some_and(|cluster| cluster.feature_level.has(2)) {
+        if cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::MonotonicLogClock)) {
             state.wall_ahead_ms = entry.wall_ahead_ms;
         }
         // Its own overlay: it digests the entry's writes and forgets them if the entry fails.

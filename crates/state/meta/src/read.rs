@@ -10,9 +10,8 @@ use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, View};
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{MoveTask, QueueInfo, QueueList};
-use squorum_types::{AccountId, Attempt, QueueId, QueueName, QueueTags, Region};
+use squorum_types::{AccountId, Attempt, Feature, QueueId, QueueName, QueueTags, Region};
 
-use crate::command::redrive::ALLOW_POLICY_LEVEL;
 use crate::{Cluster, QueueKey, QueueRecord, RequestId, Roster, WorkItem, WorkKind, keys, rows};
 
 /// `None` until the cluster is founded.
@@ -44,7 +43,7 @@ pub fn dead_letter_queue<V: View>(
     cluster: &Cluster,
     source: &QueueInfo,
 ) -> Result<Option<QueueInfo>, StoreError> {
-    let is_enforced = cluster.feature_level.has(ALLOW_POLICY_LEVEL);
+    let is_enforced = cluster.feature_level.has(Feature::RedriveAllowPolicy);
     let target = redrive_target(view, source)?;
     Ok(target.filter(|it| !is_enforced || it.attributes.allows_redrive_from(&source.arn())))
 }

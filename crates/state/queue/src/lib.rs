@@ -43,7 +43,6 @@ mod sizes;
 mod step;
 mod stored_message;
 
-pub use commands::DEFER_LEVEL;
 pub use discards::Discards;
 pub use envelopes::scan_envelopes;
 pub use keys::{messages_range, shard_range};

@@ -4,7 +4,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{Command, Entry, Outcome, Refusal, SessionBatch, ShardRow};
 use squorum_store::{Overlay, StoreError, Txn, View, chain_digest};
-use squorum_types::{FEATURE_LEVEL, PartitionId, ShardId, Timestamp, log_clock_after};
+use squorum_types::{FEATURE_LEVEL, Feature, PartitionId, ShardId, Timestamp, log_clock_after};
 
 use crate::commands::{self, Ran, refused};
 use crate::garbage::Garbage;
@@ -183,7 +183,7 @@ impl Shard {
     fn advance_clock(&mut self, entry: &Entry) {
         let stamp = Timestamp(entry.now_ms);
         self.row.clock_ms = log_clock_after(self.clock(), stamp, entry.first_stamp).0;
-        if self.feature_level() >= 2 {
+        if Feature::MonotonicLogClock.is_enabled_at(self.feature_level()) {
             self.row.wall_ahead_ms = entry.wall_ahead_ms;
         }
     }
@@ -291,7 +291,7 @@ impl Shard {
             txn,
             now,
             wall_ahead_ms: self.row.wall_ahead_ms,
-            has_appointments: feature_level >= 2,
+            has_appointments: Feature::ScheduledMessages.is_enabled_at(feature_level),
             feature_level,
             settings: queue.settings(),
             dead_letters: queue.dead_letters(),

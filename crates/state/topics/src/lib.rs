@@ -25,7 +25,5 @@ pub use self::filter::{FilterError, FilterPolicy, Filterable};
 pub use self::service::{Publication, Publish, Recipient, Topics};
 pub use self::signer::{SignatureVersion, Signer, SigningError};
 
-/// The feature level that brings topics.
-pub const FEATURE_LEVEL: u32 = 4;
 /// Who sends a topic's messages, to policies of queues and to receivers.
 pub const SERVICE_PRINCIPAL: &str = "sns.amazonaws.com";

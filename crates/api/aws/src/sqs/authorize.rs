@@ -5,7 +5,7 @@ use std::sync::Arc;
 use squorum_pipeline::{AccessRequest, Requirement, Resource};
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{CreateQueue, ListQueues, Page, QueueInfo, ServiceError};
-use squorum_types::{AUTHORIZATION_LEVEL, Caller, QueueArn, QueueId, QueueTags};
+use squorum_types::{Caller, Feature, QueueArn, QueueId, QueueTags};
 
 use super::context::{Context, Queue};
 use super::error::ApiError;
@@ -116,8 +116,8 @@ impl<S: Backend> Context<'_, S> {
             }
             tokio::task::yield_now().await;
         }
-        let is_restricted =
-            requester.is_enforced() && self.service.feature_level() >= AUTHORIZATION_LEVEL;
+        let is_restricted = requester.is_enforced()
+            && Feature::StoredAuthorization.is_enabled_at(self.service.feature_level());
         Ok(is_restricted.then_some(allowed))
     }
 

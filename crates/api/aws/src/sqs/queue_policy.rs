@@ -6,7 +6,7 @@ use squorum_policy::{Policy, PolicyKind};
 use squorum_proto::identity::{NamedPrincipal, QueuePrincipals};
 use squorum_records::{Change, ChangeError, Record, RecordKey};
 use squorum_types::service::ServiceError;
-use squorum_types::{AUTHORIZATION_LEVEL, AccountId, PolicyPrincipal, QueueName};
+use squorum_types::{AccountId, Feature, PolicyPrincipal, QueueName};
 
 use super::context::Context;
 use super::error::ApiError;
@@ -32,7 +32,7 @@ impl<S: Backend> Context<'_, S> {
         if requester.is_enforced() && Policy::parse(policy, PolicyKind::Resource).is_err() {
             return Err(INVALID);
         }
-        if self.service.feature_level() < AUTHORIZATION_LEVEL {
+        if !Feature::StoredAuthorization.is_enabled_at(self.service.feature_level()) {
             let arn = Resource::queue_name(account, &self.caller.region, name.as_str()).arn;
             return self
                 .store_separately(&arn, policy)

@@ -7,7 +7,7 @@ use squorum_pipeline::AccessRequest;
 use squorum_policy::{Identity, Policy, PolicyKind};
 use squorum_proto::identity::{Role, SessionToken};
 use squorum_records::{ChangeError, RecordKey, Records};
-use squorum_types::{AUTHORIZATION_LEVEL, AccountId, Caller};
+use squorum_types::{AccountId, Caller, Feature};
 
 use super::session;
 use super::session_tags::{self, SessionTags};
@@ -104,7 +104,9 @@ impl AssumedRole {
             return Err(IamError::AccessDenied(text.to_owned()));
         }
         // An older node would ignore the tags, and with them every Deny that depends on one.
-        if !self.tags.is_empty() && context.identities.feature_level() < AUTHORIZATION_LEVEL {
+        if !self.tags.is_empty()
+            && !Feature::SessionTags.is_enabled_at(context.identities.feature_level())
+        {
             return Err(ChangeError::NotYet.into());
         }
         let entity = role.entity.clone().unwrap_or_default();

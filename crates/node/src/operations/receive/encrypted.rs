@@ -13,12 +13,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Defer, DeliveryReference};
-use squorum_queue::DEFER_LEVEL;
 use squorum_store::Store;
-use squorum_types::PartitionId;
 use squorum_types::service::{
     ChangeVisibilityEntry, KeyRefusal, QueueInfo, ReceivedMessage, ServiceError,
 };
+use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
 
 use super::Wanted;
@@ -46,7 +45,7 @@ impl<S: Store> Gateway<S> {
     /// Before the feature level allows deferring, an unreadable message fails and undoes the receive.
     pub(super) fn can_defer(&self) -> bool {
         let mut shards = self.shards.iter();
-        shards.all(|shard| *shard.feature_level.borrow() >= DEFER_LEVEL)
+        shards.all(|shard| Feature::DeferredMessages.is_enabled_at(*shard.feature_level.borrow()))
     }
 
     pub(super) fn kms_deadline(&self, queue: &QueueInfo, wanted: &Wanted) -> Instant {

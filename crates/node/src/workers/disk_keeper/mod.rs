@@ -12,6 +12,7 @@ use squorum_consensus::RaftTransport;
 use squorum_log::{Log, Space};
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::{DiskNeeds, Store};
+use squorum_types::Feature;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -25,8 +26,6 @@ use crate::operations::{Gateway, Started};
 const INTERVAL: Duration = Duration::from_millis(250);
 /// The pause after the ballast has failed to grow, for example on a file system without `fallocate`.
 const GROW_PAUSE: Duration = Duration::from_secs(60);
-/// Versions below this feature level do not know standby, and would hand leaderships to such a node.
-const STANDBY_LEVEL: u32 = 5;
 
 /// Runs from before the groups start, because starting them may need the ballast.
 pub(crate) struct DiskKeeper<S> {
@@ -145,7 +144,9 @@ impl<S: Store> DiskKeeper<S> {
         let others = members.active().filter(|node| *node != view.node());
         let alive = others.filter(|node| view.is_alive(*node));
         let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
-        let all_know_standby = reports.iter().all(|it| it.feature_level >= STANDBY_LEVEL);
+        let all_know_standby = reports
+            .iter()
+            .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
         let peers = reports.iter().filter_map(|report| {
             // A node that cannot measure its disk has no reason to reject anything.
             let space = report.space.unwrap_or_default();

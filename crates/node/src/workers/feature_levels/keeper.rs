@@ -6,6 +6,7 @@ use squorum_cluster::{Members, ObservedMember, all_have_stored, stopped, straggl
 use squorum_consensus::ApplyOn;
 use squorum_meta::{Command, FeatureLevel};
 use squorum_store::Store;
+use squorum_types::Feature;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -17,9 +18,6 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// How long all members must have had the new program, and all be well, before the level rises: nobody
 /// will want the older program back by then, which the higher level rules out.
 const CALM: Duration = Duration::from_secs(3_600);
-
-/// From this level on no member runs the first release, which does not count its starts.
-const STARTS_LEVEL: u32 = 2;
 
 /// Raises levels when it is time.
 pub(crate) struct LevelKeeper<S> {
@@ -51,7 +49,7 @@ impl<S: Store> LevelKeeper<S> {
     /// Whether there is nothing more to raise.
     async fn round(&self, calm_since: &mut Option<Instant>) -> bool {
         let level = *self.meta.feature_level.borrow();
-        if level >= STARTS_LEVEL {
+        if Feature::Incarnations.is_enabled_at(level) {
             self.members.peers.expect_starts();
         }
         let stored = &self.meta.stored_level;

@@ -7,7 +7,7 @@ use squorum_cluster::{Applicant, NodeReport};
 use squorum_meta::command::{AdmitNode, NameMembers};
 use squorum_meta::{Command, MemberState, Roster, plan};
 use squorum_store::Store;
-use squorum_types::{GroupId, GroupMembership, NodeId};
+use squorum_types::{Feature, GroupId, GroupMembership, NodeId};
 
 use super::Membership;
 
@@ -76,7 +76,7 @@ impl<S: Store> Membership<S> {
 
     /// Stores the names that members report, as soon as the feature level allows it.
     fn new_names(&self, roster: &Roster) -> Option<Command> {
-        if *self.meta.feature_level.borrow() < NameMembers::FEATURE_LEVEL {
+        if !Feature::MemberNames.is_enabled_at(*self.meta.feature_level.borrow()) {
             return None;
         }
         let reported = |node| match node == self.view.node() {

@@ -1,6 +1,6 @@
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
-use squorum_types::Attempt;
+use squorum_types::{Attempt, Feature};
 
 use super::{attempts, kept};
 use crate::command::{Command, RequestId, attempt};
@@ -22,7 +22,8 @@ impl Origin {
         command: &proto::Command,
     ) -> Result<Origin, MalformedError> {
         let cluster = context.cluster.as_ref();
-        let knows_attempts = cluster.is_some_and(|cluster| cluster.feature_level.has(2));
+        let knows_attempts =
+            cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::RetryDetection));
         let attempt = command.attempt.as_ref().filter(|_| knows_attempts);
         Ok(Origin {
             call: RequestId::decode_optional(&command.call_id)?,

@@ -1,6 +1,6 @@
 use squorum_proto::meta as proto;
 use squorum_store::{StoreError, View};
-use squorum_types::NodeId;
+use squorum_types::{Feature, NodeId};
 
 use crate::context::Context;
 use crate::roster::{ACTIVE_MAX, Member, MemberState, Roster};
@@ -42,7 +42,7 @@ impl From<&AdmitNode> for proto::AdmitNode {
             node: admit.node.0,
             address: admit.address.clone(),
             replaces: admit.replaces.map(|node| node.0),
-            feature_level: if admit.feature_level > 1 {
+            feature_level: if Feature::ReportedLevels.is_enabled_at(admit.feature_level) {
                 admit.feature_level
             } else {
                 0

@@ -5,6 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, Txn, View};
+use squorum_types::Feature;
 
 use crate::context::Context;
 use crate::{Cluster, keys, rows};
@@ -96,7 +97,7 @@ impl ChangeIdentities {
         context: &mut Context<'_, V>,
         cluster: &Cluster,
     ) -> Result<IdentitiesOutcome, StoreError> {
-        if !cluster.feature_level.has(3) {
+        if !cluster.feature_level.has(Feature::Records) {
             return Ok(IdentitiesOutcome::NotYet);
         }
         for (key, expected) in &self.expected {

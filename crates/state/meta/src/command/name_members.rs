@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
-use squorum_types::NodeId;
+use squorum_types::{Feature, NodeId};
 
 use crate::context::Context;
 use crate::{Cluster, Roster};
@@ -28,9 +28,6 @@ impl From<&NameMembers> for proto::NameMembers {
 }
 
 impl NameMembers {
-    /// The feature level that introduces this command.
-    pub const FEATURE_LEVEL: u32 = 5;
-
     /// The command that brings `roster` up to date with the names that members report, if it is not.
     pub fn for_changes(
         roster: &Roster,
@@ -61,7 +58,7 @@ impl NameMembers {
         context: &mut Context<'_, V>,
         cluster: &Cluster,
     ) -> Result<(), StoreError> {
-        if !cluster.feature_level.has(Self::FEATURE_LEVEL) {
+        if !cluster.feature_level.has(Feature::MemberNames) {
             return Ok(());
         }
         let mut roster = context.roster()?;

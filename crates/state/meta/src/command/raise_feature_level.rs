@@ -1,7 +1,8 @@
 use squorum_store::View;
+use squorum_types::Feature;
 
 use super::found::put_cluster;
-use super::redrive::{self, ALLOW_POLICY_LEVEL};
+use super::redrive::{self};
 use crate::context::Context;
 use crate::{Cluster, FEATURE_LEVEL, FeatureLevel, MetaError};
 
@@ -24,7 +25,9 @@ pub(super) fn apply<V: View>(
         return Ok(RaiseFeatureLevelOutcome::Unchanged(raised));
     }
     raised.check(FEATURE_LEVEL)?;
-    if raised.has(ALLOW_POLICY_LEVEL) && !cluster.feature_level.has(ALLOW_POLICY_LEVEL) {
+    if raised.has(Feature::RedriveAllowPolicy)
+        && !cluster.feature_level.has(Feature::RedriveAllowPolicy)
+    {
         redrive::apply_all_allow_policies(context, cluster)?;
     }
     let cluster = Cluster {

@@ -4,13 +4,10 @@ use std::ops::Range;
 
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, Txn, View};
-use squorum_types::{QueueArn, QueueAttributes, QueueId, RedrivePolicy, RedriveRefusal};
+use squorum_types::{Feature, QueueArn, QueueAttributes, QueueId, RedrivePolicy, RedriveRefusal};
 
 use crate::context::Context;
 use crate::{Cluster, QueueKey, QueueRecord, WorkKind, keys, read, rows};
-
-/// The feature level from which `RedriveAllowPolicy` also applies to existing sources.
-pub(crate) const ALLOW_POLICY_LEVEL: u32 = 5;
 
 /// Why a queue may not have its redrive policy; `None` if it may, or has none.
 pub(super) fn refusal<V: View>(
@@ -86,7 +83,7 @@ pub(super) fn apply_allow_policy<V: View>(
     target: &QueueRecord,
 ) -> Result<(), StoreError> {
     let after = &target.info.attributes;
-    if !cluster.feature_level.has(ALLOW_POLICY_LEVEL)
+    if !cluster.feature_level.has(Feature::RedriveAllowPolicy)
         || before.redrive_allow_policy == after.redrive_allow_policy
     {
         return Ok(());
@@ -102,7 +99,7 @@ pub(super) fn apply_allow_policy<V: View>(
 }
 
 /// Reconfigures every source that its dead-letter queue denies. Runs once, when the cluster reaches
-/// [`ALLOW_POLICY_LEVEL`].
+/// [`Feature::RedriveAllowPolicy`].
 pub(super) fn apply_all_allow_policies<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,

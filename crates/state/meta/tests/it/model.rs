@@ -19,9 +19,9 @@ use squorum_meta::{
 };
 use squorum_types::service::{MoveStatus, MoveTask, QueueInfo};
 use squorum_types::{
-    AttributeChanges, AttributeConflict, DeduplicationScope, FifoThroughputLimit, PartitionId,
-    PermissionRefusal, QueueAttributes, QueueId, QueueTags, RedriveAllowPolicy, RedrivePermission,
-    RedrivePolicy, RedriveRefusal, ShardId, Timestamp,
+    AttributeChanges, AttributeConflict, DeduplicationScope, Feature, FifoThroughputLimit,
+    PartitionId, PermissionRefusal, QueueAttributes, QueueId, QueueTags, RedriveAllowPolicy,
+    RedrivePermission, RedrivePolicy, RedriveRefusal, ShardId, Timestamp,
 };
 
 /// What the outside can see of an outcome.
@@ -306,7 +306,9 @@ impl Model {
                     Seen::NotRaised(before)
                 } else {
                     let raised = cluster.level;
-                    if raised.has(5) && !before.has(5) {
+                    if raised.has(Feature::RedriveAllowPolicy)
+                        && !before.has(Feature::RedriveAllowPolicy)
+                    {
                         self.reconfigure_sources(&self.denied_sources());
                     }
                     Seen::Raised(raised)
@@ -566,7 +568,11 @@ impl Model {
         changes.apply_to(&mut queue.seen.info.attributes);
         let (key, after) = (queue.key.clone(), queue.seen.info.attributes.clone());
         self.set_by(id, request);
-        if self.cluster.as_ref().is_some_and(|it| it.level.has(5)) {
+        if self
+            .cluster
+            .as_ref()
+            .is_some_and(|it| it.level.has(Feature::RedriveAllowPolicy))
+        {
             let mut sources = self.dead_letter_sources(&key);
             sources.retain(|source| {
                 let arn = self.queues[source.0 as usize - 1].seen.info.arn();

@@ -22,7 +22,7 @@ use squorum_proto::queue::{
     Command, Done, EntryResult, EntryResults, Outcome, Partition as PartitionName, Refusal, Refused,
 };
 use squorum_store::{StoreError, Txn};
-use squorum_types::PartitionId;
+use squorum_types::{Feature, PartitionId};
 
 use crate::partition::Partition;
 use crate::queues::LiveQueue;
@@ -30,8 +30,6 @@ use crate::shard::Shard;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
-/// The feature level that introduces the `Defer` command.
-pub const DEFER_LEVEL: u32 = 5;
 /// Transfers of one command, at most.
 const TRANSFERS_MAX: usize = 1024;
 
@@ -99,7 +97,9 @@ pub(crate) fn run<T: Txn>(
                 change_visibility::run(partition, step, change)
             })
         }
-        Some(Operation::Defer(defer)) if shard.feature_level() >= DEFER_LEVEL => {
+        Some(Operation::Defer(defer))
+            if Feature::DeferredMessages.is_enabled_at(shard.feature_level()) =>
+        {
             let (name, version) = (&defer.partition, defer.version);
             with_partition(shard, txn, name, version, false, |partition, step| {
                 defer::run(partition, step, defer)

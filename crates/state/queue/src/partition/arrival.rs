@@ -11,7 +11,7 @@ use squorum_proto::queue::{
     DeliveryRow, Done, IdChange, Partition as PartitionName, TransferredMessage,
 };
 use squorum_store::{StoreError, Txn, View};
-use squorum_types::{MessageId, Timestamp};
+use squorum_types::{Feature, MessageId, Timestamp};
 
 use super::{Partition, State};
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
@@ -21,8 +21,6 @@ use crate::stored_message::MessageHead;
 /// Field numbers in `queue.proto`.
 const ENVELOPE_DEAD_LETTER_SOURCE: u32 = 10;
 const ENVELOPE_ID_CHANGES: u32 = 12;
-/// The feature level from which arriving messages get new ids.
-const ID_CHANGES_LEVEL: u32 = 5;
 
 impl Partition {
     /// Stores a message from another queue, and writes its `dead_letter_source` into the envelope.
@@ -48,7 +46,7 @@ impl Partition {
     /// As on AWS, a message moved by a task gets a new id, and a FIFO dead letter's id becomes its
     /// deduplication id.
     fn id_change<T>(&self, step: &Step<'_, T>, message: &TransferredMessage) -> Option<IdChange> {
-        let kind = if step.feature_level < ID_CHANGES_LEVEL {
+        let kind = if !Feature::NewIdsOnMove.is_enabled_at(step.feature_level) {
             None
         } else if message.r#move.is_some() {
             let id = MessageId::of_moved(self.id, self.row.next_seq, step.now.0);

@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use squorum_proto::queue::{AttemptRow, DeliveredMessage, DeliveryRow};
 use squorum_store::{StoreError, Txn};
+use squorum_types::Feature;
 use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
 use super::Partition;
@@ -12,9 +13,6 @@ use crate::rows;
 use crate::step::Step;
 
 pub(crate) type AttemptHash = [u8; 16];
-
-/// The feature level from which a modified attempt is rejected. Below it, the receive is a new one.
-const REJECTION_LEVEL: u32 = 5;
 
 /// The result of looking up a receive attempt.
 #[derive(Debug)]
@@ -51,7 +49,9 @@ impl Partition {
                 }
                 Some(row) if attempt.deadline_ms <= step.now.0 && !is_extended(&row, delivered) => {
                 }
-                _ if step.feature_level >= REJECTION_LEVEL => return Ok(Replay::NotRetryable),
+                _ if Feature::ReceiveRetryRejection.is_enabled_at(step.feature_level) => {
+                    return Ok(Replay::NotRetryable);
+                }
                 _ => {}
             }
         }

@@ -3,7 +3,7 @@
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_queue::DEFER_LEVEL;
+use squorum_types::Feature;
 
 use crate::story::{PARTITION, Story, receive};
 
@@ -16,7 +16,7 @@ fn story(fifo: bool) -> Story {
         ..Default::default()
     };
     let mut story = Story::with(|_| (), settings);
-    let level = DEFER_LEVEL;
+    let level = Feature::DeferredMessages.level();
     story.run(Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel {
         level,
     }));

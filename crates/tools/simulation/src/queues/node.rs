@@ -7,7 +7,7 @@ use futures::StreamExt;
 use squorum_consensus::ApplyOn;
 use squorum_node::{CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts};
 use squorum_store::Random;
-use squorum_types::FEATURE_LEVEL;
+use squorum_types::{FEATURE_LEVEL, Feature};
 use tokio::sync::watch;
 
 use super::{SHARDS, Shared, call};
@@ -63,7 +63,9 @@ async fn start(
         advertise: address_of(machine.name),
         replaces: machine.replaces(),
         // The first release does not count.
-        start: (feature_level > 1).then(|| machine.count_start()),
+        start: Feature::Incarnations
+            .is_enabled_at(feature_level)
+            .then(|| machine.count_start()),
         shard_count: SHARDS,
         apply_on: ApplyOn::Caller,
         feature_level,

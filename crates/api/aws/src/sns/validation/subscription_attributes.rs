@@ -2,7 +2,7 @@
 
 use squorum_proto::topic::Subscription;
 use squorum_topics::{FilterPolicy, TopicArn};
-use squorum_types::{QueueArn, QueueName};
+use squorum_types::{Feature, QueueArn, QueueName};
 
 use super::{boolean, check_length, delivery_policy, json};
 use crate::protocol::echo;
@@ -12,8 +12,6 @@ use crate::sns::error::{SnsError, invalid};
 const FILTER_POLICY_BYTES_MAX: usize = 250_000;
 const REDRIVE_POLICY_BYTES_MAX: usize = 2_048;
 const DELIVERY_POLICY_BYTES_MAX: usize = 2_048;
-/// Below this feature level, an older node would erase the policy when it rewrites the record.
-const DELIVERY_POLICY_LEVEL: u32 = 5;
 
 /// The subscription with these attributes set.
 pub(in crate::sns) fn with<'a>(
@@ -47,7 +45,8 @@ pub(in crate::sns) fn with<'a>(
             ("DeliveryPolicy", _) => {
                 check_length(name, value, DELIVERY_POLICY_BYTES_MAX)?;
                 subscription.delivery_policy = delivery_policy::of_subscription(value)?;
-                if feature_level < DELIVERY_POLICY_LEVEL && !subscription.delivery_policy.is_empty()
+                if !Feature::DeliveryPolicies.is_enabled_at(feature_level)
+                    && !subscription.delivery_policy.is_empty()
                 {
                     return Err(invalid(
                         "DeliveryPolicy: Squorum does not support it until `squorum upgrade finish` \
