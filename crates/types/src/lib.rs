@@ -7,6 +7,7 @@
 
 pub mod accept;
 mod attributes;
+pub mod calendar;
 mod caller;
 mod clock;
 mod entropy;
@@ -21,6 +22,7 @@ mod permission;
 pub mod printable;
 mod queue_name;
 mod queue_tags;
+mod random;
 mod receipt_handle;
 mod redrive;
 pub mod service;
@@ -40,5 +42,6 @@ pub use message::{DeduplicationHash, MessageEnvelope, tenant_of};
 pub use permission::{Permission, PermissionRefusal};
 pub use queue_name::{QueueName, QueueNameError};
 pub use queue_tags::QueueTags;
+pub use random::Random;
 pub use receipt_handle::{ReceiptHandle, ReceiptHandleError, ReceiptHandleKey};
 pub use redrive::{QueueArn, RedriveAllowPolicy, RedrivePermission, RedrivePolicy, RedriveRefusal};

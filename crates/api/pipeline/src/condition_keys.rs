@@ -5,8 +5,7 @@ use std::borrow::Cow;
 use std::cell::OnceCell;
 
 use squorum_policy::{KeyValue, Keys};
-use squorum_types::Timestamp;
-use time::OffsetDateTime;
+use squorum_types::{Timestamp, calendar};
 
 use crate::{AccessError, AccessRequest, Request, Tags};
 
@@ -131,9 +130,5 @@ impl Keys for RequestContext<'_> {
 
 /// Formats a time as the value of `aws:CurrentTime`.
 fn iso_8601(time: Timestamp) -> String {
-    let seconds = i64::try_from(time.0 / 1000).unwrap_or(i64::MAX);
-    let time = OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    let (date, (hour, minute, second)) = (time.date(), time.to_hms());
-    let (year, month, day) = (date.year(), u8::from(date.month()), date.day());
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z")
+    calendar::iso_8601(time.to_utc_or_epoch())
 }

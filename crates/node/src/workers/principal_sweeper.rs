@@ -11,8 +11,8 @@ use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
 use squorum_meta::{Command, Outcome, QueueKey, read};
 use squorum_records::{RecordKey, RecordKind};
 use squorum_store::Store;
-use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
+use squorum_types::{Feature, QueueArn};
 use tokio::sync::watch;
 use tokio::time::sleep;
 

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use serde::{Serialize, Serializer};
 use serde_json::ser::Formatter;
 use squorum_types::printable::needs_escape;
-use time::OffsetDateTime;
+use squorum_types::{Timestamp, calendar};
 
 /// Bytes that a text takes on the line, at most; policies may take more.
 pub(crate) const TEXT_BYTES_MAX: usize = 1024;
@@ -74,17 +74,7 @@ impl Formatter for OneLine {
 
 /// For example `2026-01-02T03:04:05Z`. Times that no calendar has are the epoch.
 pub(crate) fn iso_8601(time_ms: u64) -> String {
-    let seconds = i64::try_from(time_ms / 1000).unwrap_or_default();
-    let time = OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    format!(
-        "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}Z",
-        time.year(),
-        u8::from(time.month()),
-        time.day(),
-        time.hour(),
-        time.minute(),
-        time.second()
-    )
+    calendar::iso_8601(Timestamp(time_ms).to_utc_or_epoch())
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 use std::fmt;
 use std::fmt::Write as _;
 
+use time::{Date, Month, UtcDateTime};
+
 const MONTHS: [&str; 12] = [
     "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
 ];
@@ -57,44 +59,25 @@ impl AmzDate {
     /// `None` if there is no such time, or it is before 1970.
     fn from_fields(fields: [u64; 6]) -> Option<AmzDate> {
         let [year, month, day, hour, minute, second] = fields;
-        let year_from_march = year.checked_sub(u64::from(month <= 2))?;
-        let leap_days = year_from_march / 4 - year_from_march / 100 + year_from_march / 400;
-        let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day;
-        let days = 365 * year_from_march + leap_days + day_of_year;
-        let days = days.checked_sub(DAYS_BEFORE_1970 + 1)?;
-        let unix_seconds = days * 86_400 + hour * 3_600 + minute * 60 + second;
-        let date = AmzDate { unix_seconds };
-        (date.fields() == fields).then_some(date)
+        let narrow = |number: u64| u8::try_from(number).ok();
+        let month = Month::try_from(narrow(month)?).ok()?;
+        let date = Date::from_calendar_date(year.try_into().ok()?, month, narrow(day)?).ok()?;
+        let time = date.with_hms(narrow(hour)?, narrow(minute)?, narrow(second)?);
+        let unix_seconds = time.ok()?.as_utc().unix_timestamp().try_into().ok()?;
+        Some(AmzDate { unix_seconds })
     }
 
-    /// Year, month, day, hour, minute, second. Years are counted from March, so that the leap day is a year's last:
-    /// then months and days follow from divisions, in cycles of 400 years.
+    /// Returns the year, month, day, hour, minute and second, up to the end of the year 9999.
     fn fields(self) -> [u64; 6] {
-        const DAYS_OF_CYCLE: u64 = 146_097;
-        let (days, seconds) = (self.unix_seconds / 86_400, self.unix_seconds % 86_400);
-        let days = days + DAYS_BEFORE_1970;
-        let (cycle, day_of_cycle) = (days / DAYS_OF_CYCLE, days % DAYS_OF_CYCLE);
-        let leap_days = day_of_cycle / 1_460 - day_of_cycle / 36_524 + day_of_cycle / 146_096;
-        let year_of_cycle = (day_of_cycle - leap_days) / 365;
-        let day_of_year =
-            day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
-        let month_from_march = (5 * day_of_year + 2) / 153;
-        let day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
-        let month = (month_from_march + 2) % 12 + 1;
-        let year = cycle * 400 + year_of_cycle + u64::from(month <= 2);
-        [
-            year,
-            month,
-            day,
-            seconds / 3_600,
-            seconds / 60 % 60,
-            seconds % 60,
-        ]
+        let seconds = i64::try_from(self.unix_seconds).unwrap_or(i64::MAX);
+        let time = UtcDateTime::from_unix_timestamp(seconds).unwrap_or(UtcDateTime::MAX);
+        let (year, month, day) = time.to_calendar_date();
+        let (hour, minute, second) = time.as_hms();
+        let [month, day, hour, minute, second] =
+            [u8::from(month), day, hour, minute, second].map(u64::from);
+        [year.unsigned_abs().into(), month, day, hour, minute, second]
     }
 }
-
-/// From March of year 0.
-const DAYS_BEFORE_1970: u64 = 719_468;
 
 fn all<const COUNT: usize>(numbers: [Option<u64>; COUNT]) -> Option<[u64; COUNT]> {
     let all = numbers.iter().all(Option::is_some);

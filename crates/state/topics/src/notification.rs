@@ -10,8 +10,7 @@ use prost::Message;
 use serde_json::Value;
 use squorum_proto::queue::Addressee;
 use squorum_proto::topic::{Notification, Signature};
-use squorum_types::{MessageEnvelope, MessageId, Timestamp};
-use time::OffsetDateTime;
+use squorum_types::{MessageEnvelope, MessageId, Timestamp, calendar};
 
 use crate::{
     Publication, SERVICE_PRINCIPAL, SignatureVersion, Signer, SigningError, SubscriptionId,
@@ -225,8 +224,5 @@ fn object(lines: &[String]) -> String {
 
 /// ISO 8601 with milliseconds.
 fn timestamp(at_ms: u64) -> String {
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at_ms) * 1_000_000);
-    let at = at.unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    let (date, (hour, minute, second, millisecond)) = (at.date(), at.to_hms_milli());
-    format!("{date}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z")
+    calendar::iso_8601_with_milliseconds(Timestamp(at_ms).to_utc_or_epoch())
 }

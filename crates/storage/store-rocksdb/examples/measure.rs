@@ -6,8 +6,9 @@
 use std::path::Path;
 use std::time::Instant;
 
-use squorum_store::{Cursor, Overlay, Random, Store, Txn, View, WriteBatch};
+use squorum_store::{Cursor, Overlay, Store, Txn, View, WriteBatch};
 use squorum_store_rocksdb::{Options, RocksStore};
+use squorum_types::Random;
 
 const VALUE_BYTES: usize = 1024;
 /// Linux's clock ticks per second, in `/proc/self/stat`.

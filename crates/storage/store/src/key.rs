@@ -113,7 +113,7 @@ impl fmt::Debug for Key {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Random;
+    use squorum_types::Random;
 
     #[test]
     fn keys_sort_as_their_bytes_do() {

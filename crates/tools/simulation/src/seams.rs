@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use parking_lot::Mutex;
-use squorum_store::Random;
-use squorum_types::{Clock, Entropy, Timestamp};
+use squorum_types::{Clock, Entropy, Random, Timestamp};
 
 /// Where simulations begin, in wall-clock time.
 const EPOCH_MS: u64 = 1_700_000_000_000;

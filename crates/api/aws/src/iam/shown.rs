@@ -3,7 +3,7 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use squorum_proto::identity::Tag;
-use time::OffsetDateTime;
+use squorum_types::{Timestamp, calendar};
 
 /// RFC 3986. Terraform would read a plus sign as a blank.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
@@ -19,14 +19,8 @@ pub(crate) fn document(text: &str) -> Value {
 
 /// `2026-01-02T03:04:05Z`. Null for times that no calendar has.
 pub(crate) fn time(milliseconds: u64) -> Value {
-    let seconds = i64::try_from(milliseconds / 1000).unwrap_or(i64::MAX);
-    let Ok(time) = OffsetDateTime::from_unix_timestamp(seconds) else {
-        return Value::Null;
-    };
-    let (date, time) = (time.date(), time.time());
-    let (year, month, day) = (date.year(), u8::from(date.month()), date.day());
-    let (hour, minute, second) = time.as_hms();
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z").into()
+    let time = Timestamp(milliseconds).to_utc();
+    time.map_or(Value::Null, |time| calendar::iso_8601(time).into())
 }
 
 /// Null if there is no such policy.

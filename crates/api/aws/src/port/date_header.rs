@@ -4,7 +4,6 @@
 use http::HeaderValue;
 use parking_lot::Mutex;
 use squorum_types::Timestamp;
-use time::{Month, OffsetDateTime, Weekday};
 
 /// Written once a second.
 #[derive(Debug, Default)]
@@ -22,43 +21,11 @@ impl DateHeader {
         {
             return Some(header.clone());
         }
-        let header = HeaderValue::try_from(http_date(second)?).ok()?;
+        let date = httpdate::fmt_http_date(now.to_utc()?.into());
+        let header = HeaderValue::try_from(date).ok()?;
         *written = Some((second, header.clone()));
         Some(header)
     }
-}
-
-/// As in `Sun, 06 Nov 1994 08:49:37 GMT`.
-fn http_date(second: u64) -> Option<String> {
-    let time = OffsetDateTime::from_unix_timestamp(i64::try_from(second).ok()?).ok()?;
-    let weekday = match time.weekday() {
-        Weekday::Monday => "Mon",
-        Weekday::Tuesday => "Tue",
-        Weekday::Wednesday => "Wed",
-        Weekday::Thursday => "Thu",
-        Weekday::Friday => "Fri",
-        Weekday::Saturday => "Sat",
-        Weekday::Sunday => "Sun",
-    };
-    let month = match time.month() {
-        Month::January => "Jan",
-        Month::February => "Feb",
-        Month::March => "Mar",
-        Month::April => "Apr",
-        Month::May => "May",
-        Month::June => "Jun",
-        Month::July => "Jul",
-        Month::August => "Aug",
-        Month::September => "Sep",
-        Month::October => "Oct",
-        Month::November => "Nov",
-        Month::December => "Dec",
-    };
-    let (day, year) = (time.day(), time.year());
-    let (hour, minute, second) = time.to_hms();
-    Some(format!(
-        "{weekday}, {day:02} {month} {year:04} {hour:02}:{minute:02}:{second:02} GMT"
-    ))
 }
 
 #[cfg(test)]

@@ -3,6 +3,8 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use ppp::v2::{Addresses, Command, Header, Protocol, TypeLengthValues, Version};
+
 use super::{BYTES_MAX, Client, ProxyHeader, ProxyHeaderError};
 use crate::ingress::is_endpoint_name;
 
@@ -18,51 +20,46 @@ const AWS: u8 = 0xEA;
 const AWS_ENDPOINT: u8 = 0x01;
 
 pub(super) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHeaderError> {
-    let Some((start, rest)) = bytes.split_first_chunk::<START_BYTES>() else {
+    let Some(&[.., command, _, length_high, length_low]) = bytes.first_chunk::<START_BYTES>()
+    else {
         return Ok(None);
     };
-    let [.., command, kind, length_high, length_low] = *start;
-    let length = usize::from(u16::from_be_bytes([length_high, length_low]));
-    if START_BYTES + length > BYTES_MAX {
+    let length = START_BYTES + usize::from(u16::from_be_bytes([length_high, length_low]));
+    if length > BYTES_MAX {
         return Err(ProxyHeaderError::TooLong);
     }
-    let Some(payload) = rest.get(..length) else {
+    let Some(bytes) = bytes.get(..length) else {
         return Ok(None);
     };
-    let header = header(command, kind, payload).ok_or(ProxyHeaderError::Malformed)?;
-    Ok(Some((header, START_BYTES + length)))
-}
-
-fn header(command: u8, kind: u8, payload: &[u8]) -> Option<ProxyHeader> {
-    match (command, kind) {
-        (0x20, _) => Some(ProxyHeader::Local),
-        // TCP over IPv4 and IPv6: two addresses, then two ports.
-        (0x21, 0x11) => {
-            let (address, _) = payload.split_first_chunk::<4>()?;
-            client((*address).into(), payload.get(12..)?)
-        }
-        (0x21, 0x21) => {
-            let (address, _) = payload.split_first_chunk::<16>()?;
-            client((*address).into(), payload.get(36..)?)
-        }
-        // No address at all, datagrams, and sockets of the load balancer's own machine.
-        (0x21, 0x00 | 0x12 | 0x22 | 0x31 | 0x32) => Some(ProxyHeader::Unknown),
-        _ => None,
+    // The specification requires a receiver to ignore the addresses of a local connection, but `ppp`
+    // validates them.
+    if command == Version::Two | Command::Local {
+        return Ok(Some((ProxyHeader::Local, length)));
     }
+    let header = header(bytes).ok_or(ProxyHeaderError::Malformed)?;
+    Ok(Some((header, length)))
 }
 
-fn client(address: IpAddr, mut fields: &[u8]) -> Option<ProxyHeader> {
+fn header(bytes: &[u8]) -> Option<ProxyHeader> {
+    let header = Header::try_from(bytes).ok()?;
+    let source = match (header.protocol, header.addresses) {
+        (Protocol::Stream, Addresses::IPv4(addresses)) => addresses.source_address.into(),
+        (Protocol::Stream, Addresses::IPv6(addresses)) => addresses.source_address.into(),
+        // Datagrams, Unix sockets and unspecified addresses do not identify a TCP client.
+        _ => return Some(ProxyHeader::Unknown),
+    };
+    client(source, header.tlvs())
+}
+
+fn client(address: IpAddr, fields: TypeLengthValues<'_>) -> Option<ProxyHeader> {
     let mut client = Client {
         address: address.to_canonical(),
         endpoint: None,
         is_encrypted: false,
     };
-    while !fields.is_empty() {
-        let (&[kind, length_high, length_low], rest) = fields.split_first_chunk()?;
-        let length = u16::from_be_bytes([length_high, length_low]);
-        let (value, rest) = rest.split_at_checked(length.into())?;
-        fields = rest;
-        match (kind, value) {
+    for field in fields {
+        let field = field.ok()?;
+        match (field.kind, &*field.value) {
             (ENCRYPTION, [flags, ..]) => client.is_encrypted = flags & IS_ENCRYPTED != 0,
             // Without an id the client came through no endpoint.
             (AWS, [AWS_ENDPOINT, id @ ..]) if !id.is_empty() => {

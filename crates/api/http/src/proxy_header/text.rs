@@ -1,6 +1,8 @@
 //! Version 1: a line of text.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::IpAddr;
+
+use ppp::v1::{Addresses, Header};
 
 use super::{Client, ProxyHeader, ProxyHeaderError};
 
@@ -16,38 +18,28 @@ pub(super) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHe
             false => Err(ProxyHeaderError::TooLong),
         };
     };
-    let header = str::from_utf8(&bytes[..end]).ok().and_then(header);
+    let header = str::from_utf8(&bytes[..=end]).ok().and_then(header);
     let header = header.ok_or(ProxyHeaderError::Malformed)?;
     Ok(Some((header, end + 1)))
 }
 
 fn header(line: &str) -> Option<ProxyHeader> {
-    let mut words = line.strip_suffix('\r')?.split(' ').skip(1);
-    let is_ipv4 = match words.next()? {
-        "TCP4" => true,
-        "TCP6" => false,
-        // Whatever follows means nothing.
-        "UNKNOWN" => return Some(ProxyHeader::Unknown),
-        _ => return None,
-    };
-    let mut address = || -> Option<IpAddr> {
-        let word = words.next()?;
-        match is_ipv4 {
-            true => word.parse::<Ipv4Addr>().ok().map(IpAddr::from),
-            false => word.parse::<Ipv6Addr>().ok().map(IpAddr::from),
-        }
-    };
-    let (source, _destination) = (address()?, address()?);
-    for _port in 0..2 {
-        words.next()?.parse::<u16>().ok()?;
+    // The specification allows any text after `UNKNOWN`, but `ppp` accepts only a few words.
+    if line.starts_with("PROXY UNKNOWN ") && line.ends_with("\r\n") {
+        return Some(ProxyHeader::Unknown);
     }
-    let client = Client {
+    let parsed = Header::try_from(line).ok()?;
+    if parsed.header.len() != line.len() {
+        return None;
+    }
+    let source = match parsed.addresses {
+        Addresses::Tcp4(addresses) => IpAddr::from(addresses.source_address),
+        Addresses::Tcp6(addresses) => IpAddr::from(addresses.source_address),
+        Addresses::Unknown => return Some(ProxyHeader::Unknown),
+    };
+    Some(ProxyHeader::Client(Client {
         address: source.to_canonical(),
         endpoint: None,
         is_encrypted: false,
-    };
-    words
-        .next()
-        .is_none()
-        .then_some(ProxyHeader::Client(client))
+    }))
 }

@@ -1,6 +1,7 @@
 use squorum_consensus::testing::Outcome;
 use squorum_consensus::{ApplyOn, Group};
 use squorum_store::Store;
+use squorum_types::Random;
 
 use crate::harness::{Node, check, checkpoint, found, propose_all, ready};
 
@@ -19,25 +20,12 @@ fn seeds() -> u64 {
     number("SQUORUM_SEEDS").unwrap_or(default)
 }
 
-/// A small generator, so that a seed replays.
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self
-            .0
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) % limit
-    }
-}
-
 /// Proposals, flushes and checkpoints in any order, with crashes that take any part of what was
 /// not flushed: nothing acknowledged is ever lost, doubled or reordered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn crashes_between_flushes_and_checkpoints_lose_nothing() {
     for seed in 0..seeds() {
-        let mut random = Random(seed);
+        let mut random = Random::new(seed);
         let mut node = Node::new();
         if seed % 4 == 3 {
             node.apply_on = ApplyOn::Caller;

@@ -126,7 +126,7 @@ impl Expected {
             Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Binary(_) => true,
             Expected::Like(patterns) => !patterns.iter().any(Pattern::fits_anything),
             Expected::Arn(patterns) => !patterns.iter().any(ArnPattern::fits_any_account),
-            Expected::Address(networks) => !networks.iter().any(Network::holds_anybody),
+            Expected::Address(networks) => !networks.iter().any(Network::is_public),
             _ => false,
         }
     }

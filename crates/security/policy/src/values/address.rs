@@ -1,50 +1,35 @@
 use std::net::IpAddr;
 
-/// Wider networks hold so many addresses that anybody may have one. Private addresses of IPv6 are a `/7`.
-const ANYBODY_PREFIX_MAX: u32 = 6;
+use ipnet::IpNet;
 
-/// Addresses that begin with the same bits.
+/// A network with a prefix this short is so large that it does not restrict access. The private IPv6
+/// range is a `/7`.
+const PUBLIC_PREFIX_MAX: u8 = 6;
+
+/// A CIDR block in a policy condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Network {
-    address: IpAddr,
-    prefix: u32,
-}
+pub(crate) struct Network(IpNet);
 
 impl Network {
-    /// An address, with or without `/` and the number of bits that count.
+    /// Parses an address with an optional prefix length.
     pub(crate) fn parse(text: &str) -> Option<Network> {
-        let (address, prefix) = match text.split_once('/') {
-            Some((address, prefix)) => (address, Some(parse_prefix(prefix)?)),
-            None => (text, None),
+        let Some((address, prefix)) = text.split_once('/') else {
+            return Some(Network(parse_address(text)?.into()));
         };
         let written: IpAddr = address.parse().ok()?;
         let address = written.to_canonical();
-        let bits = bits(address);
-        // `::ffff:192.0.2.0/120` is `192.0.2.0/24`.
-        let mapped = self::bits(written) - bits;
-        let prefix = match prefix {
-            Some(prefix) => prefix.checked_sub(mapped)?,
-            None => bits,
-        };
-        (prefix <= bits).then_some(Network { address, prefix })
+        // `::ffff:192.0.2.0/120` is the same network as `192.0.2.0/24`.
+        let mapped_bits = if address == written { 0 } else { 96 };
+        let prefix = parse_prefix(prefix)?.checked_sub(mapped_bits)?;
+        IpNet::new(address, prefix).ok().map(Network)
     }
 
     pub(crate) fn contains(&self, address: IpAddr) -> bool {
-        match (self.address, address) {
-            (IpAddr::V4(own), IpAddr::V4(other)) => {
-                let differs = own.to_bits() ^ other.to_bits();
-                differs.checked_shr(32 - self.prefix).unwrap_or(0) == 0
-            }
-            (IpAddr::V6(own), IpAddr::V6(other)) => {
-                let differs = own.to_bits() ^ other.to_bits();
-                differs.checked_shr(128 - self.prefix).unwrap_or(0) == 0
-            }
-            _ => false,
-        }
+        self.0.contains(&address)
     }
 
-    pub(crate) fn holds_anybody(&self) -> bool {
-        self.prefix <= ANYBODY_PREFIX_MAX
+    pub(crate) fn is_public(&self) -> bool {
+        self.0.prefix_len() <= PUBLIC_PREFIX_MAX
     }
 }
 
@@ -55,16 +40,9 @@ pub(crate) fn parse_address(text: &str) -> Option<IpAddr> {
         .map(|address: IpAddr| address.to_canonical())
 }
 
-fn parse_prefix(text: &str) -> Option<u32> {
+fn parse_prefix(text: &str) -> Option<u8> {
     let is_number = text.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| text.parse().ok())?
-}
-
-fn bits(address: IpAddr) -> u32 {
-    match address {
-        IpAddr::V4(_) => 32,
-        IpAddr::V6(_) => 128,
-    }
 }
 
 #[cfg(test)]

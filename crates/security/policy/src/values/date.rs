@@ -1,5 +1,6 @@
 use std::fmt;
 
+use squorum_types::calendar;
 use time::{Month, OffsetDateTime, Time};
 
 const NANOSECOND_DIGITS: usize = 9;
@@ -61,13 +62,7 @@ impl fmt::Display for Date {
             // Beyond the year 9999, which has no calendar here.
             return write!(f, "{}", self.seconds);
         };
-        let (year, month, day) = date.to_calendar_date();
-        let (hour, minute, second) = date.to_hms();
-        let month = u8::from(month);
-        write!(
-            f,
-            "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}Z"
-        )
+        f.write_str(&calendar::iso_8601(date))
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use squorum_policy::{Identity, Principal};
+use squorum_types::Random;
 
 use crate::naive::{Call, Documents};
 
@@ -11,35 +12,13 @@ const OWNER: &str = "111122223333";
 const OTHER: &str = "444455556666";
 const SNS: &str = "sns.amazonaws.com";
 
-/// SplitMix64: the same for ever, so that a seed in a report can be played again.
-#[derive(Debug)]
-pub(crate) struct Random(u64);
+fn pick<'a>(random: &mut Random, from: &[&'a str]) -> &'a str {
+    from[random.below(from.len() as u64) as usize]
+}
 
-impl Random {
-    pub(crate) fn new(seed: u64) -> Random {
-        Random(seed)
-    }
-
-    pub(crate) fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((mixed ^ (mixed >> 31)) % bound as u64) as usize
-    }
-
-    fn once_in(&mut self, times: usize) -> bool {
-        self.below(times) == 0
-    }
-
-    fn pick<'a>(&mut self, from: &[&'a str]) -> &'a str {
-        from[self.below(from.len())]
-    }
-
-    fn some(&mut self, from: &[&str]) -> Value {
-        let count = 1 + self.below(2);
-        (0..count).map(|_| self.pick(from)).collect()
-    }
+fn pick_some(random: &mut Random, from: &[&str]) -> Value {
+    let count = 1 + random.below(2);
+    (0..count).map(|_| pick(random, from)).collect()
 }
 
 pub(crate) fn documents(random: &mut Random) -> Documents {
@@ -50,7 +29,7 @@ pub(crate) fn documents(random: &mut Random) -> Documents {
             statement(random, effect, names_principals)
         });
         let statements: Vec<Value> = statements.collect();
-        let version = random.pick(&["2012-10-17", "2012-10-17", "2008-10-17"]);
+        let version = pick(random, &["2012-10-17", "2012-10-17", "2008-10-17"]);
         json!({"Version": version, "Statement": statements})
     };
     Documents {
@@ -77,7 +56,7 @@ pub(crate) fn statement(random: &mut Random, effect: &str, names_principals: boo
     } else {
         "Action"
     };
-    let mut statement = json!({"Effect": effect, action: random.some(&actions)});
+    let mut statement = json!({"Effect": effect, action: pick_some(random, &actions)});
     let resource = if random.once_in(6) {
         "NotResource"
     } else {
@@ -92,7 +71,7 @@ pub(crate) fn statement(random: &mut Random, effect: &str, names_principals: boo
         };
         statement[element] = principals(random);
     }
-    let conditions = [0, 0, 1, 1, 2][random.below(5)];
+    let conditions = [0, 0, 1, 1, 2][random.below(5) as usize];
     for _ in 0..conditions {
         let (operator, key, values) = condition(random);
         statement["Condition"][operator][key] = values;
@@ -120,7 +99,7 @@ fn resources(random: &mut Random, is_whole: bool) -> Value {
     } else {
         patterns.len()
     };
-    random.some(&patterns[..count])
+    pick_some(random, &patterns[..count])
 }
 
 fn principals(random: &mut Random) -> Value {
@@ -142,7 +121,7 @@ fn principals(random: &mut Random) -> Value {
         "*",
     ];
     let count = 1 + random.below(4);
-    let names: Vec<&str> = (0..count).map(|_| random.pick(&names)).collect();
+    let names: Vec<&str> = (0..count).map(|_| pick(random, &names)).collect();
     json!({"AWS": names})
 }
 
@@ -242,16 +221,16 @@ const CONDITIONS: [[&[&str]; 3]; 6] = [
 ];
 
 fn condition(random: &mut Random) -> (String, &'static str, Value) {
-    let [operators, keys, values] = CONDITIONS[random.below(CONDITIONS.len())];
-    let operator = match random.pick(operators) {
+    let [operators, keys, values] = CONDITIONS[random.below(CONDITIONS.len() as u64) as usize];
+    let operator = match pick(random, operators) {
         "Null" => "Null".to_owned(),
         operator => {
-            let quantifier = random.pick(&["", "", "", "ForAllValues:", "ForAnyValue:"]);
-            let if_exists = random.pick(&["", "", "IfExists"]);
+            let quantifier = pick(random, &["", "", "", "ForAllValues:", "ForAnyValue:"]);
+            let if_exists = pick(random, &["", "", "IfExists"]);
             format!("{quantifier}{operator}{if_exists}")
         }
     };
-    (operator, random.pick(keys), random.some(values))
+    (operator, pick(random, keys), pick_some(random, values))
 }
 
 pub(crate) fn call(random: &mut Random, documents: &Documents) -> Call {
@@ -282,20 +261,20 @@ pub(crate) fn call(random: &mut Random, documents: &Documents) -> Call {
         if !random.once_in(3) {
             keys.insert(
                 name.to_owned(),
-                (false, vec![random.pick(values).to_owned()]),
+                (false, vec![pick(random, values).to_owned()]),
             );
         }
     }
     if random.once_in(2) {
         let count = random.below(3);
-        let tags = (0..count).map(|_| random.pick(&["env", "ana", "cost"]).to_owned());
+        let tags = (0..count).map(|_| pick(random, &["env", "ana", "cost"]).to_owned());
         keys.insert("aws:tagkeys".to_owned(), (true, tags.collect()));
     }
     Call {
         caller: caller(random),
         has_boundary: documents.boundary.is_some(),
-        action: format!("sqs:{}", random.pick(&actions)),
-        resource: format!("arn:aws:sqs:us-east-1:{owner}:{}", random.pick(&queues)),
+        action: format!("sqs:{}", pick(random, &actions)),
+        resource: format!("arn:aws:sqs:us-east-1:{owner}:{}", pick(random, &queues)),
         owner: owner.to_owned(),
         keys,
     }
@@ -304,7 +283,7 @@ pub(crate) fn call(random: &mut Random, documents: &Documents) -> Call {
 fn caller(random: &mut Random) -> Principal {
     let identity = match random.below(7) {
         0 => return Principal::anonymous(),
-        1 => return Principal::root(random.pick(&[OWNER, OTHER])),
+        1 => return Principal::root(pick(random, &[OWNER, OTHER])),
         2 => {
             let identity = Identity::Service {
                 name: SNS.to_owned(),
@@ -329,7 +308,7 @@ fn caller(random: &mut Random) -> Principal {
     let mut caller = Principal::without_policies(OWNER.to_owned(), identity);
     caller.token_issued_at_ms = is_session.then_some(1_767_225_600_000);
     if random.once_in(2) {
-        let team = random.pick(&["jobs", "env", "a*a", "?", "*"]);
+        let team = pick(random, &["jobs", "env", "a*a", "?", "*"]);
         caller.tags.push(("team".to_owned(), team.to_owned()));
     }
     caller

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use squorum_policy::{AttachedPolicy, KeyValue, Keys, Policy, PolicyKind, Request, Verdict, judge};
+use squorum_types::Random;
 
-use crate::generator::{self, Random};
+use crate::generator;
 use crate::naive::{self, Call, Documents};
 
 #[derive(Debug)]
@@ -69,7 +70,8 @@ fn with_one_more(documents: &Documents, random: &mut Random, effect: &str) -> Do
         .filter_map(|(place, kind)| Some((place?, kind)))
         .collect();
     if !places.is_empty() {
-        let (document, names_principals) = places.swap_remove(random.below(places.len()));
+        let (document, names_principals) =
+            places.swap_remove(random.below(places.len() as u64) as usize);
         let statement = generator::statement(random, effect, names_principals);
         document["Statement"]
             .as_array_mut()

@@ -1,5 +1,4 @@
-use squorum_store::Random;
-use squorum_types::NodeId;
+use squorum_types::{NodeId, Random};
 
 use super::*;
 

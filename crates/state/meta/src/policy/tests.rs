@@ -1,6 +1,6 @@
 #![allow(clippy::unwrap_used)]
 
-use squorum_store::Random;
+use squorum_types::Random;
 use squorum_types::{AccountId, Permission, PermissionRefusal, QueueArn};
 
 use super::{with_statement, without_statement};

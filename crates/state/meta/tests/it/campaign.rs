@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use prost::Message;
 use squorum_meta::{Applied, Command, Outcome, Refusal, WorkItem, WorkKind, key_range, read};
 use squorum_proto::meta as proto;
-use squorum_store::{Cursor, Random, Store, View, digest_range};
-use squorum_types::{QueueId, QueueName};
+use squorum_store::{Cursor, Store, View, digest_range};
+use squorum_types::{QueueId, QueueName, Random};
 
 use crate::generator::Generator;
 use crate::model::{Model, Seen, SeenQueue};

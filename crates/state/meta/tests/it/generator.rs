@@ -10,11 +10,11 @@ use squorum_meta::command::{
 use squorum_meta::{
     ClusterId, ClusterSettings, Command, FeatureLevel, MemberState, RequestId, WorkKind,
 };
-use squorum_store::Random;
 use squorum_types::service::{MoveFailure, MoveStatus};
 use squorum_types::{
     AccountId, AttributeChanges, DeduplicationScope, FifoThroughputLimit, NodeId, Permission,
-    QueueArn, QueueId, QueueTags, RedriveAllowPolicy, RedrivePermission, RedrivePolicy, ShardId,
+    QueueArn, QueueId, QueueTags, Random, RedriveAllowPolicy, RedrivePermission, RedrivePolicy,
+    ShardId,
 };
 
 use crate::model::Model;

@@ -3,10 +3,9 @@
 
 mod world;
 
-use squorum_store::Random;
-
 use self::world::World;
 use crate::{seed, size};
+use squorum_types::Random;
 
 const STEPS: usize = 400;
 

@@ -1,7 +1,7 @@
 //! Policies and messages of so few keys and values that they often meet.
 
 use serde_json::{Value, json};
-use squorum_store::Random;
+use squorum_types::Random;
 
 const KEYS: [&str; 6] = ["a", "a", "b", "b", "a.b", "ab"];
 const TEXTS: [&str; 10] = [

@@ -8,8 +8,8 @@ mod naive;
 
 use std::time::UNIX_EPOCH;
 
-use squorum_store::Random;
 use squorum_topics::{FilterPolicy, Filterable};
+use squorum_types::Random;
 
 const MESSAGES_OF_A_POLICY: u64 = 20;
 

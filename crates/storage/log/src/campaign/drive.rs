@@ -4,8 +4,9 @@ use super::model::{Act, Model};
 use super::oracle::Oracle;
 use super::tally::Tally;
 use super::workload;
-use crate::sim::{Fault, Random, SimDisk};
+use crate::sim::{Fault, SimDisk};
 use crate::{GroupId, Log, LogError, OpenError, Options, Stepper};
+use squorum_types::Random;
 
 pub(super) const DIRECTORY: &str = "/log";
 

@@ -1,9 +1,9 @@
 //! Random operations that a Raft group could submit.
 
 use bytes::Bytes;
+use squorum_types::Random;
 
 use super::model::{Act, Model};
-use crate::sim::Random;
 use crate::{Entry, GroupId, LogId};
 
 const GROUPS: u64 = 5;

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use squorum_types::Random;
 
 use super::file_system::SimFileSystem;
 use super::inode::Inode;
-use super::random::Random;
 use crate::fs::Space;
 
 /// What goes wrong.

@@ -1,6 +1,6 @@
 //! A file of the simulated disk: what is durable, what the page cache shows, and what lies between.
 
-use super::random::Random;
+use squorum_types::Random;
 
 const SECTOR_BYTES: u64 = 512;
 

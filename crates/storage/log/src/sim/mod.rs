@@ -18,8 +18,6 @@
 mod disk;
 mod file_system;
 mod inode;
-mod random;
 
 pub use disk::{Fault, SimDisk};
 pub use file_system::SimFileSystem;
-pub use random::Random;

@@ -14,8 +14,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use squorum_store::{Cursor, Random, Store, View, WriteBatch};
+use squorum_store::{Cursor, Store, View, WriteBatch};
 use squorum_store_rocksdb::RocksStore;
+use squorum_types::Random;
 
 use crate::small;
 

@@ -1,5 +1,6 @@
-use squorum_store::{Random, Store, View, WriteBatch};
+use squorum_store::{Store, View, WriteBatch};
 use squorum_store_rocksdb::{Options, RocksStore};
+use squorum_types::Random;
 
 const MIB: usize = 1 << 20;
 

@@ -2,10 +2,11 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
 use bytes::Bytes;
+use squorum_types::Random;
 
 use super::Subject;
 use super::directed::rows;
-use crate::{Cursor, Overlay, Random, Store, Txn, View};
+use crate::{Cursor, Overlay, Store, Txn, View};
 
 type Model = BTreeMap<Bytes, Bytes>;
 

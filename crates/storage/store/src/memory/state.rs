@@ -3,9 +3,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use squorum_types::Random;
 
 use super::{Fault, Operation};
-use crate::{Change, Random, StoreError, Write, WriteBatch};
+use crate::{Change, StoreError, Write, WriteBatch};
 
 pub(super) type Rows = BTreeMap<Bytes, Bytes>;
 

@@ -5,9 +5,8 @@ use std::thread;
 use bytes::Bytes;
 use squorum_store::conformance::{self, Subject};
 use squorum_store::memory::{Fault, MemoryStore, Operation};
-use squorum_store::{
-    Buffered, Change, Cursor, Key, Random, SpillOn, Store, View, Write, WriteBatch,
-};
+use squorum_store::{Buffered, Change, Cursor, Key, SpillOn, Store, View, Write, WriteBatch};
+use squorum_types::Random;
 
 struct BufferedTwin {
     store: Buffered<MemoryStore>,

@@ -3,7 +3,7 @@
 use squorum_admin::api::keys::{
     ClusterKeyKind, Plaintext, ShownClusterKey, ShownExposure, ShownKeys,
 };
-use time::OffsetDateTime;
+use squorum_types::Timestamp;
 
 use crate::table;
 
@@ -72,8 +72,7 @@ pub(super) fn cluster_keys(keys: &[ShownClusterKey]) -> String {
 }
 
 fn utc_minute(at_ms: u64) -> String {
-    let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at_ms) * 1_000_000);
-    let at = at.unwrap_or(OffsetDateTime::UNIX_EPOCH);
+    let at = Timestamp(at_ms).to_utc_or_epoch();
     format!("{} {:02}:{:02} UTC", at.date(), at.hour(), at.minute())
 }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use squorum_store::Random;
+use squorum_types::Random;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 

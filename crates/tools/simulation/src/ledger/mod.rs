@@ -10,8 +10,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_consensus::testing::Outcome;
-use squorum_store::Random;
-use squorum_types::GroupId;
+use squorum_types::{GroupId, Random};
 use tokio::sync::oneshot;
 
 use crate::Trace;

@@ -9,8 +9,8 @@ use squorum_consensus::{
     ApplyOn, EntryLog, FatalHook, Group, GroupOptions, InitializeError, ProposeError, RaftTransport,
 };
 use squorum_peer::{Peers, Services, serve};
-use squorum_store::{Random, Store};
-use squorum_types::NodeId;
+use squorum_store::Store;
+use squorum_types::{NodeId, Random};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 

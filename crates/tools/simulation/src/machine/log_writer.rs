@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use squorum_log::Stepper;
-use squorum_store::Random;
+use squorum_types::Random;
 use tokio::time::sleep;
 
 use super::SlowSyncs;

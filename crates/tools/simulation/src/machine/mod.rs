@@ -21,8 +21,8 @@ use squorum_log::sim::SimDisk;
 use squorum_log::{Log, OpenError, Options, Stepper};
 use squorum_peer::Start;
 use squorum_store::memory::MemoryStore;
-use squorum_store::{Buffered, Random, SpillOn};
-use squorum_types::NodeId;
+use squorum_store::{Buffered, SpillOn};
+use squorum_types::{NodeId, Random};
 
 pub use self::disk::SlowSyncs;
 pub use self::log_writer::write_log;

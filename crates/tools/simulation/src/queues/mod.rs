@@ -13,8 +13,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use squorum_store::Random;
-use squorum_types::GroupId;
+use squorum_types::{GroupId, Random};
 
 use self::call::Call;
 use self::copies::Copy;

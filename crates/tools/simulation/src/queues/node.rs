@@ -6,8 +6,7 @@ use std::sync::Arc;
 use futures::StreamExt;
 use squorum_consensus::ApplyOn;
 use squorum_node::{CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts};
-use squorum_store::Random;
-use squorum_types::{FEATURE_LEVEL, Feature};
+use squorum_types::{FEATURE_LEVEL, Feature, Random};
 use tokio::sync::watch;
 
 use super::{SHARDS, Shared, call};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use squorum_store::Random;
 use squorum_types::{
-    AccountId, DeduplicationScope, QueueArn, QueueAttributes, QueueName, RedrivePolicy, Region,
+    AccountId, DeduplicationScope, QueueArn, QueueAttributes, QueueName, Random, RedrivePolicy,
+    Region,
 };
 
 use super::copies::CopyPlan;

@@ -4,8 +4,7 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_store::Random;
-use squorum_types::FEATURE_LEVEL;
+use squorum_types::{FEATURE_LEVEL, Random};
 
 use crate::world::NODE_NAMES;
 

@@ -1,8 +1,8 @@
 //! What goes wrong in a run, and when: pure, from the seed. Lost disks and copied machines are in
 //! `queues/plan.rs`: groups alone do not survive them.
 
-use squorum_store::Random;
 use squorum_store::memory::Operation;
+use squorum_types::Random;
 
 use crate::machine::{Death, Moment};
 

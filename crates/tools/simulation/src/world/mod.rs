@@ -11,7 +11,7 @@ use std::fmt;
 use std::future::{Future, pending};
 use std::time::Duration;
 
-use squorum_store::Random;
+use squorum_types::Random;
 use turmoil::Sim;
 
 use self::disks::Disks;

@@ -8,8 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use squorum_meta::ClusterId;
-use squorum_store::Random;
-use squorum_types::NodeId;
+use squorum_types::{NodeId, Random};
 
 use super::super::Introduction;
 use super::super::decide::{Decision, SeedReply, decide, places};

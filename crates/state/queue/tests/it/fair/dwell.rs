@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use squorum_proto::queue as proto;
-use squorum_store::Random;
+use squorum_types::Random;
 
 use super::{FLOOD, NOBODY, Story};
 use crate::{seed, size};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_store::Random;
+use squorum_types::Random;
 
 #[derive(Debug)]
 pub(super) struct Gateway {

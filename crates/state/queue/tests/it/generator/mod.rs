@@ -13,7 +13,7 @@ mod transfers;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_store::Random;
+use squorum_types::Random;
 
 use self::gateway::Gateway;
 use self::plan::QueuePlan;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
-use squorum_store::Random;
+use squorum_types::Random;
 
 use super::gateway::Gateway;
 use super::{Generator, Handle};

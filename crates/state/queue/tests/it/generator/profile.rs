@@ -1,8 +1,7 @@
 //! What a run is like: how much of what, and the limits of the shard.
 
-use squorum_store::Random;
-
 use crate::model::Rules;
+use squorum_types::Random;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Profile {

@@ -7,8 +7,7 @@ use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::{StoredMessage, read_outbox, read_outbox_targets};
-use squorum_store::Random;
-use squorum_types::{PartitionId, QueueId, ShardId};
+use squorum_types::{PartitionId, QueueId, Random, ShardId};
 
 use crate::model::Rules;
 use crate::replica::{Caches, Replica, limits};

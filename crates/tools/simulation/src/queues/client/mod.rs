@@ -10,9 +10,8 @@ mod publisher;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use squorum_store::Random;
-use squorum_types::QueueName;
 use squorum_types::service::ServiceError;
+use squorum_types::{QueueName, Random};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
