@@ -54,7 +54,7 @@ pub(crate) enum Level {
 pub(crate) struct Budget {
     pub(crate) level: Level,
     /// Bytes for messages that are still to come.
-    pub(crate) room_bytes: u64,
+    pub(crate) usable_bytes: u64,
     /// Bytes that are kept free for everything but sends.
     pub(crate) reserve_bytes: u64,
     /// Bytes for files that are written in the place of others.
@@ -71,16 +71,16 @@ impl Budget {
         let log_bytes = (space.total_bytes / 16).clamp(4 * MIB, 64 * MIB);
         let rewrite_bytes_max = space.free_bytes.saturating_sub(needs.flush_bytes);
         let rewrite_bytes = rewrite_bytes_max.saturating_sub(log_bytes);
-        let room_bytes = rewrite_bytes.saturating_sub(needs.rewrite_bytes);
+        let usable_bytes = rewrite_bytes.saturating_sub(needs.rewrite_bytes);
         let reserve_bytes = needs.flush_bytes + needs.rewrite_bytes + log_bytes;
-        let level = match room_bytes {
+        let level = match usable_bytes {
             0 => Level::Full,
             room if room < reserve_bytes => Level::Tight,
             _ => Level::Plenty,
         };
         Budget {
             level,
-            room_bytes,
+            usable_bytes,
             reserve_bytes,
             rewrite_bytes,
             rewrite_bytes_max,
@@ -116,9 +116,9 @@ mod tests {
         // 8 for a flush, 40 for rewriting, 32 for the log.
         assert_eq!(budget(512, 512).level, Level::Plenty);
         assert_eq!(budget(159, 512).level, Level::Tight);
-        assert_eq!(budget(159, 512).room_bytes, 79 * MIB);
+        assert_eq!(budget(159, 512).usable_bytes, 79 * MIB);
         let full = budget(80, 512);
-        assert_eq!((full.level, full.room_bytes), (Level::Full, 0));
+        assert_eq!((full.level, full.usable_bytes), (Level::Full, 0));
         assert_eq!(full.rewrite_bytes, 40 * MIB);
         assert_eq!(full.rewrite_bytes_max, 72 * MIB);
         assert!(full.store_may_rewrite);

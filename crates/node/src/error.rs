@@ -1,6 +1,6 @@
 //! Why a node cannot start.
 
-use squorum_cluster::FoundingError;
+use squorum_cluster::BootstrapError;
 use squorum_consensus::{InitializeError, StartError};
 use squorum_meta::MetaError;
 use squorum_store::StoreError;
@@ -18,14 +18,14 @@ pub enum NodeError {
     #[error(transparent)]
     Initialize(#[from] InitializeError),
     #[error(transparent)]
-    Founding(#[from] FoundingError),
+    Bootstrap(#[from] BootstrapError),
     #[error(
         "this node was taken out of its cluster and is never a member again: empty its data directory \
          and start it to come back as a new node"
     )]
     Expelled,
     #[error("meta refuses to be founded: {reason}")]
-    MetaNotFounded { reason: String },
+    MetaNotBootstrapped { reason: String },
 }
 
 pub(crate) fn unavailable(reason: &'static str) -> ServiceError {

@@ -21,8 +21,8 @@ mod administration;
 mod ballast;
 mod disk_budget;
 mod error;
-mod figures;
 mod health;
+mod metrics;
 mod node;
 mod observe;
 mod operations;
@@ -36,9 +36,9 @@ mod traffic;
 mod workers;
 
 pub use squorum_cluster::{
-    ClusterStatus, Disk, DiskSpace, FileSystemDisk, Finding, FoundingError, GroupStatus,
-    MembershipStatus, NodeState, NodeStatus, OtherMembers, ReplicaStatus, Severity, Straggler,
-    Verdict, WaitingNode,
+    BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace, FileSystemDisk, Finding,
+    GroupStatus, MembershipStatus, NodeState, NodeStatus, OtherMembers, ReplicaStatus, Severity,
+    Straggler, WaitingNode,
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::QueueKey;
@@ -52,17 +52,17 @@ pub use self::administration::{
 };
 pub use self::ballast::Ballast;
 pub use self::error::NodeError;
-pub use self::figures::{AdmissionObservation, CommandCounts};
 pub use self::health::Health;
+pub use self::metrics::{AdmissionObservation, CommandCounts};
 pub use self::node::{Expulsion, Node, NodeParts};
 pub use self::observe::{
-    EncryptionObservation, GroupObservation, LogObservation, Members, MessageTotals, NamedQueue,
-    Observation, QueuesByName, ReplicaLag,
+    EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
+    NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
 pub use self::operations::{
-    Gateway, KeyService, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview,
+    Gateway, KmsOptions, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview,
     is_bootstrapped, speaks_only_tls,
 };
-pub use self::options::{CheckpointOptions, FoundingKeys, NodeOptions};
+pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

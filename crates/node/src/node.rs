@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::stream::BoxStream;
-use squorum_cluster::{ClusterStatus, Disk, Members, Verdict};
+use squorum_cluster::{ClusterHealth, ClusterStatus, Disk, Members};
 use squorum_consensus::{Group, RaftTransport};
 use squorum_identities::AccessState;
 use squorum_log::Log;
@@ -93,8 +93,8 @@ impl<S: Store> Node<S> {
         if *gateway.draining.borrow() {
             return Health::not_ready("the node is stopping".to_owned());
         }
-        let roster = members.roster.get();
-        let own = roster.member(members.own());
+        let membership = members.membership.get();
+        let own = membership.member(members.own());
         if own.is_some_and(|member| member.state == MemberState::Leaving) {
             return Health::not_ready("the node is leaving the cluster".to_owned());
         }
@@ -102,8 +102,8 @@ impl<S: Store> Node<S> {
             return Health::not_ready(conflict);
         }
         if members.view.is_cut_off() {
-            let refusal = members.starts.receptions.refusal();
-            let reason = refusal
+            let rejection = members.starts.admissions.rejection();
+            let reason = rejection
                 .unwrap_or_else(|| "this node reaches no majority of the cluster".to_owned());
             return Health::not_ready(reason);
         }
@@ -127,7 +127,7 @@ impl<S: Store> Node<S> {
         let mut status = self.inner.members.status(levels);
         // The commands that this finding recommends need a majority.
         if let Ok(access) = gateway.access_now()
-            && status.verdict != Verdict::NoQuorum
+            && status.health != ClusterHealth::NoQuorum
         {
             let finding = access_finding(access.state, &self.open_sides());
             finding.into_iter().for_each(|finding| status.add(finding));
@@ -160,14 +160,14 @@ impl<S: Store> Node<S> {
     /// Returns when this node has taken the place of a member that is lost: it votes in every group,
     /// and `lost` in none.
     pub async fn replaced(&self, lost: NodeId) {
-        let mut roster = self.inner.members.roster.clone();
+        let mut membership = self.inner.members.membership.clone();
         let node = self.inner.members.own();
         loop {
-            let now = roster.get();
+            let now = membership.get();
             if now.is_removed(lost) && now.active().any(|active| active == node) {
                 return;
             }
-            roster.changed().await;
+            membership.changed().await;
         }
     }
 

@@ -7,11 +7,11 @@ use squorum_cluster::ClusterRecord;
 use squorum_consensus::{ApplyOn, Timings};
 use squorum_encryption::MasterKeyRing;
 use squorum_meta::command::ChangeIdentities;
-use squorum_peer::{Encryption, Start};
+use squorum_peer::{Encryption, Incarnation};
 use squorum_queue::Limits;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
-use crate::operations::sealing::KeyService;
+use crate::operations::encryption::KmsOptions;
 use crate::quotas::QuotaOptions;
 
 /// Settings of a node.
@@ -36,7 +36,7 @@ pub struct NodeOptions {
     pub replaces: Option<NodeId>,
     /// Which start of the node this is, as its data directory counts them. By this the others tell the node
     /// from a copy of it. Absent: it cannot be counted.
-    pub start: Option<Start>,
+    pub start: Option<Incarnation>,
     /// Number of shards of a cluster that this node founds. A cluster keeps its number.
     pub shard_count: u16,
     /// What this node's program knows, as it tells the others: simulations have older ones among them.
@@ -59,19 +59,19 @@ pub struct NodeOptions {
     /// instead of after 60 s, as far as clients ask this node for it.
     pub immediate_recreate_and_purge: bool,
     /// Who may use a cluster that this node founds, from its first request on; `None`: anybody.
-    pub founding_keys: Option<FoundingKeys>,
+    pub bootstrap_keys: Option<BootstrapKeys>,
     /// By these everything is sealed that is stored; `None`: nothing is, and what others have sealed cannot be
     /// opened here.
     pub master_keys: Option<Arc<MasterKeyRing>>,
     /// Who keeps the master key, if not a file, and the keys that queues name.
-    pub key_service: Option<KeyService>,
+    pub kms: Option<KmsOptions>,
     /// How connections between nodes are encrypted, which dial and accept by it; `None`: not at all.
     pub encryption: Option<Encryption>,
 }
 
 /// Root access keys of a cluster that is to be founded. All seeds need the same.
 #[derive(Clone, Debug)]
-pub struct FoundingKeys {
+pub struct BootstrapKeys {
     pub change: ChangeIdentities,
     /// SHA-256 of the keys: what seeds compare.
     pub digest: [u8; 32],
@@ -125,16 +125,16 @@ impl NodeOptions {
             send_bytes_max: 64 << 20,
             receives_max: 16 * 1024,
             immediate_recreate_and_purge: false,
-            founding_keys: None,
+            bootstrap_keys: None,
             master_keys: None,
-            key_service: None,
+            kms: None,
             encryption: None,
         }
     }
 
     /// Empty: a cluster that this node founds has no keys.
     pub(crate) fn root_keys_digest(&self) -> Bytes {
-        let keys = self.founding_keys.as_ref();
+        let keys = self.bootstrap_keys.as_ref();
         keys.map_or_else(Bytes::new, |keys| Bytes::copy_from_slice(&keys.digest))
     }
 }
@@ -153,9 +153,9 @@ mod tests {
             cluster_id: ClusterId([1; 16]),
             members: vec![Member::active(node, String::new())],
             shard_count: 64,
-            founder: node,
+            bootstrap_node: node,
             stage: Stage::Started,
-            roster_version: 0,
+            membership_version: 0,
             feature_level: 1,
         };
         let options = NodeOptions::new(node, PathBuf::new());

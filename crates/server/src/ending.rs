@@ -8,7 +8,7 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
 
-use crate::greeting::tell_systemd;
+use crate::banner::tell_systemd;
 use crate::opening::StateStore;
 use crate::output;
 

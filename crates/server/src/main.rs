@@ -1,6 +1,7 @@
 //! The `squorum` binary: what runs a node, and the way to the other commands.
 
 mod audit;
+mod banner;
 mod bench_credentials;
 mod changed_files;
 mod clock;
@@ -13,7 +14,6 @@ mod ending;
 mod entropy;
 mod failure;
 mod file_system;
-mod greeting;
 mod links;
 mod master_keys;
 mod named_files;

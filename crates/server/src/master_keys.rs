@@ -6,7 +6,7 @@ use std::sync::Arc;
 use squorum_aws_client::Transport;
 use squorum_aws_client::kms::Kms;
 use squorum_encryption::{MasterKeyError, MasterKeyRing};
-use squorum_node::KeyService;
+use squorum_node::KmsOptions;
 use squorum_tls::client_config;
 
 use crate::changed_files;
@@ -35,7 +35,7 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
 }
 
 /// Returns the KMS, which is called with the standard AWS credential chain.
-pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<KeyService>> {
+pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<KmsOptions>> {
     let Some((address, key_id)) = &configuration.kms else {
         return Ok(None);
     };
@@ -45,7 +45,7 @@ pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<Ke
         true => Transport::with_tls(client_config(ca.as_deref())?),
         false => Transport::default(),
     };
-    Ok(Some(KeyService {
+    Ok(Some(KmsOptions {
         kms: Arc::new(Kms::new(address, key_id, transport)),
         key_id: key_id.clone(),
     }))

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use squorum_aws_client::{Section, parse_ini, process_credentials};
-use squorum_identities::{CredentialError, Identities, Profile, check_root_keys, founding_change};
-use squorum_node::{ChangeIdentities, FoundingKeys, Gateway};
+use squorum_identities::{CredentialError, Identities, Profile, bootstrap_change, check_root_keys};
+use squorum_node::{BootstrapKeys, ChangeIdentities, Gateway};
 use squorum_store::Store;
 use squorum_types::{AccountId, Clock, Entropy};
 
@@ -60,10 +60,10 @@ impl RootKeys {
     }
 
     /// Returns the change that creates the keys and enables authentication in a new cluster.
-    pub(crate) fn for_bootstrap(&self, entropy: &dyn Entropy, clock: &dyn Clock) -> FoundingKeys {
-        let change = founding_change(&self.keys, entropy, clock.now());
+    pub(crate) fn for_bootstrap(&self, entropy: &dyn Entropy, clock: &dyn Clock) -> BootstrapKeys {
+        let change = bootstrap_change(&self.keys, entropy, clock.now());
         let puts = change.puts.into_iter();
-        FoundingKeys {
+        BootstrapKeys {
             digest: squorum_identities::digest_of(&self.keys),
             change: ChangeIdentities {
                 expected: change.expected,

@@ -17,6 +17,7 @@ use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 
+use crate::banner::Banner;
 use crate::clock::SystemClock;
 use crate::configuration::Configuration;
 use crate::damage::DamageWatch;
@@ -24,7 +25,6 @@ use crate::data_directory::DataDirectory;
 use crate::ending::{hand_over, stopped, take_leave, watch_signals};
 use crate::entropy::SystemEntropy;
 use crate::failure::{self, REQUEST_THREADS, fatal};
-use crate::greeting::Greeting;
 use crate::links::Links;
 use crate::open_files::OpenFiles;
 use crate::opening::StateStore;
@@ -103,8 +103,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         port: admin.handle(),
         certificate: certificate.clone(),
     };
-    let greeting = Greeting::new(admin_address, configuration);
-    let greeted = tokio::spawn(greeting.when_ready(state.clone()));
+    let banner = Banner::new(admin_address, configuration);
+    let greeted = tokio::spawn(banner.when_ready(state.clone()));
     let admin = tokio::spawn(admin.serve(state, stopped(end)));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
@@ -123,7 +123,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let (gateway, public_url) = (Arc::clone(node.gateway()), configuration.public_url.clone());
     let audit = audit::open(configuration, directory.node_id(&*entropy)?)?;
-    let pipeline = Pipeline::new(Arc::clone(gateway.refusals_here()), audit.clone());
+    let pipeline = Pipeline::new(Arc::clone(gateway.local_denials()), audit.clone());
     let pipeline = Arc::new(pipeline.with_options(configuration.pipeline_options()?));
     owner.set(directory.new_owner_token(&*entropy)?);
     let (ingress, served) = (
@@ -194,10 +194,10 @@ async fn start(
     let keys = RootKeys::at_startup(keys, &store).await?;
     let options = NodeOptions {
         master_keys: master_keys::open(&configuration)?,
-        key_service: master_keys::service(&configuration)?,
+        kms: master_keys::service(&configuration)?,
         encryption: links.encryption,
         data_directory: Some(configuration.data_dir.clone()),
-        founding_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),
+        bootstrap_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),
         name: configuration.name,
         seeds: configuration.seeds,
         advertise: configuration.advertise,

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::time::SystemTime;
 
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 use squorum_types::Entropy;
 
 const NAME: &str = "starts";
@@ -14,9 +14,9 @@ const NAME: &str = "starts";
 ///
 /// The file is written in its place, because that takes no room on a full disk. If it cannot be written all
 /// the same, the node goes on as the start before: the others know that one, and nothing is refused.
-pub(crate) fn count_start(directory: &Path, entropy: &dyn Entropy) -> Option<Start> {
+pub(crate) fn count_start(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
     let last = read(directory);
-    let start = Start {
+    let start = Incarnation {
         count: last.map_or_else(first_count, |last| last.count + 1),
         number: entropy.next_u64(),
     };
@@ -35,12 +35,12 @@ fn first_count() -> u64 {
     now.map_or(1, |now| now.as_secs())
 }
 
-fn read(directory: &Path) -> Option<Start> {
+fn read(directory: &Path) -> Option<Incarnation> {
     let text = fs::read_to_string(directory.join(NAME)).ok()?;
     text.lines().next()?.parse().ok()
 }
 
-fn write(directory: &Path, start: Start) -> io::Result<()> {
+fn write(directory: &Path, start: Incarnation) -> io::Result<()> {
     let path = directory.join(NAME);
     let is_new = !path.exists();
     // Within one sector, so that a power cut leaves this start or the last.

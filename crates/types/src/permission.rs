@@ -13,7 +13,7 @@ pub struct Permission {
 
 /// Why a queue's policy could not be changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PermissionRefusal {
+pub enum PermissionError {
     #[error("policy has a statement with this label already")]
     LabelExists,
     #[error("policy has no statement with this label")]

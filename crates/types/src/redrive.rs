@@ -81,7 +81,7 @@ impl QueueAttributes {
 
 /// Why a queue cannot be another's dead-letter queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum RedriveRefusal {
+pub enum RedriveError {
     #[error("dead-letter target is in another region")]
     OtherRegion,
     #[error("dead-letter target is another account's")]

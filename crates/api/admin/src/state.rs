@@ -11,7 +11,7 @@ use tokio::sync::watch;
 
 use crate::OwnerToken;
 use crate::metrics::{
-    CertificateFigures, Figures, LimitMetrics, LostLines, ProcessFigures, Requests,
+    CertificateMetrics, LimitMetrics, LostLines, ProcessMetrics, Requests, Scrape,
 };
 
 /// The parts of a started node that this port shows.
@@ -65,18 +65,18 @@ impl<S: Store> AdminState<S> {
         self.running.borrow().is_none() && self.progress.borrow().is_none()
     }
 
-    pub fn figures(&self) -> Figures {
+    pub fn scrape(&self) -> Scrape {
         let running = self.running();
-        Figures {
+        Scrape {
             version: self.version,
             ready: self.health().ready,
-            process: ProcessFigures::read(),
+            process: ProcessMetrics::read(),
             lost_lines: (self.lost_lines)(),
-            certificate: self.certificate.as_deref().map(CertificateFigures::of),
+            certificate: self.certificate.as_deref().map(CertificateMetrics::of),
             cluster_certificate: running
                 .as_ref()
-                .and_then(|running| running.node.encryption())
-                .map(|encryption| CertificateFigures::of_node(encryption.identity())),
+                .and_then(|running| running.node.peer_tls())
+                .map(|encryption| CertificateMetrics::of_node(encryption.identity())),
             node: running.as_ref().map(|running| running.node.observe()),
             audit_lost_lines: running
                 .as_ref()

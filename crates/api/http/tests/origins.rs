@@ -147,8 +147,8 @@ async fn without_its_header_a_connection_is_closed() {
     // The only connection is free again, and headers mean nothing where none is demanded.
     assert_eq!(answer(plain, [REQUEST]).await, "127.0.0.1 plain");
     let header = [&version_1(), REQUEST].concat();
-    let refused = answer(plain, [header.as_slice()]).await;
-    assert!(refused.starts_with("HTTP/1.1 400"), "{refused}");
+    let rejected = answer(plain, [header.as_slice()]).await;
+    assert!(rejected.starts_with("HTTP/1.1 400"), "{rejected}");
 }
 
 #[tokio::test]

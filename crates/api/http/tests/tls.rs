@@ -10,7 +10,9 @@ use std::time::Duration;
 use http::{Request, Response};
 use hyper::body::Incoming;
 use squorum_http::{Connection, Handler, Ingress, Limits, ResponseBody, Server};
-use squorum_tls::{Authority, PairFiles, ServedCertificate, client_config, server_config};
+use squorum_tls::{
+    CertificateAuthority, PairFiles, ServedCertificate, client_config, server_config,
+};
 use time::OffsetDateTime;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -79,7 +81,7 @@ struct Served {
 async fn serve(requires_tls: bool) -> Served {
     let directory = tempfile::tempdir().unwrap();
     let now = OffsetDateTime::now_utc();
-    let authority = Authority::open(directory.path(), now).unwrap();
+    let authority = CertificateAuthority::open(directory.path(), now).unwrap();
     let issued = authority.issue("node1", &["127.0.0.1".to_owned()], now);
     let issued = issued.unwrap().directory;
     let certificate = ServedCertificate::open(PairFiles {

@@ -2,7 +2,7 @@
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use squorum_audit::{ABANDONED, AuditLog, Decision, Event, EventError, UserIdentity};
+use squorum_audit::{ABANDONED, AuditLog, AuditedDecision, Event, EventError, UserIdentity};
 use squorum_policy::Principal;
 use squorum_records::Records;
 use squorum_sigv4::read_claim;
@@ -136,7 +136,7 @@ impl AuditEvent {
             decided_by: self
                 .denial
                 .as_ref()
-                .and_then(|it| Decision::of(&it.verdict)),
+                .and_then(|it| AuditedDecision::of(&it.decision)),
             resources: &self.resources,
             account: owner_account.map_or(&self.account, |it| &it.account),
             is_read_only: self.category.is_read_only(),

@@ -4,9 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use squorum_identities::{
-    AccessState, Credential, CredentialError, Identities, ObservedRefusal, ScopedKey,
+    AccessState, Credential, CredentialError, Identities, ObservedDenial, ScopedKey,
 };
-use squorum_sigv4::{Claim, SignatureError, is_normal_path, read_claim};
+use squorum_sigv4::{SignatureClaim, SignatureError, is_normal_path, read_claim};
 use squorum_types::Region;
 
 use crate::{AccessError, Pipeline, Request, Requester};
@@ -117,7 +117,7 @@ impl Pipeline {
         error: &AccessError,
     ) {
         let claim = read_claim(request.head).ok().flatten();
-        self.refusals.note(ObservedRefusal {
+        self.denials.note(ObservedDenial {
             access_key_id: claim.map_or_else(String::new, |it| it.access_key_id.into_owned()),
             source_address: request.origin.address.to_string(),
             action: String::new(),
@@ -143,7 +143,7 @@ fn verify_secret(
 
 /// Verifies a signature, and returns the signing key that produced it.
 fn check(
-    claim: &Claim<'_>,
+    claim: &SignatureClaim<'_>,
     request: Request<'_>,
     credential: &Credential,
 ) -> Result<Arc<ScopedKey>, AccessError> {
@@ -155,7 +155,7 @@ fn check(
     }
 }
 
-fn mismatch(claim: &Claim<'_>, request: Request<'_>) -> AccessError {
+fn mismatch(claim: &SignatureClaim<'_>, request: Request<'_>) -> AccessError {
     let explanation = claim.explain(request.head, request.body);
     AccessError::SignatureMismatch { explanation }
 }

@@ -1,7 +1,9 @@
 //! Evaluates the policies that apply to an access. Requests, deliveries by services and
 //! `squorum policy explain` all use this code.
 
-use squorum_policy::{Budget, Identity, Keys, PolicyType, Principal, Verdict, evaluate_within};
+use squorum_policy::{
+    Budget, Identity, Keys, PolicyDecision, PolicyType, Principal, evaluate_within,
+};
 use squorum_types::Timestamp;
 
 use crate::condition_keys::RequestContext;
@@ -15,17 +17,17 @@ pub(crate) struct Evaluator<'a> {
     pub(crate) now: Timestamp,
 }
 
-pub(crate) enum Decision {
+pub(crate) enum AuthorizationOutcome {
     /// Contains the verdict on the main permission.
-    Allowed(Verdict),
+    Allowed(PolicyDecision),
     Denied(Box<Denial>),
 }
 
-impl Decision {
+impl AuthorizationOutcome {
     pub(crate) fn denial(self) -> Option<Box<Denial>> {
         match self {
-            Decision::Allowed(_) => None,
-            Decision::Denied(denial) => Some(denial),
+            AuthorizationOutcome::Allowed(_) => None,
+            AuthorizationOutcome::Denied(denial) => Some(denial),
         }
     }
 }
@@ -45,20 +47,20 @@ impl<'a> Evaluator<'a> {
         permission: &str,
         access: &AccessRequest<'_>,
         overrides: Option<&KeyOverrides>,
-    ) -> Result<Decision, AccessError> {
+    ) -> Result<AuthorizationOutcome, AccessError> {
         let context = RequestContext::new(access, self.request, self.now);
         let overridden = overrides.map(|overrides| overrides.over(&context));
         let keys: &dyn Keys = overridden.as_ref().map_or(&context, |keys| keys);
         let budget = Budget::default();
         let check = |permission, needed| self.check(permission, needed, access, keys, &budget);
-        let decision = check(permission, access.requirement).and_then(|verdict| {
+        let decision = check(permission, access.requirement).and_then(|decision| {
             for (permission, requirement) in &access.further {
                 check(permission, *requirement)?;
             }
-            Ok(verdict)
+            Ok(decision)
         });
         context.check_tags()?;
-        Ok(decision.map_or_else(Decision::Denied, Decision::Allowed))
+        Ok(decision.map_or_else(AuthorizationOutcome::Denied, AuthorizationOutcome::Allowed))
     }
 
     fn check(
@@ -68,7 +70,7 @@ impl<'a> Evaluator<'a> {
         access: &AccessRequest<'_>,
         keys: &dyn Keys,
         budget: &Budget,
-    ) -> Result<Verdict, Box<Denial>> {
+    ) -> Result<PolicyDecision, Box<Denial>> {
         let policy = access.resource.policy.as_deref();
         let request = squorum_policy::Request {
             principal: self.principal,
@@ -78,19 +80,20 @@ impl<'a> Evaluator<'a> {
             resource_policy: policy.filter(|_| requirement != Requirement::NotDeniedByIdentity),
             keys,
         };
-        let judge = |request: &squorum_policy::Request<'_>| {
+        let evaluate = |request: &squorum_policy::Request<'_>| {
             evaluate_within(request, budget).map_err(|error| Denial::over_budget(request, error))
         };
-        let verdict = match (judge(&request)?, requirement) {
-            (denied @ Verdict::Denied(_), _) => denied,
+        let decision = match (evaluate(&request)?, requirement) {
+            (denied @ PolicyDecision::Denied(_), _) => denied,
             (_, Requirement::NotDenied | Requirement::NotDeniedByIdentity) => {
-                Verdict::Allowed(None)
+                PolicyDecision::Allowed(None)
             }
-            (Verdict::Allowed(_), Requirement::AllowedAndSigned)
+            (PolicyDecision::Allowed(_), Requirement::AllowedAndSigned)
             | (_, Requirement::AllowedByIdentity)
                 if self.principal.identity == Identity::Anonymous =>
             {
-                let mut denial = Denial::new(&request, Verdict::NotAllowed(PolicyType::Identity));
+                let mut denial =
+                    Denial::new(&request, PolicyDecision::NotAllowed(PolicyType::Identity));
                 denial.message = format!(
                     "User: anonymous is not authorized to perform: {permission} on resource: {} \
                      because the request must be signed",
@@ -98,15 +101,15 @@ impl<'a> Evaluator<'a> {
                 );
                 return Err(Box::new(denial));
             }
-            (_, Requirement::AllowedByIdentity) => judge(&squorum_policy::Request {
+            (_, Requirement::AllowedByIdentity) => evaluate(&squorum_policy::Request {
                 resource_policy: None,
                 ..request
             })?,
-            (verdict, _) => verdict,
+            (decision, _) => decision,
         };
-        match verdict {
-            Verdict::Allowed(_) => Ok(verdict),
-            _ => Err(Box::new(Denial::new(&request, verdict))),
+        match decision {
+            PolicyDecision::Allowed(_) => Ok(decision),
+            _ => Err(Box::new(Denial::new(&request, decision))),
         }
     }
 }

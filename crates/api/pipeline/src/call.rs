@@ -7,7 +7,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_identities::{AccessState, Identities, ObservedRefusal};
+use squorum_identities::{AccessState, Identities, ObservedDenial};
 use squorum_policy::Principal;
 use squorum_types::Caller;
 use squorum_types::service::Authorized;
@@ -191,7 +191,7 @@ impl<'a, B: Identities> Call<'a, B> {
         if self.requester.signature_error.is_none() {
             let credential = self.requester.credential();
             let access_key_id = credential.map_or("anonymous", |it| &it.access_key_id);
-            self.pipeline.refusals.note(ObservedRefusal {
+            self.pipeline.denials.note(ObservedDenial {
                 access_key_id: access_key_id.to_owned(),
                 source_address: self.request.origin.address.to_string(),
                 action: denial.permission.clone(),
@@ -231,7 +231,7 @@ impl<'a, B: Identities> Call<'a, B> {
             .evaluate_service(service, now, permission, access)
         {
             Err(AccessError::Denied(denial)) if self.requester.state == AccessState::Prepared => {
-                self.pipeline.refusals.note(ObservedRefusal {
+                self.pipeline.denials.note(ObservedDenial {
                     access_key_id: service.arn(),
                     source_address: service.source_arn().unwrap_or_default().to_owned(),
                     action: permission.to_owned(),

@@ -1,6 +1,6 @@
 //! The errors with which the pipeline rejects a request.
 
-use squorum_policy::{OverBudget, PolicyType, Request, Verdict};
+use squorum_policy::{OverBudget, PolicyDecision, PolicyType, Request};
 use squorum_records::RecordError;
 use squorum_sigv4::{SignatureError, SignatureErrorKind};
 
@@ -63,20 +63,20 @@ pub enum AccessError {
 pub struct Denial {
     /// The missing permission, such as `sqs:SendMessage`.
     pub permission: String,
-    pub verdict: Verdict,
+    pub decision: PolicyDecision,
     pub message: String,
 }
 
 impl Denial {
-    pub(crate) fn new(request: &Request<'_>, verdict: Verdict) -> Denial {
+    pub(crate) fn new(request: &Request<'_>, decision: PolicyDecision) -> Denial {
         // SNS writes its prefix in upper case in error messages.
         let sns = request.action.strip_prefix("sns:");
         let sns = sns.map(|name| format!("SNS:{name}"));
         let action = sns.as_deref().unwrap_or(request.action);
         Denial {
             permission: request.action.to_owned(),
-            message: verdict.refusal(&Request { action, ..*request }),
-            verdict,
+            message: decision.rejection(&Request { action, ..*request }),
+            decision,
         }
     }
 
@@ -85,7 +85,7 @@ impl Denial {
             (request.principal.arn(), request.action, request.resource);
         Box::new(Denial {
             permission: action.to_owned(),
-            verdict: Verdict::NotAllowed(PolicyType::Identity),
+            decision: PolicyDecision::NotAllowed(PolicyType::Identity),
             message: format!(
                 "User: {caller} is not authorized to perform: {action} on resource: {resource} \
                  because {error}"

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use squorum_http::Origin;
 use squorum_identities::{AccessState, Credential, Identities};
-use squorum_policy::{Identity, KeyValue, Keys, Principal, Verdict};
+use squorum_policy::{Identity, KeyValue, Keys, PolicyDecision, Principal};
 use squorum_types::{AccountId, Region};
 
-use crate::authorize::{Decision, Evaluator};
+use crate::authorize::{AuthorizationOutcome, Evaluator};
 use crate::{
     AccessError, Call, ConditionKeys, Operation, Permission, Pipeline, Request, Requester,
 };
@@ -32,7 +32,7 @@ pub struct Explanation {
     /// The permission that was denied, or the action's main permission if none was.
     pub permission: String,
     pub resource: String,
-    pub verdict: Verdict,
+    pub decision: PolicyDecision,
     /// The error message that the client would receive.
     pub denial: Option<String>,
     /// Keys that conditions referred to and that have no value.
@@ -81,9 +81,11 @@ impl Pipeline {
         };
         let overrides = KeyOverrides::new(&simulation.keys);
         let decision = evaluator.evaluate(permission, &access, Some(&overrides))?;
-        let (permission, verdict, denial) = match decision {
-            Decision::Allowed(verdict) => (permission.to_owned(), verdict, None),
-            Decision::Denied(denial) => (denial.permission, denial.verdict, Some(denial.message)),
+        let (permission, decision, denial) = match decision {
+            AuthorizationOutcome::Allowed(decision) => (permission.to_owned(), decision, None),
+            AuthorizationOutcome::Denied(denial) => {
+                (denial.permission, denial.decision, Some(denial.message))
+            }
         };
         let read = overrides.read.into_inner();
         let set = BTreeSet::from_iter(simulation.keys.into_iter().map(|(name, _)| name));
@@ -91,7 +93,7 @@ impl Pipeline {
         Ok(Explanation {
             permission,
             resource: access.resource.arn,
-            verdict,
+            decision,
             denial,
             unused_keys: unused_keys.collect(),
             missing_keys: read.into_iter().filter(|it| !it.1).map(|it| it.0).collect(),

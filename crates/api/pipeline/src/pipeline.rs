@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_audit::{AuditLog, Failures};
-use squorum_identities::{Credential, Refusals};
+use squorum_identities::{Credential, ObservedDenials};
 use tokio::time::Instant;
 
 use crate::metrics::Rejections;
@@ -32,7 +32,7 @@ pub struct Pipeline {
     pub(crate) rate_limiter: RateLimiter,
     pub(crate) queue_policies: QueuePolicies,
     /// Requests that a prepared cluster served, and that it would deny with authentication on.
-    pub(crate) refusals: Arc<Refusals>,
+    pub(crate) denials: Arc<ObservedDenials>,
     /// Signatures of unknown access keys are checked against this, so that timing reveals nothing.
     pub(crate) decoy: Credential,
     audit: AuditLog,
@@ -41,13 +41,13 @@ pub struct Pipeline {
 }
 
 impl Pipeline {
-    pub fn new(refusals: Arc<Refusals>, audit: AuditLog) -> Pipeline {
+    pub fn new(denials: Arc<ObservedDenials>, audit: AuditLog) -> Pipeline {
         Pipeline {
             options: Options::default(),
             rejections: Rejections::default(),
             rate_limiter: RateLimiter::default(),
             queue_policies: QueuePolicies::default(),
-            refusals,
+            denials,
             decoy: Credential::of_nobody(),
             audit,
             failures: Failures::default(),

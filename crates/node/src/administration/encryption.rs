@@ -32,7 +32,7 @@ impl<S: Store> Node<S> {
         let members = self.inner.members.observed();
         let alive = members.iter().filter(|member| member.is_alive);
         let reports: Vec<_> = alive.filter_map(|it| it.report.as_deref()).collect();
-        let stage = match self.sealing() {
+        let stage = match self.encryption() {
             Some(_) => Stage::Encrypting,
             None if self.gateway().stores_records() => Stage::NoMasterKey,
             None => Stage::AwaitsUpgrade,
@@ -49,11 +49,11 @@ impl<S: Store> Node<S> {
 
     /// Members that cannot open what the cluster seals.
     fn key_findings(&self) -> Vec<Finding> {
-        let Some(sealing) = self.sealing() else {
+        let Some(encryption) = self.encryption() else {
             return Vec::new();
         };
-        let master_key = &sealing.master_key;
-        let nodes = self.node_keys(Some(&sealing)).into_iter();
+        let master_key = &encryption.master_key;
+        let nodes = self.node_keys(Some(&encryption)).into_iter();
         let lacking = nodes.filter(|node| !node.can_open);
         let finding = |node: NodeKeys| Finding {
             severity: Severity::Warning,
@@ -104,7 +104,7 @@ impl<S: Store> Node<S> {
     }
 
     /// How this node encrypts what it says to others, if it has a certificate.
-    pub fn encryption(&self) -> Option<&Encryption> {
+    pub fn peer_tls(&self) -> Option<&Encryption> {
         self.inner.encryption.as_ref()
     }
 
@@ -117,7 +117,7 @@ impl<S: Store> Node<S> {
                 "the port between the nodes asks nobody who he is",
             ),
             (
-                self.sealing().is_some(),
+                self.encryption().is_some(),
                 "messages and secrets lie readable in the data directories",
             ),
         ];

@@ -6,7 +6,7 @@ use prost::Message;
 use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_identities::exposure::{self, Exposure};
 use squorum_meta::read;
-use squorum_proto::identity::{AccessKey, EncryptionStart, Root, Sealing, User};
+use squorum_proto::identity::{AccessKey, EncryptionRecord, EncryptionStart, Root, User};
 use squorum_proto::topic::Topic;
 use squorum_records::{Record, RecordError, RecordKey, RecordKind, Records};
 use squorum_store::Store;
@@ -52,7 +52,7 @@ impl<S: Store> Node<S> {
         let gateway = Arc::clone(self.gateway());
         let report = tokio::task::spawn_blocking(move || {
             let mut scan = Scan {
-                encryption: gateway.get(&RecordKey::sealing())?,
+                encryption: gateway.get(&RecordKey::encryption())?,
                 gateway: &gateway,
                 report: ExposureReport::default(),
             };
@@ -68,7 +68,7 @@ impl<S: Store> Node<S> {
 
 struct Scan<'a, S> {
     gateway: &'a Gateway<S>,
-    encryption: Option<Record<Sealing>>,
+    encryption: Option<Record<EncryptionRecord>>,
     report: ExposureReport,
 }
 
@@ -99,7 +99,7 @@ impl<S: Store> Scan<'_, S> {
     fn add_access_keys(&mut self, owner: &str, keys: Vec<AccessKey>) -> Result<(), RecordError> {
         for key in keys {
             // Without a holder, the key was deleted during the scan.
-            if let Some((revision, _)) = self.gateway.read(&RecordKey::key_holder(&key.id))? {
+            if let Some((revision, _)) = self.gateway.read(&RecordKey::access_key_owner(&key.id))? {
                 let exposure = exposure::of_access_key(self.encryption.as_ref(), &key, revision);
                 let (id, owner) = (key.id, owner.to_owned());
                 self.add_secret(Secret::AccessKey { id, owner }, exposure);
@@ -160,7 +160,7 @@ fn for_each<S: Store, T: Message + Default>(
         };
         start = [&last.key[..], &[0]].concat();
         for row in page {
-            let value = gateway.sealer.open_row(&row.key, row.value)?;
+            let value = gateway.encryptor.decrypt_row(&row.key, row.value)?;
             visit(T::decode(value).map_err(failed)?)?;
         }
     }

@@ -1,6 +1,6 @@
 //! By which keys what is stored is sealed, and a new one on demand.
 
-use squorum_proto::identity::{AccountKey, Sealing};
+use squorum_proto::identity::{AccountKey, EncryptionRecord};
 use squorum_records::{RecordError, RecordKey, RecordKind, Records};
 use squorum_store::Store;
 use squorum_types::{AccountId, NodeId, Timestamp};
@@ -14,7 +14,7 @@ const KEYS_MAX: usize = 10_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyOverview {
     /// The master key that seals all others, and since when; `None`: everything is readable on disk.
-    pub sealing: Option<(String, Timestamp)>,
+    pub encryption: Option<(String, Timestamp)>,
     /// This node's newest master key, if the cluster does not use it yet.
     pub pending_master_key: Option<String>,
     pub nodes: Vec<NodeKeys>,
@@ -37,27 +37,27 @@ pub struct NodeKeys {
 impl<S: Store> Node<S> {
     pub fn key_overview(&self) -> Result<KeyOverview, RecordError> {
         let gateway = self.gateway();
-        let sealing = gateway.get::<Sealing>(&RecordKey::sealing())?;
-        let sealing = sealing.map(|sealing| sealing.value);
-        let current = sealing.as_ref().map(|it| it.master_key.as_str());
+        let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
+        let encryption = encryption.map(|encryption| encryption.value);
+        let current = encryption.as_ref().map(|it| it.master_key.as_str());
         // A node without the current key cannot tell whether its own is newer.
-        let pending = gateway.sealer.master_keys().filter(|keys| {
+        let pending = gateway.encryptor.master_keys().filter(|keys| {
             current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
         });
         Ok(KeyOverview {
             pending_master_key: pending.map(|keys| keys.newest().to_owned()),
-            nodes: self.node_keys(sealing.as_ref()),
+            nodes: self.node_keys(encryption.as_ref()),
             account_keys: self.account_keys(),
             secrets: gateway.secrets_by_key()?,
-            sealing: sealing.map(|it| (it.master_key, Timestamp(it.begun_at_ms))),
+            encryption: encryption.map(|it| (it.master_key, Timestamp(it.begun_at_ms))),
         })
     }
 
-    pub(super) fn node_keys(&self, sealing: Option<&Sealing>) -> Vec<NodeKeys> {
+    pub(super) fn node_keys(&self, encryption: Option<&EncryptionRecord>) -> Vec<NodeKeys> {
         let members = self.inner.members.observed();
         let nodes = members.iter().filter_map(|member| {
             let report = member.report.as_ref()?;
-            let needed = sealing.map(|sealing| &sealing.master_key);
+            let needed = encryption.map(|encryption| &encryption.master_key);
             Some(NodeKeys {
                 node: member.node,
                 name: report.name.clone(),
@@ -88,8 +88,10 @@ impl<S: Store> Node<S> {
         self.gateway().rotate_account_key(account).await
     }
 
-    pub(crate) fn sealing(&self) -> Option<Sealing> {
-        let sealing = self.gateway().get::<Sealing>(&RecordKey::sealing());
-        sealing.ok().flatten().map(|record| record.value)
+    pub(crate) fn encryption(&self) -> Option<EncryptionRecord> {
+        let encryption = self
+            .gateway()
+            .get::<EncryptionRecord>(&RecordKey::encryption());
+        encryption.ok().flatten().map(|record| record.value)
     }
 }

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::KeyOverview;
 use crate::node::Node;
-use crate::operations::sealing::kms_data_key_of;
+use crate::operations::encryption::kms_data_key_of;
 
 const SCAN_TIME: Duration = Duration::from_secs(6);
 const KMS_TIME: Duration = Duration::from_secs(4);
@@ -57,14 +57,14 @@ impl<S: Store> Node<S> {
         let Some(records) = records.ok().flatten() else {
             return needed;
         };
-        let arns = gateway.sealer.kms_state.lock().arns.clone();
-        let current = overview.sealing.iter().map(|(name, _)| name);
+        let arns = gateway.encryptor.kms_state.lock().arns.clone();
+        let current = overview.encryption.iter().map(|(name, _)| name);
         let in_use = current.chain(overview.secrets.iter().map(|(name, _)| name));
         let in_use: Vec<_> = in_use.filter_map(|name| name.split('/').next()).collect();
         let keys = &records.value.keys;
         for key in keys {
             if in_use.contains(&key.id.as_str()) || keys.last() == Some(key) {
-                let name = arns.get(&key.id).unwrap_or(&key.sealed_by);
+                let name = arns.get(&key.id).unwrap_or(&key.encrypted_by);
                 let uses = needed.keys.entry(name.clone()).or_default();
                 uses.master_keys.push(key.id.clone());
             }
@@ -93,7 +93,10 @@ impl<S: Store> Node<S> {
             if Instant::now() >= deadline {
                 return (None, count);
             }
-            let key = gateway.sealer.data_keys.get(&name, Duration::MAX, deadline);
+            let key = gateway
+                .encryptor
+                .data_keys
+                .get(&name, Duration::MAX, deadline);
             (key.await.ok().and_then(|key| key.kms_key_arn), count)
         };
         let identified = stream::iter(counts).map(identify);

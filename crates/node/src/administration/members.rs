@@ -1,8 +1,8 @@
 //! What operators change about members.
 
 use futures::future::join_all;
-use squorum_cluster::{Applicant, SILENCE_MAX};
-use squorum_meta::command::{AdmitNode, AdmitRefusal, RemoveRefusal};
+use squorum_cluster::{JoiningNode, SILENCE_MAX};
+use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{Command, MemberState, Outcome};
 use squorum_store::Store;
 use squorum_types::NodeId;
@@ -34,9 +34,9 @@ pub enum AdministrationError {
     )]
     WouldLoseMajority(Vec<NodeId>),
     #[error(transparent)]
-    NotAdmitted(#[from] AdmitRefusal),
+    NotAdmitted(#[from] AdmitRejection),
     #[error(transparent)]
-    NotRemoved(#[from] RemoveRefusal),
+    NotRemoved(#[from] RemoveRejection),
     #[error(transparent)]
     Service(#[from] ServiceError),
 }
@@ -60,8 +60,8 @@ impl<S: Store> Node<S> {
         lost: NodeId,
         with: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
-        if self.inner.members.roster.get().member(lost).is_none() {
-            return Err(AdmitRefusal::NoSuchMember(lost).into());
+        if self.inner.members.membership.get().member(lost).is_none() {
+            return Err(AdmitRejection::NoSuchMember(lost).into());
         }
         self.silent(lost).await?;
         self.admit(with, Some(lost)).await
@@ -69,7 +69,7 @@ impl<S: Store> Node<S> {
 
     /// Has a member leave that is alive. Its leaderships go first.
     pub async fn drain_node(&self, node: NodeId) -> Result<(), AdministrationError> {
-        if self.inner.members.roster.get().is_removed(node) {
+        if self.inner.members.membership.get().is_removed(node) {
             return Ok(());
         }
         self.alive(node).await?;
@@ -80,8 +80,11 @@ impl<S: Store> Node<S> {
     /// Fails unless a majority of the other active members is running. A member that is leaving no longer
     /// counts towards the majority, and its departure cannot be cancelled.
     async fn check_majority_without(&self, leaving: NodeId) -> Result<(), AdministrationError> {
-        let roster = self.inner.members.roster.get();
-        let remaining: Vec<_> = roster.active().filter(|node| *node != leaving).collect();
+        let membership = self.inner.members.membership.get();
+        let remaining: Vec<_> = membership
+            .active()
+            .filter(|node| *node != leaving)
+            .collect();
         let states = join_all(remaining.iter().map(|node| self.responds(*node))).await;
         let down = remaining
             .iter()
@@ -137,28 +140,28 @@ impl<S: Store> Node<S> {
         replaces: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
         // Repeated after it was taken in, when it does not wait any more.
-        let roster = self.inner.members.roster.get();
+        let membership = self.inner.members.membership.get();
         let is_same = |member: &&squorum_meta::Member| {
             member.replaces == replaces
                 && member.state != MemberState::Leaving
                 && (node == Some(member.node) || (node.is_none() && replaces.is_some()))
         };
-        if let Some(member) = roster.members.iter().find(is_same) {
+        if let Some(member) = membership.members.iter().find(is_same) {
             return Ok(member.node);
         }
-        let applicant = chosen(self.inner.members.waiting(), node)?;
+        let joining_node = chosen(self.inner.members.waiting(), node)?;
         let admit = Command::AdmitNode(AdmitNode {
-            node: applicant.node,
-            address: applicant.address,
+            node: joining_node.node,
+            address: joining_node.address,
             replaces,
             feature_level: self
                 .inner
                 .gateway
                 .meta
-                .admitted_level(applicant.feature_level),
+                .admitted_level(joining_node.feature_level),
         });
         match self.inner.gateway.meta.propose(&admit).await? {
-            Outcome::AdmitNode(admitted) => Ok(admitted.map(|()| applicant.node)?),
+            Outcome::AdmitNode(admitted) => Ok(admitted.map(|()| joining_node.node)?),
             other => Err(unexpected(&other).into()),
         }
     }
@@ -178,18 +181,20 @@ impl<S: Store> Node<S> {
 }
 
 fn chosen(
-    mut waiting: Vec<Applicant>,
+    mut waiting: Vec<JoiningNode>,
     node: Option<NodeId>,
-) -> Result<Applicant, AdministrationError> {
+) -> Result<JoiningNode, AdministrationError> {
     if let Some(node) = node {
-        let found = waiting.into_iter().find(|applicant| applicant.node == node);
+        let found = waiting
+            .into_iter()
+            .find(|joining_node| joining_node.node == node);
         return found.ok_or(AdministrationError::NotWaiting(node));
     }
     match waiting.pop() {
-        Some(applicant) if waiting.is_empty() => Ok(applicant),
+        Some(joining_node) if waiting.is_empty() => Ok(joining_node),
         Some(last) => {
             let nodes = waiting.into_iter().chain([last]);
-            let nodes = nodes.map(|applicant| applicant.node);
+            let nodes = nodes.map(|joining_node| joining_node.node);
             Err(AdministrationError::SeveralWait(nodes.collect()))
         }
         None => Err(AdministrationError::NobodyWaits),

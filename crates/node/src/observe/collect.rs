@@ -6,8 +6,8 @@ use squorum_consensus::Group;
 use squorum_store::Store;
 
 use super::observation::{
-    EncryptionObservation, GroupObservation, LogObservation, Members, MessageTotals, Observation,
-    ReplicaLag,
+    EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
+    Observation, ReplicaLag,
 };
 use crate::disk_budget::Budget;
 use crate::node::{Inner, Node};
@@ -29,11 +29,11 @@ impl<S: Store> Node<S> {
             groups: [meta].into_iter().chain(shards).collect(),
             log: inner.log(),
             snapshots: inner.transport.snapshots(),
-            checkpoints: gateway.figures.checkpoints.read(),
-            commands: gateway.figures.commands(),
-            admission: gateway.figures.admission(),
+            checkpoints: gateway.metrics.checkpoints.read(),
+            commands: gateway.metrics.commands(),
+            admission: gateway.metrics.admission(),
             messages: gateway.message_totals(),
-            discards: *gateway.figures.discards.lock(),
+            discards: *gateway.metrics.discards.lock(),
             encryption: self.observe_encryption(),
             queues: gateway.queues_by_name(),
         }
@@ -43,7 +43,7 @@ impl<S: Store> Node<S> {
         let report = self.gateway().encryption_report();
         let unreadable = report.unreadable.into_iter();
         EncryptionObservation {
-            is_pending: report.is_configured && self.sealing().is_none(),
+            is_pending: report.is_configured && self.encryption().is_none(),
             is_kms_failing: !report.kms_failure.is_empty(),
             unreadable: unreadable.map(|it| (it.queue_arn, it.count)).collect(),
         }
@@ -51,11 +51,11 @@ impl<S: Store> Node<S> {
 }
 
 impl<S: Store> Inner<S> {
-    fn count_members(&self) -> Members {
+    fn count_members(&self) -> MemberCounts {
         let alive = self.members.view.watch_alive();
-        let active = self.members.roster.get().active_set();
+        let active = self.members.membership.get().active_set();
         let alive = alive.borrow().intersection(&active).count();
-        Members {
+        MemberCounts {
             all: active.len(),
             alive,
             cut_off: self.members.view.is_cut_off(),
@@ -71,7 +71,7 @@ impl<S: Store> Inner<S> {
             term: leadership.term,
             applied_index: group.applied_index().unwrap_or(0),
             last_log_index: group.last_log_index().unwrap_or(0),
-            leader_changes: self.gateway.figures.leader_changes(group.id()),
+            leader_changes: self.gateway.metrics.leader_changes(group.id()),
             replicas: replicas(group),
         }
     }
@@ -82,7 +82,7 @@ impl<S: Store> Inner<S> {
         let budget = space.map(|space| Budget::new(space, self.gateway.store.disk_needs()));
         LogObservation {
             space,
-            room_bytes: budget.map_or(0, |budget| budget.room_bytes),
+            usable_bytes: budget.map_or(0, |budget| budget.usable_bytes),
             is_standby: self.gateway.disks.standby.is_on(),
             disk_bytes: health.retained_bytes,
             segments: health.segments,
@@ -102,16 +102,16 @@ impl<S: Store> Gateway<S> {
         let led = self.shards.iter().filter(|shard| leads(shard));
         let mut totals = MessageTotals::default();
         for shard in led {
-            let board = shard.board.totals();
+            let readiness = shard.readiness.totals();
             totals.in_transfer += *shard.transfers.borrow();
-            totals.visible += board.visible;
-            totals.in_flight += board.in_flight;
-            totals.delayed += board.delayed;
-            totals.partitions += board.partitions;
-            totals.noisy_tenants += board.noisy_tenants;
-            let age_ms = board
+            totals.visible += readiness.visible;
+            totals.in_flight += readiness.in_flight;
+            totals.delayed += readiness.delayed;
+            totals.partitions += readiness.partitions;
+            totals.noisy_tenants += readiness.noisy_tenants;
+            let age_ms = readiness
                 .oldest_sent_at
-                .map_or(0, |sent_at| shard.stamper.now().ms_since(sent_at));
+                .map_or(0, |sent_at| shard.log_clock.now().ms_since(sent_at));
             totals.oldest_age = totals.oldest_age.max(Duration::from_millis(age_ms));
         }
         totals

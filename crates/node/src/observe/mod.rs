@@ -8,6 +8,6 @@ mod observation;
 mod queues;
 
 pub use self::observation::{
-    EncryptionObservation, GroupObservation, LogObservation, Members, MessageTotals, NamedQueue,
-    Observation, QueuesByName, ReplicaLag,
+    EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
+    NamedQueue, Observation, QueuesByName, ReplicaLag,
 };

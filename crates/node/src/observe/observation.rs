@@ -9,7 +9,7 @@ use squorum_queue::Discards;
 use squorum_types::NodeId;
 use squorum_types::measure::DurationCounts;
 
-use crate::figures::{AdmissionObservation, CommandCounts};
+use crate::metrics::{AdmissionObservation, CommandCounts};
 use crate::operations::QueueMessages;
 use crate::traffic::QueueCounters;
 
@@ -21,7 +21,7 @@ pub struct Observation {
     pub name: String,
     /// Feature level of the cluster.
     pub feature_level: u32,
-    pub members: Members,
+    pub members: MemberCounts,
     /// Meta first, then the shards in order.
     pub groups: Vec<GroupObservation>,
     pub log: LogObservation,
@@ -66,7 +66,7 @@ pub struct NamedQueue {
 
 /// How many nodes the cluster has and this one hears.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Members {
+pub struct MemberCounts {
     pub all: usize,
     pub alive: usize,
     /// This node has heard no majority for too long to serve.
@@ -100,7 +100,7 @@ pub struct LogObservation {
     /// Room in the file system that it lies in, if that says so.
     pub space: Option<Space>,
     /// What messages may still take of it.
-    pub room_bytes: u64,
+    pub usable_bytes: u64,
     /// Other files have filled the disk, and the node has stopped replicating shards.
     pub is_standby: bool,
     /// Held by segments that are not freed yet.

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{EntryResult, Refusal};
+use squorum_proto::queue::{EntryResult, RejectionReason};
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::proposals::{Applied, OperationError, ShardHandle, Terms, unexpected};
+use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms, unexpected};
 
 /// Refusals that one call may see: each has a cure, and cures need few rounds.
 const ROUNDS_MAX: usize = 16;
@@ -30,26 +30,26 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         terms: Terms,
         make: impl Fn(&QueueInfo) -> Operation + Send + Sync,
-    ) -> Result<(Applied, Arc<QueueInfo>), OperationError> {
+    ) -> Result<(CommandResult, Arc<QueueInfo>), OperationError> {
         let session = &self.shard_of(partition)?.session;
         let mut queue = Arc::clone(queue);
         for _ in 0..ROUNDS_MAX {
-            let refusal = match session.propose_with(make(&queue), terms.clone()).await {
-                Err(OperationError::Refused(refusal)) => refusal,
+            let rejection = match session.propose_with(make(&queue), terms.clone()).await {
+                Err(OperationError::Rejected(rejection)) => rejection,
                 answer => return Ok((answer?, queue)),
             };
-            match refusal {
-                Refusal::VersionUnknown => {
+            match rejection {
+                RejectionReason::VersionUnknown => {
                     match session.propose(self.meta.configure(&queue)?).await {
                         // The next round meets the same refusal.
-                        Ok(_) | Err(OperationError::Refused(_)) => {}
+                        Ok(_) | Err(OperationError::Rejected(_)) => {}
                         Err(error) => return Err(error),
                     }
                 }
                 // Boxed, because it is rare and would make the future of every call large.
-                Refusal::VersionOld => queue = Box::pin(self.newer(&queue)).await?,
-                Refusal::WindowFull => tokio::time::sleep(WINDOW_FULL_PAUSE).await,
-                _ => return Err(OperationError::Refused(refusal)),
+                RejectionReason::VersionOld => queue = Box::pin(self.newer(&queue)).await?,
+                RejectionReason::WindowFull => tokio::time::sleep(WINDOW_FULL_PAUSE).await,
+                _ => return Err(OperationError::Rejected(rejection)),
             }
         }
         Err(ServiceError::Throttled.into())
@@ -79,7 +79,7 @@ impl<S: Store> Gateway<S> {
 
 /// Results of a command that has one for each message.
 pub(super) fn entry_results(
-    answer: Result<(Applied, Arc<QueueInfo>), OperationError>,
+    answer: Result<(CommandResult, Arc<QueueInfo>), OperationError>,
     expired: MessageError,
 ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
     let (applied, _) = answer?;

@@ -2,18 +2,18 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use squorum_cluster::{ClusterView, RosterWatch};
-use squorum_identities::Refusals;
+use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_identities::ObservedDenials;
 use squorum_meta::Cluster;
 use squorum_types::Entropy;
 use tokio::sync::watch;
 
 use super::capacity::Capacity;
 use super::cluster_keys::ClusterKeyCache;
-use super::receive::BoardTrust;
+use super::receive::ReadinessTrust;
 use super::send::DiskRoom;
-use crate::figures::Figures;
-use crate::operations::sealing::Sealer;
+use crate::metrics::NodeMetrics;
+use crate::operations::encryption::Encryptor;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle, WorkDriver};
 use crate::quotas::AccountQuotas;
 use crate::traffic::Traffic;
@@ -22,7 +22,7 @@ use crate::traffic::Traffic;
 /// [`QueueService`](squorum_types::service::QueueService) over meta and shards.
 pub struct Gateway<S> {
     pub(crate) cluster: Cluster,
-    pub(crate) roster: RosterWatch,
+    pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
@@ -31,13 +31,13 @@ pub struct Gateway<S> {
     pub(crate) work: WorkDriver<S>,
     pub(crate) store: S,
     pub(crate) entropy: Arc<dyn Entropy>,
-    pub(crate) figures: Arc<Figures>,
+    pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) traffic: Arc<Traffic>,
-    pub(crate) refusals: Arc<Refusals>,
-    pub(crate) sealer: Sealer,
+    pub(crate) denials: Arc<ObservedDenials>,
+    pub(crate) encryptor: Encryptor,
     pub(crate) cluster_keys: ClusterKeyCache,
     pub(crate) disks: DiskRoom<S>,
-    pub(crate) board_trust: BoardTrust,
+    pub(crate) readiness_trust: ReadinessTrust,
     pub(crate) capacity: Capacity,
     pub(crate) quotas: Arc<AccountQuotas>,
     pub(crate) immediate_recreate_and_purge: bool,

@@ -17,8 +17,8 @@ use squorum_types::PartitionId;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
+use super::denials;
 use super::peek::NO_ROOM;
-use super::refusals;
 use super::{Gateway, Started};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
@@ -157,9 +157,9 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         _request: Request<ReadRefusalsRequest>,
     ) -> Result<Response<ReadRefusalsResponse>, Status> {
-        let refusals = self.gateway()?.refusals.read().into_iter();
+        let denials = self.gateway()?.denials.read().into_iter();
         Ok(Response::new(ReadRefusalsResponse {
-            refusals: refusals.map(refusals::message).collect(),
+            denials: denials.map(denials::message).collect(),
         }))
     }
 }

@@ -61,8 +61,8 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
     ) -> Result<(), Option<NodeId>> {
         leads(shard)?;
-        let due = shard.board.status(partition).next_due;
-        if due.is_some_and(|due| due <= shard.stamper.now()) {
+        let due = shard.readiness.status(partition).next_due;
+        if due.is_some_and(|due| due <= shard.log_clock.now()) {
             let tick = Tick {
                 partitions: vec![partition.into()],
             };

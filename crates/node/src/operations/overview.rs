@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use crate::error::{failed_read, internal};
 use crate::operations::Gateway;
 use crate::proposals::ShardHandle;
-use crate::replicas::BoardTotals;
+use crate::replicas::ReadinessTotals;
 use crate::traffic::QueueTraffic;
 
 /// Time for another member to say what its clients did. Members that do not answer in time are named.
@@ -91,7 +91,7 @@ impl<S: Store> Gateway<S> {
     async fn all_traffic(&self) -> (BTreeMap<QueueId, QueueTraffic>, Vec<NodeId>) {
         let own = self.view.node();
         let deadline = Instant::now() + TIMEOUT;
-        let members: Vec<NodeId> = self.roster.get().active().collect();
+        let members: Vec<NodeId> = self.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
         let (alive, mut silent): (Vec<_>, Vec<_>) =
             others.partition(|node| self.view.is_alive(*node));
@@ -119,8 +119,8 @@ impl<S: Store> Gateway<S> {
     ) -> BTreeMap<QueueId, QueueMessages> {
         let mut queues: BTreeMap<QueueId, QueueMessages> = BTreeMap::new();
         for shard in self.shards.iter().filter(|shard| counts(shard)) {
-            let now = shard.stamper.now();
-            for (queue, held) in shard.board.queues() {
+            let now = shard.log_clock.now();
+            for (queue, held) in shard.readiness.queues() {
                 queues.entry(queue).or_default().add(&held, now);
             }
         }
@@ -129,7 +129,7 @@ impl<S: Store> Gateway<S> {
 }
 
 impl QueueMessages {
-    fn add(&mut self, held: &BoardTotals, now: Timestamp) {
+    fn add(&mut self, held: &ReadinessTotals, now: Timestamp) {
         self.visible += held.visible;
         self.in_flight += held.in_flight;
         self.delayed += held.delayed;

@@ -16,7 +16,7 @@ use super::leading::leads;
 use super::send::sequence_number;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::operations::sealing::{OpenError, label_of};
+use crate::operations::encryption::{OpenError, label_of};
 use crate::proposals::{HOLD, PeekQuestion};
 use crate::routing;
 

@@ -51,8 +51,8 @@ impl<S: Store> Gateway<S> {
             Outcome::Permission(PermissionOutcome::Changed) => {
                 self.work.drive(queue.id, WorkKind::Configure).await
             }
-            Outcome::Permission(PermissionOutcome::Refused(refusal)) => {
-                Err(ServiceError::PermissionRefused { label, refusal })
+            Outcome::Permission(PermissionOutcome::Rejected(rejection)) => {
+                Err(ServiceError::PermissionRejected { label, rejection })
             }
             Outcome::Permission(PermissionOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)

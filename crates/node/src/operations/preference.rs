@@ -90,7 +90,7 @@ impl<S: Store> Gateway<S> {
         let fair = turn.is_multiple_of(FAIR_TURN);
         partitions.sort_by_cached_key(|partition| {
             let shard = self.shard_of(*partition);
-            let status = shard.map(|shard| shard.board.status(*partition));
+            let status = shard.map(|shard| shard.readiness.status(*partition));
             let offer = Offer::of(&status.unwrap_or_default());
             lateness(offer, self.distance(*partition), fair)
         });

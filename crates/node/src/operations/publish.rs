@@ -14,7 +14,7 @@ use squorum_types::service::{SentMessage, ServiceError};
 use squorum_types::{Feature, PartitionId, tenant_of};
 use tokio::time::timeout;
 
-use super::sealing::SealingKey;
+use super::encryption::MessageKey;
 use super::send::answered_id;
 use crate::error::unavailable;
 use crate::operations::Gateway;
@@ -50,7 +50,9 @@ impl<S: Store> Gateway<S> {
             command.publications.push(proto::Publication {
                 id: Bytes::copy_from_slice(&publication.id.0),
                 deduplication_hash: hash.map_or_else(Bytes::new, stored),
-                parcels: self.parcels(publication, home, &mut reservations).await?,
+                fan_out_batches: self
+                    .fan_out_batches(publication, home, &mut reservations)
+                    .await?,
             });
         }
         let bytes = command.encoded_len();
@@ -108,20 +110,20 @@ impl<S: Store> Gateway<S> {
     }
 
     /// One for each key: a queue's copy is sealed as a message that is sent to it.
-    async fn parcels(
+    async fn fan_out_batches(
         &self,
         publication: &Publication,
         home: usize,
         reservations: &mut Vec<Reservation>,
-    ) -> Result<Vec<proto::Parcel>, ServiceError> {
+    ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
         let envelope = notification::stored(publication);
         let bytes = envelope.body.len() + envelope.attributes.len();
-        let mut by_key: Vec<(Option<Arc<SealingKey>>, Vec<_>)> = Vec::new();
+        let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
             let account = &recipient.queue.account;
             reservations.extend(self.quotas.reserve(&self.store, account, bytes)?);
             self.admit_to_disks(recipient.queue.id, bytes)?;
-            let key = self.sealing_key(&recipient.queue).await?;
+            let key = self.message_key(&recipient.queue).await?;
             let recipient = self.address(publication, recipient, home)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
@@ -133,9 +135,10 @@ impl<S: Store> Gateway<S> {
             }
         }
         check_size(bytes * by_key.len())?;
-        let parcels = by_key.into_iter().map(|(key, recipients)| {
-            let envelope = key.map_or_else(|| envelope.clone(), |key| key.seal(envelope.clone()));
-            proto::Parcel {
+        let fan_out_batches = by_key.into_iter().map(|(key, recipients)| {
+            let envelope =
+                key.map_or_else(|| envelope.clone(), |key| key.encrypt(envelope.clone()));
+            proto::FanOutBatch {
                 envelope: proto::MessageEnvelope::from(envelope)
                     .encode_to_vec()
                     .into(),
@@ -148,7 +151,7 @@ impl<S: Store> Gateway<S> {
                 seq: 0,
             }
         });
-        Ok(parcels.collect())
+        Ok(fan_out_batches.collect())
     }
 
     fn address(

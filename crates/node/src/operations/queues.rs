@@ -16,8 +16,8 @@ use squorum_types::service::{
     ServiceError,
 };
 use squorum_types::{
-    AccountId, AttributeChanges, Caller, NodeId, PartitionId, QueueName, RedrivePolicy,
-    RedriveRefusal,
+    AccountId, AttributeChanges, Caller, NodeId, PartitionId, QueueName, RedriveError,
+    RedrivePolicy,
 };
 use tokio::time::Instant;
 
@@ -44,7 +44,7 @@ impl<S: Store> Gateway<S> {
         let policy = attributes.redrive_policy.clone();
         let (account, region) = (caller.account.clone(), caller.region.clone());
         let shard_count = self.cluster.shard_count;
-        let node_count = self.roster.get().active().count();
+        let node_count = self.membership.get().active().count();
         let node_count = u16::try_from(node_count).unwrap_or(u16::MAX);
         let partition_count =
             plan::partition_count(&attributes, shard_count, node_count, self.cores);
@@ -78,7 +78,7 @@ impl<S: Store> Gateway<S> {
                 Err(ServiceError::QueueNameExists { attribute })
             }
             CreateQueueOutcome::TagsDiffer => Err(ServiceError::QueueTagsDiffer),
-            CreateQueueOutcome::RedriveRefused(refusal) => Err(refused(policy, refusal)),
+            CreateQueueOutcome::RedriveRejected(rejection) => Err(rejected(policy, rejection)),
             CreateQueueOutcome::DeletedRecently => Err(ServiceError::QueueDeletedRecently),
         }
     }
@@ -147,7 +147,7 @@ impl<S: Store> Gateway<S> {
             queue: queue.id,
             changes,
             request_id,
-            refuses_conflicts: true,
+            rejects_conflicts: true,
         };
         let command = Command::SetAttributes(Box::new(set));
         match self.meta.propose_for(caller, &command).await? {
@@ -161,8 +161,8 @@ impl<S: Store> Gateway<S> {
             Outcome::SetAttributes(SetAttributesOutcome::Conflict(conflict)) => {
                 Err(ServiceError::AttributesConflict(conflict))
             }
-            Outcome::SetAttributes(SetAttributesOutcome::RedriveRefused(refusal)) => {
-                Err(refused(policy, refusal))
+            Outcome::SetAttributes(SetAttributesOutcome::RedriveRejected(rejection)) => {
+                Err(rejected(policy, rejection))
             }
             Outcome::SetAttributes(SetAttributesOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
@@ -254,7 +254,7 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Counts, Option<NodeId>> {
         let shard = self.shard_of(partition).map_err(|_| None)?;
         self.let_due_happen(shard, partition).await?;
-        let status = shard.board.status(partition);
+        let status = shard.readiness.status(partition);
         Ok(Counts {
             visible: status.visible,
             in_flight: status.in_flight,
@@ -269,9 +269,9 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-fn refused(policy: Option<RedrivePolicy>, refusal: RedriveRefusal) -> ServiceError {
+fn rejected(policy: Option<RedrivePolicy>, rejection: RedriveError) -> ServiceError {
     let text = policy.map(|policy| policy.text).unwrap_or_default();
-    ServiceError::RedrivePolicyRefused { text, refusal }
+    ServiceError::RedrivePolicyRejected { text, rejection }
 }
 
 pub(super) fn unexpected(outcome: &Outcome) -> ServiceError {

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 use super::queues::unexpected;
 use crate::error::failed_read;
 use crate::operations::Gateway;
-use crate::operations::sealing::is_secret;
+use crate::operations::encryption::is_secret;
 
 /// The feature level from which on meta keeps identities.
 const LEVEL: u32 = 3;
@@ -37,7 +37,7 @@ impl<S: Store> Records for Gateway<S> {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         let row = read::identity(&self.store, key.as_bytes()).map_err(read_error)?;
         let open = |(revision, value)| {
-            let value = self.sealer.open_row(key.as_bytes(), value)?;
+            let value = self.encryptor.decrypt_row(key.as_bytes(), value)?;
             Ok((revision, value))
         };
         row.map(open).transpose()
@@ -53,7 +53,7 @@ impl<S: Store> Records for Gateway<S> {
         let end = prefix.end();
         let rows = read::identities(&self.store, &start..&end, count_max).map_err(read_error)?;
         let opened = rows.into_iter().map(|row| {
-            let value = self.sealer.open_row(&row.key, row.value)?;
+            let value = self.encryptor.decrypt_row(&row.key, row.value)?;
             Ok((row.revision, value))
         });
         opened.collect()
@@ -112,7 +112,7 @@ impl<S: Store> Gateway<S> {
 
     /// Returns when this node's replica has the change.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
-        let command = Command::ChangeIdentities(Box::new(self.sealed(change)?));
+        let command = Command::ChangeIdentities(Box::new(self.encrypted(change)?));
         match self.meta.propose(&command).await.map_err(record_error)? {
             Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
             Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Conflict),
@@ -122,7 +122,7 @@ impl<S: Store> Gateway<S> {
     }
 
     /// The change as it is stored: with its secrets sealed, if the cluster has a master key.
-    fn sealed(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
+    fn encrypted(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
         let puts = change.puts.into_iter();
         let mut stored = ChangeIdentities {
             expected: change.expected,
@@ -132,10 +132,12 @@ impl<S: Store> Gateway<S> {
         if !stored.puts.iter().any(|(key, _)| is_secret(key)) {
             return Ok(stored);
         }
-        let record = RecordKey::sealing();
-        let sealing = self.get::<identity::Sealing>(&record)?;
+        let record = RecordKey::encryption();
+        let encryption = self.get::<identity::EncryptionRecord>(&record)?;
         // Whoever does not know yet that secrets are sealed may not write readable ones.
-        let revision = sealing.as_ref().map_or(0, |sealing| sealing.revision);
+        let revision = encryption
+            .as_ref()
+            .map_or(0, |encryption| encryption.revision);
         if !stored
             .expected
             .iter()
@@ -143,13 +145,14 @@ impl<S: Store> Gateway<S> {
         {
             stored.expected.push((record.as_bytes().clone(), revision));
         }
-        let Some(sealing) = sealing else {
+        let Some(encryption) = encryption else {
             return Ok(stored);
         };
-        let (sealer, entropy) = (&self.sealer, &*self.entropy);
+        let (encryptor, entropy) = (&self.encryptor, &*self.entropy);
         for (key, value) in &mut stored.puts {
             if is_secret(key) {
-                *value = sealer.seal_row(&sealing.value.master_key, entropy, key, value)?;
+                *value =
+                    encryptor.encrypt_row(&encryption.value.master_key, entropy, key, value)?;
             }
         }
         Ok(stored)
@@ -175,7 +178,7 @@ impl<S: Store> Gateway<S> {
                 meta.is_some_and(|meta| Some(meta.applied_index) >= index)
             })
         };
-        let members = self.roster.get();
+        let members = self.membership.get();
         while Instant::now() < deadline {
             let mut others = members.active().filter(|node| *node != own);
             if others.all(knows) {

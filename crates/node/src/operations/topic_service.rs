@@ -22,7 +22,7 @@ impl<S: Store> Topics for Gateway<S> {
 
     async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
         if self.service_key_of(queue).is_some() {
-            Box::pin(self.sealing_key(queue)).await?;
+            Box::pin(self.message_key(queue)).await?;
         }
         Ok(())
     }

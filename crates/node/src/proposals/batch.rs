@@ -4,7 +4,7 @@ use squorum_proto::gateway::SubmitRequest;
 use squorum_types::NodeId;
 use thiserror::Error;
 
-use super::outcome::Applied;
+use super::outcome::CommandResult;
 
 /// Commands of one gateway's session, in the same form for a leader on this node and on another.
 pub(crate) type Batch = SubmitRequest;
@@ -12,7 +12,7 @@ pub(crate) type Batch = SubmitRequest;
 /// What became of one command.
 #[derive(Debug)]
 pub(crate) enum Submitted {
-    Applied(Applied),
+    Applied(CommandResult),
     /// A receive that was applied, whose messages did not fit into the answer. Asked again under its
     /// number, it brings them.
     LeftOut,

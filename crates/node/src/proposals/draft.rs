@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 use super::batch::{Batch, Submitted, SubmittedBatch};
 use super::entry::{self, ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
-use crate::replicas::Claim;
+use crate::replicas::ReceivePermit;
 
 /// Entries under way at once. Two keep the disk and the apply thread busy together.
 const ENTRIES_IN_FLIGHT_MAX: usize = 2;
@@ -21,7 +21,7 @@ pub(crate) struct Admitted {
     pub(crate) answers: Vec<Option<Submitted>>,
     pub(crate) reply: oneshot::Sender<SubmittedBatch>,
     /// Rights to the messages that its receives are for; given up when the entry is applied.
-    pub(crate) _claims: Vec<Claim>,
+    pub(crate) _claims: Vec<ReceivePermit>,
 }
 
 /// Whether a batch takes much of an entry's room.
@@ -68,11 +68,11 @@ impl Draft {
     }
 
     /// Whether it is better proposed now than after an entry that is under way.
-    pub(crate) fn may_go_beside(&self, under_way: usize) -> bool {
+    pub(crate) fn may_go_beside(&self, pending: usize) -> bool {
         let is_large = self.commands >= LARGE_COMMANDS || self.bytes >= LARGE_BYTES;
-        match under_way {
+        match pending {
             0 => !self.admitted.is_empty(),
-            _ => is_large && under_way < ENTRIES_IN_FLIGHT_MAX,
+            _ => is_large && pending < ENTRIES_IN_FLIGHT_MAX,
         }
     }
 

@@ -1,6 +1,6 @@
 //! What becomes of an operation, and what that means to a client.
 
-use squorum_proto::queue::Refusal;
+use squorum_proto::queue::RejectionReason;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::StoredMessage;
 use squorum_types::service::ServiceError;
@@ -11,7 +11,7 @@ use crate::error::{internal, unavailable};
 
 /// An outcome with what belongs to it.
 #[derive(Debug)]
-pub(crate) struct Applied {
+pub(crate) struct CommandResult {
     /// A session answers a refusal as an [`OperationError`].
     pub(crate) kind: Kind,
     pub(crate) messages: Vec<StoredMessage>,
@@ -21,10 +21,10 @@ pub(crate) struct Applied {
     pub(crate) receive: Option<OpenReceive>,
 }
 
-impl Applied {
-    pub(super) fn refusal(&self) -> Option<Refusal> {
+impl CommandResult {
+    pub(super) fn rejection(&self) -> Option<RejectionReason> {
         match &self.kind {
-            Kind::Refused(refused) => Some(refused.refusal()),
+            Kind::Rejected(rejected) => Some(rejected.rejection()),
             _ => None,
         }
     }
@@ -34,7 +34,7 @@ impl Applied {
 #[derive(Debug, Error)]
 pub(crate) enum OperationError {
     #[error("shard refused: {0:?}")]
-    Refused(Refusal),
+    Rejected(RejectionReason),
     /// A fresh receive was not proposed. A replica that has applied the log up to `log_index` sees why.
     #[error("partition has nothing to receive")]
     NothingThere { log_index: u64 },
@@ -46,21 +46,21 @@ pub(crate) enum OperationError {
 /// For callers who have no cure.
 impl From<OperationError> for ServiceError {
     fn from(error: OperationError) -> ServiceError {
-        let refusal = match error {
-            OperationError::Refused(refusal) => refusal,
+        let rejection = match error {
+            OperationError::Rejected(rejection) => rejection,
             OperationError::NothingThere { .. } => return internal(&error.to_string()),
             OperationError::Failed(error) => return error,
         };
-        match refusal {
-            Refusal::VersionUnknown | Refusal::VersionOld => {
+        match rejection {
+            RejectionReason::VersionUnknown | RejectionReason::VersionOld => {
                 unavailable("shard has another version of the queue")
             }
-            Refusal::WindowFull | Refusal::OutboxFull => ServiceError::Throttled,
-            Refusal::QueueDropped => ServiceError::QueueDoesNotExist,
-            Refusal::OverLimit => ServiceError::OverLimit,
-            Refusal::AttemptNotRetryable => ServiceError::AttemptNotRetryable,
-            Refusal::Session => unavailable("outcome is unknown"),
-            Refusal::Malformed | Refusal::Unspecified => {
+            RejectionReason::WindowFull | RejectionReason::OutboxFull => ServiceError::Throttled,
+            RejectionReason::QueueDropped => ServiceError::QueueDoesNotExist,
+            RejectionReason::OverLimit => ServiceError::OverLimit,
+            RejectionReason::AttemptNotRetryable => ServiceError::AttemptNotRetryable,
+            RejectionReason::Session => unavailable("outcome is unknown"),
+            RejectionReason::Malformed | RejectionReason::Unspecified => {
                 internal("shard does not understand the operation")
             }
         }

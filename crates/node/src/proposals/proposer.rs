@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use squorum_cluster::{Stamper, stopped};
+use squorum_cluster::{LogClock, stopped};
 use squorum_consensus::{Group, ProposeError};
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::CommandOutcome;
@@ -22,9 +22,9 @@ use tokio::time::{Instant, timeout};
 use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use super::draft::{Admitted, Draft, is_large};
 use super::gathering::Gathering;
-use super::outcome::Applied;
-use crate::figures::Figures;
-use crate::replicas::{Arrivals, Board, Outcomes};
+use super::outcome::CommandResult;
+use crate::metrics::NodeMetrics;
+use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
 
 /// Batches that wait, at most; who comes then waits for room.
 const BATCHES_MAX: usize = 256;
@@ -61,12 +61,12 @@ impl ProposerHandle {
         handed_over.map_err(|_| SubmitError::Stopped)?;
         // A proposer that ends may have proposed it.
         let mut answers = answer.await.unwrap_or(Err(SubmitError::OutcomeUnknown))?;
-        let _ = timeout(ARRIVAL_TIMEOUT, self.await_parcels(&mut answers)).await;
+        let _ = timeout(ARRIVAL_TIMEOUT, self.await_fan_out_batches(&mut answers)).await;
         Ok(answers)
     }
 
     /// Takes transfers out of the answers as they arrive: this node hears of that first.
-    async fn await_parcels(&self, answers: &mut [Submitted]) {
+    async fn await_fan_out_batches(&self, answers: &mut [Submitted]) {
         for answer in answers {
             if let Submitted::Applied(applied) = answer
                 && let Kind::Published(published) = &mut applied.kind
@@ -81,9 +81,9 @@ impl ProposerHandle {
 /// One shard's proposer. Runs until its handles or the shutdown are gone.
 pub(crate) struct Proposer {
     group: Group<Outcomes>,
-    board: Board,
-    stamper: Stamper,
-    figures: Arc<Figures>,
+    readiness: ReadinessIndex,
+    log_clock: LogClock,
+    metrics: Arc<NodeMetrics>,
     submissions: mpsc::Receiver<Submission>,
     /// Large batches for which the draft has no room.
     bulk: VecDeque<Submission>,
@@ -106,7 +106,7 @@ impl TermTime {
 }
 
 /// An entry under way.
-struct EntryUnderWay {
+struct PendingEntry {
     admitted: Vec<Admitted>,
     at: TermTime,
     proposed_at: Instant,
@@ -115,17 +115,17 @@ struct EntryUnderWay {
 impl Proposer {
     pub(crate) fn new(
         group: Group<Outcomes>,
-        board: Board,
+        readiness: ReadinessIndex,
         arrivals: Arrivals,
-        stamper: Stamper,
-        figures: Arc<Figures>,
+        log_clock: LogClock,
+        metrics: Arc<NodeMetrics>,
     ) -> (Proposer, ProposerHandle) {
         let (sender, submissions) = mpsc::channel(BATCHES_MAX);
         let proposer = Proposer {
             group,
-            board,
-            stamper,
-            figures,
+            readiness,
+            log_clock,
+            metrics,
             submissions,
             bulk: VecDeque::new(),
             last: TermTime::default(),
@@ -142,18 +142,18 @@ impl Proposer {
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
-            () = self.stamper.known() => {}
+            () = self.log_clock.known() => {}
             () = stopped(&mut shutdown) => return,
         }
-        let mut under_way = FuturesUnordered::new();
+        let mut pending = FuturesUnordered::new();
         let mut draft = Draft::default();
         let mut gathering = Gathering::of_proposer();
         loop {
-            let waits = under_way.is_empty() && !draft.is_empty();
+            let waits = pending.is_empty() && !draft.is_empty();
             tokio::select! {
                 biased;
-                Some((entry, result)) = under_way.next() => {
-                    let entry: EntryUnderWay = entry;
+                Some((entry, result)) = pending.next() => {
+                    let entry: PendingEntry = entry;
                     let commands = entry.admitted.iter().map(|batch| batch.answers.len());
                     gathering.answered(commands.sum(), draft.commands(), entry.proposed_at);
                     self.finish(entry, result);
@@ -170,12 +170,12 @@ impl Proposer {
             {
                 self.take(submission, &mut draft);
             }
-            let may_wait = under_way.is_empty() && draft.has_room();
+            let may_wait = pending.is_empty() && draft.has_room();
             if may_wait && gathering.awaited(draft.commands()).is_some() {
                 continue;
             }
-            while draft.may_go_beside(under_way.len()) {
-                under_way.push(self.propose(std::mem::take(&mut draft)));
+            while draft.may_go_beside(pending.len()) {
+                pending.push(self.propose(std::mem::take(&mut draft)));
                 while draft.has_room()
                     && let Some(submission) = self.bulk.pop_front()
                 {
@@ -202,19 +202,19 @@ impl Proposer {
     fn propose(
         &self,
         draft: Draft,
-    ) -> impl Future<Output = (EntryUnderWay, Result<Outcomes, ProposeError>)> + Send + use<> {
-        let stamp = self.stamper.stamp();
+    ) -> impl Future<Output = (PendingEntry, Result<Outcomes, ProposeError>)> + Send + use<> {
+        let stamp = self.log_clock.stamp();
         let at = TermTime {
             term: self.group.leadership().term,
             at: stamp.now,
         };
         let (entry, admitted) = draft.encode(stamp, self.last.may_jump_to(at));
-        let proposed = EntryUnderWay {
+        let proposed = PendingEntry {
             admitted,
             at,
             proposed_at: Instant::now(),
         };
-        self.figures.entries_proposed.increment();
+        self.metrics.entries_proposed.increment();
         let outcomes = self.group.propose(entry);
         async move { (proposed, outcomes.await) }
     }
@@ -233,14 +233,14 @@ impl Proposer {
         let mut answers: Vec<Option<Submitted>> = Vec::new();
         answers.resize_with(batch.commands.len(), || None);
         let mut claims = Vec::new();
-        let now = self.stamper.now();
+        let now = self.log_clock.now();
         for fresh in fresh_receives {
             let partition = fresh.partition.as_ref().map(PartitionId::try_from);
             // The shard refuses a receive that names no partition.
             let Some(Ok(partition)) = partition else {
                 continue;
             };
-            match self.board.claim(partition, now) {
+            match self.readiness.claim(partition, now) {
                 Some(claim) => claims.push(claim),
                 None => {
                     let log_index = self.group.last_log_index().unwrap_or(0);
@@ -257,7 +257,7 @@ impl Proposer {
             return;
         }
         let count = batch.commands.len() as u64;
-        self.figures.commands_proposed.add(count);
+        self.metrics.commands_proposed.add(count);
         let admitted = Admitted {
             answers,
             reply,
@@ -266,7 +266,7 @@ impl Proposer {
         draft.push(batch, admitted);
     }
 
-    fn finish(&mut self, entry: EntryUnderWay, result: Result<Outcomes, ProposeError>) {
+    fn finish(&mut self, entry: PendingEntry, result: Result<Outcomes, ProposeError>) {
         let outcomes = match result {
             Ok(outcomes) => outcomes,
             Err(error) => {
@@ -304,7 +304,7 @@ fn applied(outcome: CommandOutcome) -> Submitted {
     if left_out {
         return Submitted::LeftOut;
     }
-    Submitted::Applied(Applied {
+    Submitted::Applied(CommandResult {
         kind: outcome.kind.expect("a shard gives every outcome a kind"),
         messages,
         moved,

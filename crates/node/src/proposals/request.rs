@@ -10,7 +10,7 @@ use squorum_types::service::PendingReceive;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
 use super::numbers::{Numbers, OpenNumber};
-use super::outcome::{Applied, OperationError};
+use super::outcome::{CommandResult, OperationError};
 
 /// An operation and who waits for its outcome.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub(crate) struct Terms {
 /// Held by all parts of one call.
 pub(crate) type Admission = Arc<OwnedSemaphorePermit>;
 
-pub(crate) type Reply = Result<Applied, OperationError>;
+pub(crate) type Reply = Result<CommandResult, OperationError>;
 
 /// A receive whose messages have not reached their client yet. Dropped without
 /// [`confirm`](Self::confirm), it undoes the receive.

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use super::proposer::ProposerHandle;
-use crate::figures::Figures;
+use crate::metrics::NodeMetrics;
 use crate::proposals::LeaderClient;
 use crate::replicas::Outcomes;
 
@@ -26,7 +26,7 @@ pub(crate) struct Route {
     pub(super) proposer: ProposerHandle,
     pub(super) leaders: LeaderClient,
     pub(super) view: ClusterView,
-    pub(super) figures: Arc<Figures>,
+    pub(super) metrics: Arc<NodeMetrics>,
 }
 
 /// Why a batch was not brought through. Its commands may have been applied, or may yet be.
@@ -50,8 +50,8 @@ impl GaveUp {
 }
 
 impl Route {
-    pub(crate) fn figures(&self) -> &Figures {
-        &self.figures
+    pub(crate) fn metrics(&self) -> &NodeMetrics {
+        &self.metrics
     }
 
     pub(crate) fn group_id(&self) -> GroupId {
@@ -78,18 +78,18 @@ impl Route {
                 batch.fresh_receives.clear();
             }
             if self.view.is_cut_off() {
-                self.figures.batches_given_up.increment();
+                self.metrics.batches_given_up.increment();
                 return Err(GaveUp::CutOff);
             }
             if Instant::now() + RETRY_PAUSE >= deadline {
                 tracing::warn!(group = %self.group.id(), %error, "commands are given up");
-                self.figures.batches_given_up.increment();
+                self.metrics.batches_given_up.increment();
                 return Err(GaveUp::NoLeader);
             }
             tracing::debug!(group = %self.group.id(), %error, "commands are submitted again");
             let resubmitted = match error {
-                SubmitError::OutcomeUnknown => &self.figures.batches_resubmitted_unknown,
-                _ => &self.figures.batches_resubmitted_not_leader,
+                SubmitError::OutcomeUnknown => &self.metrics.batches_resubmitted_unknown,
+                _ => &self.metrics.batches_resubmitted_not_leader,
             };
             resubmitted.increment();
             tokio::time::sleep(RETRY_PAUSE).await;

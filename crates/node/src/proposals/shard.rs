@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use squorum_cluster::Stamper;
+use squorum_cluster::LogClock;
 use squorum_consensus::{Group, StartError};
 use squorum_queue::Limits;
 use squorum_store::Store;
@@ -11,18 +11,18 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::leader::LeaderClient;
+use super::pending_sends::PendingSends;
 use super::proposer::{Proposer, ProposerHandle};
 use super::route::Route;
-use super::sends_under_way::SendsUnderWay;
-use super::session::{Session, SessionHandle};
-use crate::replicas::{Arrivals, Board, Digests, GroupParts, Outcomes, ShardState};
+use super::session::{GatewaySession, SessionHandle};
+use crate::replicas::{Arrivals, Digests, GroupParts, Outcomes, ReadinessIndex, ShardState};
 
 /// A shard's handle. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct ShardHandle {
     pub(crate) group: Group<Outcomes>,
-    pub(crate) board: Board,
-    pub(crate) stamper: Stamper,
+    pub(crate) readiness: ReadinessIndex,
+    pub(crate) log_clock: LogClock,
     pub(crate) digests: Digests,
     /// Messages that wait for other shards, as this replica has it.
     pub(crate) transfers: watch::Receiver<u64>,
@@ -35,7 +35,7 @@ pub(crate) struct ShardHandle {
     pub(crate) session: SessionHandle,
     /// The same for publishes. Their answers wait for other shards, and nothing else shall wait with them.
     pub(crate) publish_session: SessionHandle,
-    pub(crate) sends: SendsUnderWay,
+    pub(crate) sends: PendingSends,
 }
 
 impl ShardHandle {
@@ -48,16 +48,16 @@ impl ShardHandle {
         shutdown: &watch::Receiver<bool>,
         tasks: &mut JoinSet<()>,
     ) -> Result<ShardHandle, StartError> {
-        let (board, digests) = (Board::default(), Digests::default());
-        let stamper = Stamper::new(parts.clocks.clone());
+        let (readiness, digests) = (ReadinessIndex::default(), Digests::default());
+        let log_clock = LogClock::new(parts.clocks.clone());
         let state = ShardState::open(
             &parts.store,
             id,
             limits,
-            board.clone(),
+            readiness.clone(),
             digests.clone(),
-            stamper.clone(),
-            Arc::clone(&parts.figures),
+            log_clock.clone(),
+            Arc::clone(&parts.metrics),
         )?
         .metered(&parts.store, &parts.quotas)?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
@@ -65,10 +65,10 @@ impl ShardHandle {
         let group = parts.start_group(GroupId::of_shard(id), state).await?;
         let (run, proposer) = Proposer::new(
             group.clone(),
-            board.clone(),
+            readiness.clone(),
             arrivals.clone(),
-            stamper.clone(),
-            Arc::clone(&parts.figures),
+            log_clock.clone(),
+            Arc::clone(&parts.metrics),
         );
         tasks.spawn(run.run(shutdown.clone()));
         let route = Route {
@@ -77,17 +77,17 @@ impl ShardHandle {
             proposer: proposer.clone(),
             leaders: leaders.clone(),
             view: parts.view.clone(),
-            figures: Arc::clone(&parts.figures),
+            metrics: Arc::clone(&parts.metrics),
         };
         let mut start_session = || {
-            let (run, session) = Session::new(route.clone(), Arc::clone(&parts.entropy));
+            let (run, session) = GatewaySession::new(route.clone(), Arc::clone(&parts.entropy));
             tasks.spawn(run.run(shutdown.clone()));
             session
         };
         Ok(ShardHandle {
             group,
-            board,
-            stamper,
+            readiness,
+            log_clock,
             digests,
             transfers,
             arrivals,
@@ -95,7 +95,7 @@ impl ShardHandle {
             proposer,
             session: start_session(),
             publish_session: start_session(),
-            sends: SendsUnderWay::default(),
+            sends: PendingSends::default(),
         })
     }
 }

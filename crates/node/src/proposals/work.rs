@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use squorum_meta::command::WorkDone;
 use squorum_meta::{Command, WorkItem, WorkKind};
 use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::{Drop as DropQueue, Purge, Refusal};
+use squorum_proto::queue::{Drop as DropQueue, Purge, RejectionReason};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
@@ -107,7 +107,7 @@ impl<S: Store> WorkDriver<S> {
             }),
         };
         match handle.session.propose(operation).await {
-            Ok(_) | Err(OperationError::Refused(Refusal::QueueDropped)) => Ok(()),
+            Ok(_) | Err(OperationError::Rejected(RejectionReason::QueueDropped)) => Ok(()),
             Err(error) => Err(error.into()),
         }
     }

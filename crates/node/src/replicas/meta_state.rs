@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message;
-use squorum_cluster::{RosterSender, Stamp, Stamper};
+use squorum_cluster::{LogClock, MembershipSender, Stamp};
 use squorum_consensus::ReplicatedState;
-use squorum_meta::{Applied, Meta, MetaError, Outcome, QueueChange, Roster, read};
+use squorum_meta::{
+    ClusterMembership, Meta, MetaApplyResult, MetaError, Outcome, QueueChange, read,
+};
 use squorum_proto::meta::Entry;
 use squorum_store::{Overlay, Store, StoreError};
 use squorum_types::Feature;
@@ -31,14 +33,14 @@ pub(crate) struct MetaState {
     identities: IdentityCache,
     news: News,
     recent: RecentOutcomes,
-    roster: RosterSender,
+    membership: MembershipSender,
     feature_level: watch::Sender<u32>,
-    stamper: Stamper,
+    log_clock: LogClock,
     changed: Vec<QueueChange>,
     applied: Vec<AppliedCommand>,
     has_new_work: bool,
     moves_changed: bool,
-    new_roster: Option<Roster>,
+    new_membership: Option<ClusterMembership>,
     /// The revision.
     new_identities: Option<u64>,
 }
@@ -58,11 +60,11 @@ impl MetaState {
         (directory, identities): (Directory, IdentityCache),
         news: News,
         recent: RecentOutcomes,
-        roster: RosterSender,
-        stamper: Stamper,
+        membership: MembershipSender,
+        log_clock: LogClock,
     ) -> Result<MetaState, MetaError> {
         let meta = Meta::open(store)?;
-        roster.publish(read::roster(store)?);
+        membership.publish(read::membership(store)?);
         identities.forget(read::identity_revision(store)?);
         Ok(MetaState {
             feature_level: watch::Sender::new(feature_level(&meta)),
@@ -71,13 +73,13 @@ impl MetaState {
             identities,
             news,
             recent,
-            roster,
-            stamper,
+            membership,
+            log_clock,
             changed: Vec::new(),
             applied: Vec::new(),
             has_new_work: false,
             moves_changed: false,
-            new_roster: None,
+            new_membership: None,
             new_identities: None,
         })
     }
@@ -92,7 +94,7 @@ impl MetaState {
             now: self.meta.clock(),
             wall_ahead_ms: self.meta.wall_ahead_ms(),
         };
-        self.stamper
+        self.log_clock
             .applied(stamp, Feature::MonotonicLogClock.is_enabled_at(level));
         self.feature_level
             .send_if_modified(|known| std::mem::replace(known, level) != level);
@@ -117,7 +119,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
     ) -> Result<AppliedCommand, StoreError> {
         let entry = Entry::decode(entry.clone())
             .map_err(|error| StoreError::Corruption(format!("log entry: {error}")))?;
-        let Applied {
+        let MetaApplyResult {
             mut outcomes,
             changed_queues,
             new_work,
@@ -130,7 +132,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.has_new_work |= new_work;
         self.moves_changed |= moves_changed;
         if members_changed {
-            self.new_roster = Some(read::roster(txn)?);
+            self.new_membership = Some(read::membership(txn)?);
         }
         if identities_changed {
             self.new_identities = Some(read::identity_revision(txn)?);
@@ -153,8 +155,8 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         if std::mem::take(&mut self.moves_changed) {
             self.news.moves.notify_one();
         }
-        if let Some(roster) = self.new_roster.take() {
-            self.roster.publish(roster);
+        if let Some(membership) = self.new_membership.take() {
+            self.membership.publish(membership);
         }
         if let Some(revision) = self.new_identities.take() {
             self.identities.forget(revision);
@@ -166,7 +168,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
     fn reload(&mut self, store: &S) -> Result<(), StoreError> {
         self.meta = Meta::open(store).map_err(to_store_error)?;
         self.publish_feature_level();
-        self.roster.publish(read::roster(store)?);
+        self.membership.publish(read::membership(store)?);
         self.directory.clear();
         self.identities.forget(read::identity_revision(store)?);
         self.recent.clear();

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use squorum_cluster::{ClusterView, MembersClock, RosterSender};
+use squorum_cluster::{ClusterView, MembersClock, MembershipSender};
 use squorum_consensus::{
     ApplyOn, EntryLog, FatalHook, Group, GroupOptions, RaftTransport, ReplicatedState, StartError,
     Timings,
@@ -11,7 +11,7 @@ use squorum_consensus::{
 use squorum_store::Store;
 use squorum_types::{Entropy, GroupId, NodeId};
 
-use crate::figures::Figures;
+use crate::metrics::NodeMetrics;
 use crate::quotas::AccountQuotas;
 
 #[derive(Clone)]
@@ -28,8 +28,8 @@ pub(crate) struct GroupParts<S> {
     pub(crate) on_fatal: FatalHook,
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) view: ClusterView,
-    pub(crate) roster: RosterSender,
-    pub(crate) figures: Arc<Figures>,
+    pub(crate) membership: MembershipSender,
+    pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) quotas: Arc<AccountQuotas>,
 }
 
@@ -49,7 +49,7 @@ impl<S: Store> GroupParts<S> {
         let (log, store) = (Arc::clone(&self.log), self.store.clone());
         let (transport, on_fatal) = (Arc::clone(&self.transport), self.on_fatal.clone());
         let group = Group::start(options, log, store, state, transport, on_fatal).await?;
-        self.figures.watch_leader(&group);
+        self.metrics.watch_leader(&group);
         Ok(group)
     }
 }

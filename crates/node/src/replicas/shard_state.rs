@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message;
-use squorum_cluster::{DigestAt, Stamp, Stamper};
+use squorum_cluster::{DigestAt, LogClock, Stamp};
 use squorum_consensus::ReplicatedState;
 use squorum_proto::queue::Entry;
 use squorum_queue::{
-    Applied, CommandOutcome, Discards, Limits, PartitionStatus, Shard, read_appointment_statuses,
-    read_statuses,
+    CommandOutcome, Discards, Limits, PartitionStatus, Shard, ShardApplyResult,
+    read_scheduled_message_statuses, read_statuses,
 };
 use squorum_store::{Overlay, Store, StoreError};
 use squorum_types::{Feature, PartitionId, ShardId};
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
-use super::board::Board;
 use super::digests::Digests;
-use crate::figures::Figures;
+use super::readiness::ReadinessIndex;
+use crate::metrics::NodeMetrics;
 use crate::quotas::{AccountQuotas, Meter};
 
 /// Outcomes of an entry's commands, in their order.
@@ -30,10 +30,10 @@ pub(crate) struct ShardState {
     id: ShardId,
     limits: Limits,
     shard: Shard,
-    board: Board,
+    readiness: ReadinessIndex,
     digests: Digests,
-    stamper: Stamper,
-    figures: Arc<Figures>,
+    log_clock: LogClock,
+    metrics: Arc<NodeMetrics>,
     /// `None` unless stored bytes are limited.
     meter: Option<Meter>,
     /// Messages in the outbox.
@@ -49,13 +49,13 @@ impl ShardState {
         store: &S,
         id: ShardId,
         limits: Limits,
-        board: Board,
+        readiness: ReadinessIndex,
         digests: Digests,
-        stamper: Stamper,
-        figures: Arc<Figures>,
+        log_clock: LogClock,
+        metrics: Arc<NodeMetrics>,
     ) -> Result<ShardState, StoreError> {
         let shard = Shard::open(store, id, limits.clone())?;
-        publish_stored(store, id, &shard, &board)?;
+        publish_stored(store, id, &shard, &readiness)?;
         Ok(ShardState {
             transfers: watch::Sender::new(shard.transfers_waiting()),
             arrivals: Arrivals::default(),
@@ -63,10 +63,10 @@ impl ShardState {
             id,
             limits,
             shard,
-            board,
+            readiness,
             digests,
-            stamper,
-            figures,
+            log_clock,
+            metrics,
             meter: None,
             statuses: Vec::new(),
         })
@@ -96,12 +96,12 @@ impl ShardState {
         self.feature_level.subscribe()
     }
 
-    fn publish_figures(&self) {
+    fn publish_metrics(&self) {
         let stamp = Stamp {
             now: self.shard.clock(),
             wall_ahead_ms: self.shard.wall_ahead_ms(),
         };
-        self.stamper.applied(
+        self.log_clock.applied(
             stamp,
             Feature::MonotonicLogClock.is_enabled_at(self.shard.feature_level()),
         );
@@ -120,10 +120,10 @@ fn publish_stored<S: Store>(
     store: &S,
     id: ShardId,
     shard: &Shard,
-    board: &Board,
+    readiness: &ReadinessIndex,
 ) -> Result<(), StoreError> {
     let statuses = read_statuses(store, id)?;
-    board.replace(statuses, shard.has_background_work());
+    readiness.replace(statuses, shard.has_background_work());
     Ok(())
 }
 
@@ -141,7 +141,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         let entry = Entry::decode(entry.clone())
             .map_err(|error| StoreError::Corruption(format!("log entry: {error}")))?;
         let wall_ahead_ms = self.shard.wall_ahead_ms();
-        let Applied {
+        let ShardApplyResult {
             outcomes,
             statuses,
             discards,
@@ -149,16 +149,16 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         } = self.shard.apply(txn, &entry, wants_outcome)?;
         if self.shard.wall_ahead_ms() != wall_ahead_ms {
             // What waits for the wall clock is due at another time.
-            let waiting = read_appointment_statuses(txn, self.id)?;
+            let waiting = read_scheduled_message_statuses(txn, self.id)?;
             let waiting = waiting.into_iter();
             self.statuses
                 .extend(waiting.map(|(partition, status)| (partition, Some(status))));
         }
         if wants_outcome && discards != Discards::default() {
-            *self.figures.discards.lock() += discards;
+            *self.metrics.discards.lock() += discards;
         }
         self.statuses.extend(statuses);
-        self.figures.commands_applied.add(outcomes.len() as u64);
+        self.metrics.commands_applied.add(outcomes.len() as u64);
         let digest = self.shard.digest();
         self.digests.applied(DigestAt { index, digest });
         Ok(outcomes)
@@ -174,9 +174,9 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         let digest = self.shard.digest();
         self.digests.committed(DigestAt { index, digest });
         let statuses = std::mem::take(&mut self.statuses);
-        self.board
+        self.readiness
             .update(statuses, self.shard.has_background_work());
-        self.publish_figures();
+        self.publish_metrics();
     }
 
     fn reload(&mut self, store: &S) -> Result<(), StoreError> {
@@ -185,7 +185,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         if let Some(meter) = &mut self.meter {
             meter.restart(store)?;
         }
-        self.publish_figures();
-        publish_stored(store, self.id, &self.shard, &self.board)
+        self.publish_metrics();
+        publish_stored(store, self.id, &self.shard, &self.readiness)
     }
 }

@@ -2,8 +2,8 @@ use std::sync::Arc;
 
 use futures::future::join;
 use squorum_cluster::{
-    ClusterRecord, ClusterView, Founding, Gossip, MembersClock, NotesKeeper, RosterKeeper,
-    RosterSender, SeedWatch,
+    Bootstrap, ClusterRecord, ClusterView, Gossip, MembersClock, MembershipKeeper,
+    MembershipSender, NotesKeeper, SeedWatch,
 };
 use squorum_store::Store;
 use tokio::sync::watch;
@@ -16,7 +16,7 @@ pub(super) struct Joined {
     pub(super) record: ClusterRecord,
     pub(super) view: ClusterView,
     pub(super) clocks: MembersClock,
-    pub(super) roster: RosterSender,
+    pub(super) membership: MembershipSender,
     pub(super) seeds: SeedWatch,
 }
 
@@ -27,25 +27,25 @@ impl<S: Store> Starting<S> {
         &mut self,
         progress: watch::Sender<Option<String>>,
     ) -> Result<Joined, NodeError> {
-        let founding = Founding {
+        let bootstrap = Bootstrap {
             peers: self.peers.clone(),
             store: self.store.clone(),
             entropy: Arc::clone(&self.entropy),
             introducer: self.introducer.clone(),
             progress: progress.clone(),
         };
-        let record = founding.run().await?;
-        let view = ClusterView::new(self.options.node, &record.roster());
-        let roster = RosterSender::new(record.roster());
-        let keeper = RosterKeeper {
-            roster: roster.watch(),
+        let record = bootstrap.run().await?;
+        let view = ClusterView::new(self.options.node, &record.membership());
+        let membership = MembershipSender::new(record.membership());
+        let keeper = MembershipKeeper {
+            membership: membership.watch(),
             peers: self.peers.clone(),
             view: view.clone(),
             introducer: self.introducer.clone(),
             store: self.store.clone(),
             apply_on: self.options.apply_on,
         };
-        keeper.enter(&record.roster());
+        keeper.enter(&record.membership());
         self.tasks.spawn(keeper.run(self.shutdown.clone()));
         let clocks = MembersClock::new(Arc::clone(&self.clock), view.clone());
         let gossip = Gossip {
@@ -65,7 +65,12 @@ impl<S: Store> Starting<S> {
         self.tasks.spawn(notes.run(self.shutdown.clone()));
         let others = record.nodes().filter(|node| *node != view.node());
         let seeds = self.seeds.without(&self.options.advertise);
-        let seeds = SeedWatch::new(self.peers.clone(), record.cluster_id, roster.watch(), seeds);
+        let seeds = SeedWatch::new(
+            self.peers.clone(),
+            record.cluster_id,
+            membership.watch(),
+            seeds,
+        );
         // The first poll precedes readiness, so that a node in the wrong cluster is never ready.
         join(
             self.starts.settle(&others.collect(), &progress),
@@ -77,7 +82,7 @@ impl<S: Store> Starting<S> {
             record,
             view,
             clocks,
-            roster,
+            membership,
             seeds,
         })
     }

@@ -10,13 +10,13 @@ use squorum_cluster::{ClusterRecord, ClusterView};
 use squorum_encryption::{MasterKeyRing, MasterKeys};
 use squorum_identities::cluster_keys::{KeyPurpose, new_encrypted_ring};
 use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
-use squorum_proto::identity::{EncryptionStart, Sealing, ServiceKeys};
+use squorum_proto::identity::{EncryptionRecord, EncryptionStart, ServiceKeys};
 use squorum_records::{Change, Record, RecordKey};
 use squorum_types::{Clock, Entropy, Feature};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations::sealing::{is_secret, seal_row};
+use crate::operations::encryption::{encrypt_row, is_secret};
 use crate::options::NodeOptions;
 use crate::workers::service_key;
 
@@ -39,7 +39,7 @@ pub(super) struct NotYet;
 
 impl FirstRecords<'_> {
     pub(super) async fn make(&self) -> Result<Option<ChangeIdentities>, NotYet> {
-        let root_keys = self.options.founding_keys.as_ref();
+        let root_keys = self.options.bootstrap_keys.as_ref();
         let root_keys = root_keys.map(|keys| keys.change.clone());
         let made = match &self.options.master_keys {
             Some(ring) => self.encrypted(root_keys, ring).await.map(Some),
@@ -82,20 +82,20 @@ impl FirstRecords<'_> {
         ring: &MasterKeyRing,
     ) -> Result<ChangeIdentities, String> {
         let (keys, change) = self.master_key(ring).await?;
-        let mut sealing = Sealing {
+        let mut encryption = EncryptionRecord {
             master_key: keys.newest().to_owned(),
             begun_at_ms: self.clock.now().0,
-            ..Sealing::default()
+            ..EncryptionRecord::default()
         };
         let mut rings = Change::default();
         if Feature::ClusterKeys.is_enabled_at(self.record.feature_level) {
-            sealing.set_start(EncryptionStart::AtCreation);
+            encryption.set_start(EncryptionStart::AtCreation);
             // The receipt-handle key in the cluster's row is in plaintext, so it is never used.
             for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
                 rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
             }
         }
-        let change = change.put(&RecordKey::sealing(), &Record::new(sealing));
+        let change = change.put(&RecordKey::encryption(), &Record::new(encryption));
         let mut records = root_keys.unwrap_or_default();
         // The largest credentials files fill the command without the rings. The deduplication key is then
         // created later, and `squorum keys` reports the receipt-handle key.
@@ -109,8 +109,8 @@ impl FirstRecords<'_> {
             .extend(added.map(|(key, value)| (key, value.0)));
         for (key, value) in &mut records.puts {
             if is_secret(key) {
-                let sealed = seal_row(&keys, keys.newest(), self.entropy, key, value);
-                *value = sealed.map_err(|error| error.to_string())?;
+                let encrypted = encrypt_row(&keys, keys.newest(), self.entropy, key, value);
+                *value = encrypted.map_err(|error| error.to_string())?;
             }
         }
         if records.puts.len() > IDENTITY_ROWS_MAX {
@@ -121,7 +121,7 @@ impl FirstRecords<'_> {
 
     /// Returns the keys to encrypt with, and the change that stores a key from the KMS.
     async fn master_key(&self, ring: &MasterKeyRing) -> Result<(Arc<MasterKeys>, Change), String> {
-        let Some(service) = &self.options.key_service else {
+        let Some(service) = &self.options.kms else {
             return Ok((ring.keys(), Change::default()));
         };
         let cluster = self.record.cluster_id.to_string();

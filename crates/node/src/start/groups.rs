@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{ClusterRecord, Introducer, RosterWatch, Stage};
+use squorum_cluster::{ClusterRecord, Introducer, MembershipWatch, Stage};
 use squorum_consensus::{Group, InitializeError};
 use squorum_log::Log;
-use squorum_meta::command::{Found, FoundOutcome};
+use squorum_meta::command::{Bootstrap, BootstrapOutcome};
 use squorum_meta::{Cluster, ClusterSettings, Command, FeatureLevel, MemberState, Outcome};
 use squorum_store::Store;
 use squorum_types::{NodeId, ReceiptHandleKey, ShardId};
@@ -47,8 +47,8 @@ pub(super) async fn start_groups<S: Store>(
 ) -> Result<Groups<S>, NodeError> {
     make_room(parts, record)?;
     let meta = MetaHandle::start(parts, &leaders).await?;
-    let founds = is_founder(record, parts.node);
-    if founds {
+    let bootstraps = is_bootstrap_node(record, parts.node);
+    if bootstraps {
         found_group(&meta.group, record).await?;
     }
     let mut shards = Vec::new();
@@ -56,7 +56,7 @@ pub(super) async fn start_groups<S: Store>(
         let limits = options.limits.clone();
         let shard = ShardHandle::start(parts, &leaders, id, limits, shutdown, tasks).await?;
         tasks.spawn(Ticker::new(&shard).run(shutdown.clone()));
-        if founds {
+        if bootstraps {
             found_group(&shard.group, record).await?;
         }
         shards.push(shard);
@@ -69,7 +69,7 @@ pub(super) async fn start_groups<S: Store>(
 }
 
 /// The node was there when the cluster was founded, and its log does not know every group yet.
-pub(super) fn is_founder(record: &ClusterRecord, node: NodeId) -> bool {
+pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
     let member = record.member(node);
     let was_there = member.is_some_and(|member| member.state == MemberState::Active);
     was_there && record.stage < Stage::Started
@@ -129,26 +129,26 @@ async fn found_group<O: Send + 'static>(
 pub(super) async fn found_meta<S: Store>(
     meta: &MetaHandle<S>,
     record: &ClusterRecord,
-    roster: &RosterWatch,
+    membership: &MembershipWatch,
     first_records: &FirstRecords<'_>,
 ) -> Result<Cluster, NodeError> {
     let mut key = [0; 32];
     first_records.entropy.fill(&mut key);
-    let mut found = Found {
+    let mut found = Bootstrap {
         cluster_id: record.cluster_id,
         shard_count: record.shard_count,
         receipt_handle_key: ReceiptHandleKey(key),
-        node: record.founder,
+        node: record.bootstrap_node,
         settings: ClusterSettings::default(),
         feature_level: FeatureLevel::at(record.feature_level),
         members: record.members.clone(),
         identities: None,
     };
     loop {
-        if let Some(cluster) = meta.cluster()?.filter(|_| roster.get().version > 0) {
+        if let Some(cluster) = meta.cluster()?.filter(|_| membership.get().version > 0) {
             return Ok(cluster);
         }
-        if record.roster_version > 0 {
+        if record.membership_version > 0 {
             // Founded long ago: this replica has yet to hear of it.
             tokio::time::sleep(RETRY_PAUSE).await;
             continue;
@@ -159,10 +159,10 @@ pub(super) async fn found_meta<S: Store>(
             };
             found.identities = records.map(Box::new);
         }
-        match meta.propose(&Command::Found(found.clone())).await {
-            Ok(Outcome::Found(FoundOutcome::Founded(_))) => {}
+        match meta.propose(&Command::Bootstrap(found.clone())).await {
+            Ok(Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(_))) => {}
             Ok(other) => {
-                return Err(NodeError::MetaNotFounded {
+                return Err(NodeError::MetaNotBootstrapped {
                     reason: format!("{other:?}"),
                 });
             }

@@ -11,8 +11,8 @@ use crate::operations::{Gateway, Started};
 use crate::options::NodeOptions;
 use crate::replicas::GroupParts;
 use crate::workers::{
-    Checkpointer, Confirmer, Controller, Encrypter, KeyUses, LevelKeeper, Membership, Mover,
-    NodeLeaderships, PrincipalSweeper, Pump, Resealer, ServiceKeys, Watchdog,
+    Checkpointer, Confirmer, Controller, Encrypter, KeyRewrapper, KeyUses, LevelKeeper,
+    MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper, ServiceKeys, Watchdog,
 };
 
 /// What looks after the groups once they run.
@@ -30,7 +30,7 @@ impl<S: Store> Keepers<'_, S> {
     pub(super) fn spawn(self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.meta, &self.gateway.shards);
         let balancer = Balancer {
-            roster: self.members.roster.clone(),
+            membership: self.members.membership.clone(),
             view: self.members.view.clone(),
             clocks: self.parts.clocks.clone(),
             leaderships: NodeLeaderships {
@@ -40,15 +40,15 @@ impl<S: Store> Keepers<'_, S> {
             },
         };
         tasks.spawn(balancer.run(shutdown.clone()));
-        let membership = Membership {
+        let worker = MembershipWorker {
             meta: meta.clone(),
             shards: Arc::clone(shards),
-            roster: self.members.roster.clone(),
+            membership: self.members.membership.clone(),
             view: self.members.view.clone(),
             introducer: self.members.introducer.clone(),
             reporter: self.members.reporter.clone(),
         };
-        tasks.spawn(membership.run(shutdown.clone()));
+        tasks.spawn(worker.run(shutdown.clone()));
         let levels = LevelKeeper {
             meta: meta.clone(),
             shards: Arc::clone(shards),
@@ -72,7 +72,7 @@ impl<S: Store> Keepers<'_, S> {
             log: self.log.clone(),
             meta: meta.clone(),
             shards: shards.to_vec(),
-            figures: Arc::clone(&self.parts.figures),
+            metrics: Arc::clone(&self.parts.metrics),
             gateway: self.started.clone(),
         };
         tasks.spawn(checkpointer.run(shutdown.clone()));
@@ -93,14 +93,14 @@ impl<S: Store> Keepers<'_, S> {
         let mover = Mover::new(meta.clone(), Arc::clone(shards), quotas);
         tasks.spawn(mover.run(shutdown.clone()));
         for shard in (0..self.members.record.shard_count).map(ShardId) {
-            let pump = Pump {
+            let outbox_relay = OutboxRelay {
                 shard,
                 store: self.parts.store.clone(),
                 shards: Arc::clone(shards),
                 meta: meta.clone(),
                 traffic: Arc::clone(&self.gateway.traffic),
             };
-            tasks.spawn(pump.run(shutdown.clone()));
+            tasks.spawn(outbox_relay.run(shutdown.clone()));
         }
     }
 
@@ -118,19 +118,19 @@ impl<S: Store> Keepers<'_, S> {
             store: self.parts.store.clone(),
         };
         tasks.spawn(sweeper.run(shutdown.clone()));
-        let resealer = Resealer {
+        let key_rewrapper = KeyRewrapper {
             gateway: self.started.clone(),
-            roster: self.members.roster.clone(),
+            membership: self.members.membership.clone(),
             view: self.members.view.clone(),
         };
-        tasks.spawn(resealer.run(shutdown.clone()));
+        tasks.spawn(key_rewrapper.run(shutdown.clone()));
         let gateway = self.started.clone();
         tasks.spawn(ServiceKeys { gateway }.run(shutdown.clone()));
         if let Some(encryption) = &self.options.encryption {
             let encrypter = Encrypter {
                 encryption: encryption.clone(),
                 gateway: self.started.clone(),
-                roster: self.members.roster.clone(),
+                membership: self.members.membership.clone(),
                 view: self.members.view.clone(),
             };
             tasks.spawn(encrypter.run(shutdown.clone()));

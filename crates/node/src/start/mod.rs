@@ -10,7 +10,7 @@ mod services;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use squorum_cluster::{Introducer, Members, Reporter, Seeds, Starts, stopped};
+use squorum_cluster::{Incarnations, Introducer, Members, Reporter, Seeds, stopped};
 use squorum_consensus::{FatalHook, RaftTransport};
 use squorum_log::Log;
 use squorum_meta::Cluster;
@@ -22,11 +22,11 @@ use tokio::task::JoinSet;
 
 use self::cluster::Joined;
 use self::first_records::FirstRecords;
-use self::groups::{Groups, found_meta, is_founder, note_started, start_groups};
+use self::groups::{Groups, found_meta, is_bootstrap_node, note_started, start_groups};
 use self::keepers::Keepers;
 use crate::error::NodeError;
 use crate::node::{Inner, Node, NodeParts};
-use crate::operations::sealing::Sealer;
+use crate::operations::encryption::Encryptor;
 use crate::operations::{Capacity, DiskRoom, Gateway, Started, StartingMeta};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, WorkDriver};
@@ -51,8 +51,8 @@ impl<S: Store> Node<S> {
         let groups = starting.start_groups(&parts, &joined).await?;
         let meta = Arc::new(groups.meta.clone());
         starting.starting_meta.get_or_init(|| Arc::downgrade(&meta));
-        let roster = joined.roster.watch();
-        let founded = async {
+        let membership = joined.membership.watch();
+        let bootstrapped = async {
             let record = &joined.record;
             let first_records = FirstRecords {
                 options: &starting.options,
@@ -62,16 +62,16 @@ impl<S: Store> Node<S> {
                 entropy: &*starting.entropy,
                 progress: &progress,
             };
-            let cluster = found_meta(&groups.meta, record, &roster, &first_records).await?;
+            let cluster = found_meta(&groups.meta, record, &membership, &first_records).await?;
             progress.send_replace(None);
-            if is_founder(record, parts.node) {
+            if is_bootstrap_node(record, parts.node) {
                 found_shards(&groups.shards, record.feature_level).await;
             }
             Ok::<_, NodeError>(cluster)
         };
         let cluster = tokio::select! {
             biased;
-            cluster = founded => cluster?,
+            cluster = bootstrapped => cluster?,
             () = joined.view.expelled() => return Err(NodeError::Expelled),
         };
         Ok(starting.finish(joined, parts, groups, cluster))
@@ -89,7 +89,7 @@ struct Starting<S> {
     seeds: Seeds,
     introducer: Introducer,
     reporter: Reporter,
-    starts: Starts,
+    starts: Incarnations,
     peers: Peers,
     transport: Arc<RaftTransport>,
     started: Started<S>,
@@ -116,8 +116,8 @@ impl<S: Store> Starting<S> {
             on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),
             transport: Arc::clone(&self.transport),
             view: joined.view.clone(),
-            roster: joined.roster.clone(),
-            figures: Arc::default(),
+            membership: joined.membership.clone(),
+            metrics: Arc::default(),
             quotas: Arc::new(AccountQuotas::new(options.quotas.clone())),
         }
     }
@@ -133,7 +133,7 @@ impl<S: Store> Starting<S> {
             start_groups(parts, leaders, &self.options, record, &self.shutdown, tasks).await?;
         let (log, introducer) = (self.log.clone(), self.introducer.clone());
         let noted = note_started(log, introducer, self.store.clone());
-        if is_founder(record, parts.node) {
+        if is_bootstrap_node(record, parts.node) {
             noted.await;
         } else {
             tasks.spawn(until_stopped(noted, self.shutdown.clone()));
@@ -153,27 +153,27 @@ impl<S: Store> Starting<S> {
         let members = Members {
             seeds: joined.seeds,
             record: joined.record,
-            roster: joined.roster.watch(),
+            membership: joined.membership.watch(),
             introducer: self.introducer,
             starts: self.starts,
             peers: self.peers,
             view: parts.view.clone(),
             reporter: self.reporter,
         };
-        let (ring, service) = (options.master_keys.clone(), options.key_service.clone());
+        let (ring, service) = (options.master_keys.clone(), options.kms.clone());
         let gateway = Arc::new(Gateway {
-            sealer: Sealer::new(ring, service, cluster.id),
+            encryptor: Encryptor::new(ring, service, cluster.id),
             cluster_keys: Default::default(),
             cluster,
-            roster: members.roster.clone(),
+            membership: members.membership.clone(),
             view: members.view.clone(),
             work: WorkDriver::new(groups.meta.clone(), Arc::clone(&groups.shards)),
             leaders: groups.leaders.clone(),
             store: parts.store.clone(),
             entropy: self.entropy,
-            figures: Arc::clone(&parts.figures),
+            metrics: Arc::clone(&parts.metrics),
             traffic: Arc::default(),
-            refusals: Arc::default(),
+            denials: Arc::default(),
             disks: DiskRoom::new(
                 parts.store.clone(),
                 self.log.clone(),
@@ -184,7 +184,7 @@ impl<S: Store> Starting<S> {
             quotas: Arc::clone(&parts.quotas),
             cores: options.cores,
             immediate_recreate_and_purge: options.immediate_recreate_and_purge,
-            board_trust: Default::default(),
+            readiness_trust: Default::default(),
             turn: AtomicU64::new(0),
             draining: watch::Sender::new(false),
             meta: groups.meta,

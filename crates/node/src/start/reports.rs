@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use squorum_cluster::{Disk, DiskSpace, GroupReport, Introducer, Refused, ReportSource, Starts};
+use squorum_cluster::{
+    Disk, DiskSpace, GroupReport, Incarnations, Introducer, RejectedPeer, ReportSource,
+};
 use squorum_consensus::Group;
 use squorum_encryption::MasterKeyRing;
 use squorum_log::LogId;
@@ -20,7 +22,7 @@ pub(super) struct Reports<S> {
     pub(super) started: Started<S>,
     pub(super) disk: Arc<dyn Disk>,
     pub(super) introducer: Introducer,
-    pub(super) starts: Starts,
+    pub(super) starts: Incarnations,
     pub(super) master_keys: Option<Arc<MasterKeyRing>>,
     pub(super) encryption: Option<Encryption>,
 }
@@ -52,7 +54,7 @@ impl<S: Store> ReportSource for Reports<S> {
         self.disk.space()
     }
 
-    fn room_bytes(&self) -> Option<u64> {
+    fn usable_bytes(&self) -> Option<u64> {
         self.started.get()?.disks.own_bytes()
     }
 
@@ -78,8 +80,8 @@ impl<S: Store> ReportSource for Reports<S> {
         (!failure.is_no_space()).then(|| failure.to_string())
     }
 
-    fn refused(&self) -> Vec<Refused> {
-        self.starts.claims.refused()
+    fn rejected(&self) -> Vec<RejectedPeer> {
+        self.starts.claims.rejected()
     }
 
     fn master_keys(&self) -> Vec<String> {
@@ -105,7 +107,7 @@ impl<S: Store> ReportSource for Reports<S> {
     fn encrypts(&self) -> bool {
         let encryption = self.encryption.as_ref().zip(self.started.get());
         encryption.is_some_and(|(encryption, gateway)| {
-            reaches_all(encryption, &gateway.roster, &gateway.view)
+            reaches_all(encryption, &gateway.membership, &gateway.view)
         })
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use squorum_cluster::{
-    Gossip, Introducer, Introduction, Reporter, Seeds, Starts, remembered_record, stopped,
+    Gossip, Incarnations, Introducer, Introduction, Reporter, Seeds, remembered_record, stopped,
 };
 use squorum_consensus::RaftTransport;
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers, Services};
@@ -47,7 +47,7 @@ impl<S: Store> Starting<S> {
         if let Some(start) = options.start {
             peers.set_start(start);
         }
-        let starts = Starts::open(&parts.store, &parts.log, &peers, options.apply_on)?;
+        let starts = Incarnations::open(&parts.store, &parts.log, &peers, options.apply_on)?;
         let transport = RaftTransport::new(peers.clone(), options.snapshot_bytes_per_second);
         let (started, starting_meta) = (Started::default(), StartingMeta::default());
         let reporter = Reporter {

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use squorum_meta::QueueKey;
 use squorum_types::QueueId;
 
-use super::Figures;
+use super::QueueActivity;
 
 /// The first queues that are used have counters of their own from the beginning ...
 const NAMED_AT_ONCE: usize = 500;
@@ -61,15 +61,15 @@ impl Counters {
 
     pub(super) fn read(
         &mut self,
-        queues: &BTreeMap<QueueId, Arc<Mutex<Figures>>>,
+        queues: &BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>,
         now: Duration,
     ) -> QueueCounters {
         self.name_busiest(queues, now);
         let mut named = self.named.clone();
         let mut rest = self.rest;
-        for figures in queues.values() {
-            let figures = figures.lock();
-            *named.get_mut(&figures.key).unwrap_or(&mut rest) += figures.counts;
+        for metrics in queues.values() {
+            let metrics = metrics.lock();
+            *named.get_mut(&metrics.key).unwrap_or(&mut rest) += metrics.counts;
         }
         QueueCounters {
             named: named.into_iter().collect(),
@@ -78,14 +78,18 @@ impl Counters {
     }
 
     /// Gives the busiest other queues counters of their own. What they did so far stays in the sum.
-    fn name_busiest(&mut self, queues: &BTreeMap<QueueId, Arc<Mutex<Figures>>>, now: Duration) {
+    fn name_busiest(
+        &mut self,
+        queues: &BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>,
+        now: Duration,
+    ) {
         let room = NAMED_MAX - self.named.len();
         let mut busy: BTreeMap<QueueKey, u64> = BTreeMap::new();
-        for figures in queues.values().take_while(|_| room > 0) {
-            let figures = figures.lock();
-            let messages = figures.messages_last_minute(now);
-            if messages > 0 && !self.named.contains_key(&figures.key) {
-                *busy.entry(figures.key.clone()).or_default() += messages;
+        for metrics in queues.values().take_while(|_| room > 0) {
+            let metrics = metrics.lock();
+            let messages = metrics.messages_last_minute(now);
+            if messages > 0 && !self.named.contains_key(&metrics.key) {
+                *busy.entry(metrics.key.clone()).or_default() += messages;
             }
         }
         if busy.is_empty() {
@@ -95,10 +99,10 @@ impl Counters {
         busy.sort_by_key(|(_, messages)| Reverse(*messages));
         let chosen = busy.into_iter().take(room).map(|(key, _)| key);
         let chosen: BTreeSet<QueueKey> = chosen.collect();
-        for figures in queues.values() {
-            let mut figures = figures.lock();
-            if chosen.contains(&figures.key) {
-                self.rest += std::mem::take(&mut figures.counts);
+        for metrics in queues.values() {
+            let mut metrics = metrics.lock();
+            if chosen.contains(&metrics.key) {
+                self.rest += std::mem::take(&mut metrics.counts);
             }
         }
         let named = chosen.into_iter().map(|key| (key, QueueCounts::default()));

@@ -35,11 +35,11 @@ pub(crate) struct Traffic {
     counters: Mutex<Counters>,
 }
 
-type Queues = BTreeMap<QueueId, Arc<Mutex<Figures>>>;
+type Queues = BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>;
 
 /// What is known of one queue.
 #[derive(Debug)]
-struct Figures {
+struct QueueActivity {
     key: QueueKey,
     /// Counted since the queue has a name of its own in metrics, or since it is known here.
     counts: QueueCounts,
@@ -109,43 +109,43 @@ impl Traffic {
         sizes: impl Iterator<Item = usize>,
     ) {
         let (messages, bytes) = sizes.fold((0, 0), |(count, sum), size| (count + 1, sum + size));
-        self.note(queue, |figures, now| {
-            figures.counts.sent += messages as u64;
-            figures.counts.sent_bytes += bytes as u64;
-            figures.sent.note(caller, messages, now);
+        self.note(queue, |metrics, now| {
+            metrics.counts.sent += messages as u64;
+            metrics.counts.sent_bytes += bytes as u64;
+            metrics.sent.note(caller, messages, now);
         });
     }
 
     /// A receive that got nothing counts, too: somebody asks.
     pub(crate) fn received(&self, queue: &QueueInfo, caller: &Caller, messages: usize) {
-        self.note(queue, |figures, now| {
-            figures.counts.received += messages as u64;
-            figures.received.note(caller, messages, now);
+        self.note(queue, |metrics, now| {
+            metrics.counts.received += messages as u64;
+            metrics.received.note(caller, messages, now);
         });
     }
 
     pub(crate) fn deleted(&self, queue: &QueueInfo, caller: &Caller, messages: usize) {
-        self.note(queue, |figures, now| {
-            figures.counts.deleted += messages as u64;
-            figures.deleted.note(caller, messages, now);
+        self.note(queue, |metrics, now| {
+            metrics.counts.deleted += messages as u64;
+            metrics.deleted.note(caller, messages, now);
         });
     }
 
     /// Messages left the queue for its dead-letter queue.
     pub(crate) fn dead_letters(&self, queue: &QueueInfo, messages: usize) {
-        self.note(queue, |figures, now| {
-            figures.counts.dead_letters += messages as u64;
-            figures.dead_letters.add(messages as u64, now);
+        self.note(queue, |metrics, now| {
+            metrics.counts.dead_letters += messages as u64;
+            metrics.dead_letters.add(messages as u64, now);
         });
     }
 
-    fn note(&self, queue: &QueueInfo, change: impl FnOnce(&mut Figures, Duration)) {
+    fn note(&self, queue: &QueueInfo, change: impl FnOnce(&mut QueueActivity, Duration)) {
         let now = self.began.elapsed();
         let known = self.queues.read().get(&queue.id).cloned();
-        let figures = known.unwrap_or_else(|| self.begin(queue));
-        let mut figures = figures.lock();
-        change(&mut figures, now);
-        figures.used_at = now;
+        let metrics = known.unwrap_or_else(|| self.begin(queue));
+        let mut metrics = metrics.lock();
+        change(&mut metrics, now);
+        metrics.used_at = now;
     }
 
     /// All that is known here.
@@ -154,7 +154,7 @@ impl Traffic {
         let queues = self.queues.read();
         let queues = queues.iter();
         queues
-            .map(|(queue, figures)| (*queue, figures.lock().read(now)))
+            .map(|(queue, metrics)| (*queue, metrics.lock().read(now)))
             .collect()
     }
 
@@ -165,18 +165,18 @@ impl Traffic {
         self.counters.lock().read(&queues, now)
     }
 
-    fn begin(&self, queue: &QueueInfo) -> Arc<Mutex<Figures>> {
+    fn begin(&self, queue: &QueueInfo) -> Arc<Mutex<QueueActivity>> {
         let mut queues = self.queues.write();
         let mut counters = self.counters.lock();
         if queues.len() >= QUEUES_MAX && !queues.contains_key(&queue.id) {
             forget(&mut queues, &mut counters);
         }
-        let figures = queues.entry(queue.id).or_insert_with(|| {
+        let metrics = queues.entry(queue.id).or_insert_with(|| {
             let key = QueueKey::of(queue);
             counters.begin(&key);
-            Arc::new(Mutex::new(Figures::new(key)))
+            Arc::new(Mutex::new(QueueActivity::new(key)))
         });
-        Arc::clone(figures)
+        Arc::clone(metrics)
     }
 }
 
@@ -186,16 +186,16 @@ fn forget(queues: &mut Queues, counters: &mut Counters) {
     let mut used: Vec<_> = used.map(|(id, it)| (it.lock().used_at, *id)).collect();
     used.sort_unstable();
     for (_, id) in used.into_iter().take(QUEUES_MAX / 4) {
-        if let Some(figures) = queues.remove(&id) {
-            let figures = figures.lock();
-            counters.keep(&figures.key, figures.counts);
+        if let Some(metrics) = queues.remove(&id) {
+            let metrics = metrics.lock();
+            counters.keep(&metrics.key, metrics.counts);
         }
     }
 }
 
-impl Figures {
-    fn new(key: QueueKey) -> Figures {
-        Figures {
+impl QueueActivity {
+    fn new(key: QueueKey) -> QueueActivity {
+        QueueActivity {
             key,
             counts: QueueCounts::default(),
             sent: Calls::default(),

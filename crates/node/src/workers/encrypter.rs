@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use squorum_cluster::{ClusterView, RosterWatch, stopped};
+use squorum_cluster::{ClusterView, MembershipWatch, stopped};
 use squorum_peer::Encryption;
 use squorum_proto::identity::PeerEncryption;
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
@@ -18,7 +18,7 @@ const CALM: Duration = Duration::from_secs(10);
 pub(crate) struct Encrypter<S> {
     pub(crate) encryption: Encryption,
     pub(crate) gateway: Started<S>,
-    pub(crate) roster: RosterWatch,
+    pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
 
@@ -69,13 +69,13 @@ impl<S: Store> Encrypter<S> {
 
     /// Whether every member says that it reaches all others by TLS. A member that is alone has nobody to reach.
     fn all_encrypt(&self) -> bool {
-        let (members, own) = (self.roster.get(), self.view.node());
+        let (members, own) = (self.membership.get(), self.view.node());
         let mut nodes = members.active().peekable();
         let is_alone = members.active().nth(1).is_none();
         !is_alone
             && nodes.peek().is_some()
             && nodes.all(|node| match node == own {
-                true => reaches_all(&self.encryption, &self.roster, &self.view),
+                true => reaches_all(&self.encryption, &self.membership, &self.view),
                 false => self.view.report(node).is_some_and(|report| report.encrypts),
             })
     }
@@ -84,10 +84,10 @@ impl<S: Store> Encrypter<S> {
 /// Whether the last connections to all other members were encrypted.
 pub(crate) fn reaches_all(
     encryption: &Encryption,
-    roster: &RosterWatch,
+    membership: &MembershipWatch,
     view: &ClusterView,
 ) -> bool {
-    let (members, own) = (roster.get(), view.node());
+    let (members, own) = (membership.get(), view.node());
     let mut others = members.members.iter().filter(|member| member.node != own);
     others.all(|member| {
         // The roster does not follow a member that has moved.

@@ -70,7 +70,7 @@ impl<S: Store> KeyUses<S> {
     }
 
     fn is_news(&self, id: &str, used: &KeyUsed) -> Result<bool, StoreError> {
-        let holder = RecordKey::key_holder(id);
+        let holder = RecordKey::access_key_owner(id);
         if read::identity(&self.store, holder.as_bytes())?.is_none() {
             // The key is deleted, and what was known of its use with it.
             return Ok(false);

@@ -72,7 +72,7 @@ impl<S: Store> PrincipalSweeper<S> {
             };
             let command = Command::ChangeIdentities(Box::new(change));
             let outcome = self.meta.propose(&command).await?;
-            if !matches!(outcome, Outcome::Refused(_)) {
+            if !matches!(outcome, Outcome::Rejected(_)) {
                 let count = unused.len();
                 tracing::info!(count, "deleted unused records of policy principals");
             }

@@ -2,21 +2,21 @@
 //!
 //! Every node unwraps the cluster's master keys, and checks periodically that it still could after a
 //! restart. Meta's leader adds a master key whenever `--kms-key` refers to another KMS key than before;
-//! the [`Resealer`](super::Resealer) then re-wraps the stored secrets with it.
+//! the [`KeyRewrapper`](super::Resealer) then re-wraps the stored secrets with it.
 
 use std::time::Duration;
 
 use squorum_aws_client::kms::{GeneratedKey, KmsError};
 use squorum_cluster::stopped;
 use squorum_encryption::MasterKeyRing;
-use squorum_proto::identity::{Sealing, ServiceKey, ServiceKeys as KeyRecords};
+use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys as KeyRecords};
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use squorum_store::Store;
 use squorum_types::{QueueId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations::sealing::KeyService;
+use crate::operations::encryption::KmsOptions;
 use crate::operations::{Gateway, Started};
 use crate::routing;
 
@@ -65,7 +65,7 @@ impl<S: Store> ServiceKeys<S> {
 }
 
 async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
-    if let Some((service, ring)) = gateway.sealer.service_and_ring() {
+    if let Some((service, ring)) = gateway.encryptor.service_and_ring() {
         let keys = MasterKeys {
             gateway,
             service,
@@ -73,7 +73,7 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
             cluster: gateway.cluster.id.to_string(),
         };
         let failure = keys.maintain(schedule).await.err();
-        let known = &mut gateway.sealer.kms_state.lock().failure;
+        let known = &mut gateway.encryptor.kms_state.lock().failure;
         match (&*known, &failure) {
             (None, Some(reason)) => tracing::warn!(reason, "this node cannot use its KMS"),
             (Some(_), None) => tracing::info!("this node can use its KMS again"),
@@ -87,7 +87,7 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
 
 /// Tries one unavailable data key in turn, so that its finding ends even if no consumer uses this node.
 async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, turn: usize) {
-    let data_keys = &gateway.sealer.data_keys;
+    let data_keys = &gateway.encryptor.data_keys;
     let names = data_keys
         .unreadable
         .prune(|queue| has_messages(gateway, queue));
@@ -104,7 +104,7 @@ fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
     };
     routing::partitions(&queue).any(|partition| {
         gateway.shard_of(partition).is_ok_and(|shard| {
-            let status = shard.board.status(partition);
+            let status = shard.readiness.status(partition);
             status.visible + status.in_flight + status.delayed > 0
         })
     })
@@ -113,21 +113,21 @@ fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
 /// Returns the record of a cluster's `number`th master key.
 pub(crate) fn service_key(
     number: usize,
-    service: &KeyService,
+    service: &KmsOptions,
     generated: &GeneratedKey,
     now: Timestamp,
 ) -> ServiceKey {
     ServiceKey {
         id: format!("kms-{number}"),
-        sealed_by: service.key_id.clone(),
-        sealed: generated.wrapped.clone().into(),
+        encrypted_by: service.key_id.clone(),
+        encrypted: generated.wrapped.clone().into(),
         created_at_ms: now.0,
     }
 }
 
 struct MasterKeys<'a, S> {
     gateway: &'a Gateway<S>,
-    service: &'a KeyService,
+    service: &'a KmsOptions,
     ring: &'a MasterKeyRing,
     cluster: String,
 }
@@ -173,9 +173,13 @@ impl<S: Store> MasterKeys<'_, S> {
     }
 
     async fn load(&self, key: &ServiceKey) -> Result<(), KmsError> {
-        let decrypted = self.service.kms.decrypt(&key.sealed, &self.cluster).await?;
+        let decrypted = self
+            .service
+            .kms
+            .decrypt(&key.encrypted, &self.cluster)
+            .await?;
         if let Some(arn) = decrypted.kms_key_arn {
-            let arns = &mut self.gateway.sealer.kms_state.lock().arns;
+            let arns = &mut self.gateway.encryptor.kms_state.lock().arns;
             arns.insert(key.id.clone(), arn);
         }
         self.ring.add(&key.id, &decrypted.key);
@@ -184,8 +188,10 @@ impl<S: Store> MasterKeys<'_, S> {
 
     /// Returns true if the key encrypts new records, or has encrypted one that still exists.
     fn is_in_use(&self, key: &ServiceKey) -> Result<bool, RecordError> {
-        let sealing = self.gateway.get::<Sealing>(&RecordKey::sealing())?;
-        let current = sealing.map(|sealing| sealing.value.master_key);
+        let encryption = self
+            .gateway
+            .get::<EncryptionRecord>(&RecordKey::encryption())?;
+        let current = encryption.map(|encryption| encryption.value.master_key);
         let secrets = self.gateway.secrets_by_key()?;
         let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
         Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
@@ -198,9 +204,9 @@ impl<S: Store> MasterKeys<'_, S> {
         schedule: &mut Schedule,
     ) -> Result<(), String> {
         let (keys, key_id) = (&known.value.keys, &self.service.key_id);
-        let Some(newest) = keys.last().filter(|key| key.sealed_by == *key_id) else {
+        let Some(newest) = keys.last().filter(|key| key.encrypted_by == *key_id) else {
             // During a rolling change of --kms-key, nodes with the earlier value must not switch back.
-            let was_used = keys.iter().any(|key| key.sealed_by == *key_id);
+            let was_used = keys.iter().any(|key| key.encrypted_by == *key_id);
             if was_used && !self.all_members_use(key_id) {
                 return Ok(());
             }
@@ -211,7 +217,7 @@ impl<S: Store> MasterKeys<'_, S> {
         }
         // Generating a key reveals the alias's target without needing the DescribeKey permission.
         let generated = self.generate().await?;
-        let arns = self.gateway.sealer.kms_state.lock().arns.clone();
+        let arns = self.gateway.encryptor.kms_state.lock().arns.clone();
         if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)
             && old != new
         {
@@ -228,7 +234,7 @@ impl<S: Store> MasterKeys<'_, S> {
     }
 
     fn all_members_use(&self, key_id: &str) -> bool {
-        let (view, members) = (&self.gateway.view, self.gateway.roster.get());
+        let (view, members) = (&self.gateway.view, self.gateway.membership.get());
         let mut others = members.active().filter(|node| *node != view.node());
         others.all(|node| {
             let report = view.report(node);
@@ -237,7 +243,7 @@ impl<S: Store> MasterKeys<'_, S> {
     }
 
     async fn generate(&self) -> Result<GeneratedKey, String> {
-        let KeyService { kms, key_id } = self.service;
+        let KmsOptions { kms, key_id } = self.service;
         let generated = kms.generate(key_id, &self.cluster).await;
         generated.map_err(|error| error.to_string())
     }

@@ -3,14 +3,14 @@
 
 use std::time::Duration;
 
-use squorum_cluster::{Stamper, stopped};
+use squorum_cluster::{LogClock, stopped};
 use squorum_consensus::Group;
 use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
 use tokio::sync::watch;
 
 use crate::proposals::{SessionHandle, ShardHandle};
-use crate::replicas::{Board, Outcomes};
+use crate::replicas::{Outcomes, ReadinessIndex};
 
 /// Partitions of one tick, at most.
 const PARTITIONS_MAX: usize = 256;
@@ -21,23 +21,23 @@ const SWEEP_PAUSE: Duration = Duration::from_millis(5);
 
 pub(crate) struct Ticker {
     group: Group<Outcomes>,
-    board: Board,
+    readiness: ReadinessIndex,
     session: SessionHandle,
-    stamper: Stamper,
+    log_clock: LogClock,
 }
 
 impl Ticker {
     pub(crate) fn new(shard: &ShardHandle) -> Ticker {
         Ticker {
             group: shard.group.clone(),
-            board: shard.board.clone(),
+            readiness: shard.readiness.clone(),
             session: shard.session.clone(),
-            stamper: shard.stamper.clone(),
+            log_clock: shard.log_clock.clone(),
         }
     }
 
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut jumps = self.stamper.watch_jumps();
+        let mut jumps = self.log_clock.watch_jumps();
         loop {
             tokio::select! {
                 () = self.tick(&mut jumps) => {}
@@ -57,16 +57,16 @@ impl Ticker {
             // The group has ended; the node is about to.
             return std::future::pending().await;
         }
-        self.stamper.known().await;
+        self.log_clock.known().await;
         jumps.mark_unchanged();
-        let now = self.stamper.now();
-        let (due, next) = self.board.due(now, PARTITIONS_MAX);
-        let sweep = self.board.has_background_work();
-        if due.is_empty() && !sweep && !self.stamper.has_news() {
+        let now = self.log_clock.now();
+        let (due, next) = self.readiness.due(now, PARTITIONS_MAX);
+        let sweep = self.readiness.has_background_work();
+        if due.is_empty() && !sweep && !self.log_clock.has_news() {
             let sleep = next.map_or(SLEEP_MAX, |next| Duration::from_millis(next.ms_since(now)));
             tokio::select! {
                 () = tokio::time::sleep(sleep.min(SLEEP_MAX)) => {}
-                () = self.board.due_changed() => {}
+                () = self.readiness.due_changed() => {}
                 // The timer stood still while the machine slept, or there is news of the wall clock.
                 _ = jumps.changed() => {}
             }

@@ -93,11 +93,11 @@ fn what_nobody_could_ever_receive_is_refused_and_the_rest_is_sent() {
         let too_late = cluster.now().plus_ms(3_600_000);
         let entries = vec![entry_at("late", too_late), entry("", "now")];
         let results = client.send_all(&queue, entries).await.unwrap();
-        let refused = MessageError::DeliveryBeyondRetention {
+        let rejected = MessageError::DeliveryBeyondRetention {
             deliver_at: too_late,
             retention_seconds: 60,
         };
-        assert_eq!(results[0], Err(refused));
+        assert_eq!(results[0], Err(rejected));
         assert!(results[1].is_ok());
         assert_eq!(client.take(&queue).await, ["now"]);
     });

@@ -52,7 +52,7 @@ fn a_queue_of_several_partitions_has_one_limit() {
         }
         let mut held = Vec::new();
         for (index, client) in clients.iter().enumerate() {
-            let refused = loop {
+            let rejected = loop {
                 until_heard(&cluster, index).await;
                 match client.receive(&queue, 0, "").await {
                     Ok(messages) => held.extend(messages),
@@ -60,7 +60,7 @@ fn a_queue_of_several_partitions_has_one_limit() {
                 }
                 assert!(held.len() < 2 * LIMIT, "nobody holds the limit");
             };
-            assert!(matches!(refused, ServiceError::OverLimit), "{refused:?}");
+            assert!(matches!(rejected, ServiceError::OverLimit), "{rejected:?}");
         }
         assert!((LIMIT..LIMIT + LAG).contains(&held.len()), "{}", held.len());
         // A long poll hears nothing of it, and gets what a delete makes room for.

@@ -5,7 +5,7 @@ use thiserror::Error;
 
 /// Why a node does not take part in a cluster. Each says what an operator can do.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum FoundingError {
+pub enum BootstrapError {
     #[error(transparent)]
     Store(#[from] StoreError),
 

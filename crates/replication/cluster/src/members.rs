@@ -4,18 +4,18 @@ use squorum_types::NodeId;
 
 use crate::status::is_stable;
 use crate::{
-    Applicant, ClusterRecord, ClusterStatus, ClusterView, FeatureLevels, Introducer,
-    ObservedMember, Reporter, RosterWatch, SeedWatch, Starts, StatusInput, cluster_status,
+    ClusterRecord, ClusterStatus, ClusterView, FeatureLevels, Incarnations, Introducer,
+    JoiningNode, MembershipWatch, ObservedMember, Reporter, SeedWatch, StatusInput, cluster_status,
 };
 
 /// Cheap to clone, but for the addresses.
 #[derive(Clone, Debug)]
 pub struct Members {
     pub record: ClusterRecord,
-    pub roster: RosterWatch,
+    pub membership: MembershipWatch,
     pub seeds: SeedWatch,
     pub introducer: Introducer,
-    pub starts: Starts,
+    pub starts: Incarnations,
     pub peers: squorum_peer::Peers,
     pub view: ClusterView,
     pub reporter: Reporter,
@@ -33,12 +33,14 @@ impl Members {
     }
 
     /// Nodes that wait to be taken in.
-    pub fn waiting(&self) -> Vec<Applicant> {
-        let roster = self.roster.get();
-        let waiting = self.introducer.applicants().waiting().into_iter();
+    pub fn waiting(&self) -> Vec<JoiningNode> {
+        let membership = self.membership.get();
+        let waiting = self.introducer.joining_nodes().waiting().into_iter();
         // A node that was taken in a moment ago is still among those that asked.
-        let is_new = |node| roster.member(node).is_none() && !roster.is_removed(node);
-        waiting.filter(|applicant| is_new(applicant.node)).collect()
+        let is_new = |node| membership.member(node).is_none() && !membership.is_removed(node);
+        waiting
+            .filter(|joining_node| is_new(joining_node.node))
+            .collect()
     }
 
     /// How the cluster is, as this node sees it.
@@ -52,15 +54,15 @@ impl Members {
     }
 
     fn evaluate<T>(&self, feature_levels: FeatureLevels, function: fn(&StatusInput<'_>) -> T) -> T {
-        let roster = self.roster.get();
-        let nodes = roster.members.iter().map(|member| member.node);
+        let membership = self.membership.get();
+        let nodes = membership.members.iter().map(|member| member.node);
         let others = nodes.filter_map(|node| Some((node, self.peers.address(node)?)));
         // The record has the address of the first start.
         let own = self.reporter.address.clone();
         let addresses = others.chain(own.map(|address| (self.own(), address)));
         function(&StatusInput {
             record: &self.record,
-            roster: &roster,
+            membership: &membership,
             waiting: &self.waiting(),
             this_node: self.own(),
             other_seeds: &self.seeds.seeds(),

@@ -4,7 +4,7 @@ use squorum_meta::{Member, read};
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId, ShardId};
 
-use super::error::FoundingError;
+use super::error::BootstrapError;
 use super::{ClusterRecord, Stage, read_record, write_record};
 
 /// The record of the node's cluster, if it is in one, as far as the log bears it out.
@@ -15,7 +15,7 @@ pub fn remembered_record<S: Store>(
     store: &S,
     node: NodeId,
     known_groups: &[GroupId],
-) -> Result<Option<ClusterRecord>, FoundingError> {
+) -> Result<Option<ClusterRecord>, BootstrapError> {
     let record = match read_record(store)? {
         Some(record) => Some(record),
         None => record_of_lone_node(store, node)?,
@@ -27,21 +27,21 @@ pub fn remembered_record<S: Store>(
 fn record_of_lone_node<S: Store>(
     store: &S,
     node: NodeId,
-) -> Result<Option<ClusterRecord>, FoundingError> {
+) -> Result<Option<ClusterRecord>, BootstrapError> {
     let Some(cluster) = read::cluster(store)? else {
         return Ok(None);
     };
-    if cluster.founding_node != node {
+    if cluster.bootstrap_node != node {
         let cluster = cluster.id;
-        return Err(FoundingError::OtherNode { cluster, node });
+        return Err(BootstrapError::OtherNode { cluster, node });
     }
     let record = ClusterRecord {
         cluster_id: cluster.id,
         members: vec![Member::active(node, String::new())],
-        roster_version: 0,
+        membership_version: 0,
         feature_level: 1,
         shard_count: cluster.shard_count,
-        founder: node,
+        bootstrap_node: node,
         stage: Stage::Started,
     };
     write_record(store, &record)?;
@@ -52,23 +52,23 @@ fn check(
     record: Option<&ClusterRecord>,
     node: NodeId,
     known_groups: &[GroupId],
-) -> Result<(), FoundingError> {
+) -> Result<(), BootstrapError> {
     let Some(record) = record else {
         return match known_groups.first() {
-            Some(group) => Err(FoundingError::RecordLost { group: *group }),
+            Some(group) => Err(BootstrapError::RecordLost { group: *group }),
             None => Ok(()),
         };
     };
     let cluster = record.cluster_id;
     if record.member(node).is_none() {
-        return Err(FoundingError::OtherNode { cluster, node });
+        return Err(BootstrapError::OtherNode { cluster, node });
     }
     if record.stage < Stage::Started {
         return Ok(());
     }
     let lost = record.groups().find(|group| !known_groups.contains(group));
     match lost {
-        Some(group) => Err(FoundingError::LogLost { cluster, group }),
+        Some(group) => Err(BootstrapError::LogLost { cluster, group }),
         None => Ok(()),
     }
 }
@@ -98,9 +98,9 @@ mod tests {
             cluster_id: ClusterId([1; 16]),
             members: vec![member(1), member(2)],
             shard_count: 2,
-            founder: NodeId(2),
+            bootstrap_node: NodeId(2),
             stage,
-            roster_version: 0,
+            membership_version: 0,
             feature_level: 1,
         };
         let store = MemoryStore::new();
@@ -116,19 +116,19 @@ mod tests {
         assert_eq!(remembered(&MemoryStore::new(), &[]), Ok(false));
         assert_eq!(
             remembered(&MemoryStore::new(), &GROUPS[1..]),
-            Err(FoundingError::RecordLost { group: GroupId(1) })
+            Err(BootstrapError::RecordLost { group: GroupId(1) })
         );
         let started = store_with(Stage::Started);
         assert_eq!(remembered(&started, &GROUPS), Ok(true));
         for (groups, lost) in [(&GROUPS[..0], 0), (&GROUPS[..2], 2)] {
-            let error = FoundingError::LogLost {
+            let error = BootstrapError::LogLost {
                 cluster: ClusterId([1; 16]),
                 group: GroupId(lost),
             };
             assert_eq!(remembered(&started, groups), Err(error));
         }
         // It died before its groups were initialised, or half-way through.
-        for stage in [Stage::Founding, Stage::Founded] {
+        for stage in [Stage::Bootstrapping, Stage::Bootstrapped] {
             assert_eq!(remembered(&store_with(stage), &[]), Ok(true));
             assert_eq!(remembered(&store_with(stage), &GROUPS[..1]), Ok(true));
         }
@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     fn a_record_of_another_node_is_refused() {
-        let error = FoundingError::OtherNode {
+        let error = BootstrapError::OtherNode {
             cluster: ClusterId([1; 16]),
             node: NodeId(3),
         };

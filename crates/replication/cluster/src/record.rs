@@ -6,7 +6,7 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
-use squorum_meta::{ClusterId, Member, Roster};
+use squorum_meta::{ClusterId, ClusterMembership, Member};
 use squorum_proto::{MalformedError, cluster as proto};
 use squorum_store::{Store, StoreError, View, WriteBatch};
 use squorum_types::NodeId;
@@ -21,9 +21,9 @@ pub(super) const NOTES: u8 = 2;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
     /// Some member may not have the record yet, so no member runs a group.
-    Founding,
+    Bootstrapping,
     /// Every member has had the record.
-    Founded,
+    Bootstrapped,
     /// The log of this node knows every group.
     Started,
 }
@@ -34,10 +34,10 @@ pub struct ClusterRecord {
     /// The last ones that this node knew of, in the order of their ids.
     pub members: Vec<Member>,
     /// Version of the roster that the members are from; 0: they are the founders.
-    pub roster_version: u64,
+    pub membership_version: u64,
     pub shard_count: u16,
     /// The member that minted the id.
-    pub founder: NodeId,
+    pub bootstrap_node: NodeId,
     pub stage: Stage,
     /// The feature level that the cluster begins with: its founders' programs all have it.
     pub feature_level: u32,
@@ -52,19 +52,19 @@ impl ClusterRecord {
         self.members.iter().map(|member| member.node)
     }
 
-    pub fn roster(&self) -> Roster {
-        Roster {
-            version: self.roster_version,
+    pub fn membership(&self) -> ClusterMembership {
+        ClusterMembership {
+            version: self.membership_version,
             members: self.members.clone(),
             removed: Vec::new(),
         }
     }
 
     #[must_use]
-    pub fn with_roster(&self, roster: &Roster) -> ClusterRecord {
+    pub fn with_membership(&self, membership: &ClusterMembership) -> ClusterRecord {
         ClusterRecord {
-            members: roster.members.clone(),
-            roster_version: roster.version,
+            members: membership.members.clone(),
+            membership_version: membership.version,
             ..self.clone()
         }
     }
@@ -117,17 +117,17 @@ pub(super) fn own_row(row: u8) -> Bytes {
 impl From<&ClusterRecord> for proto::ClusterRecord {
     fn from(record: &ClusterRecord) -> Self {
         let stage = match record.stage {
-            Stage::Founding => proto::FoundingStage::Founding,
-            Stage::Founded => proto::FoundingStage::Founded,
-            Stage::Started => proto::FoundingStage::Started,
+            Stage::Bootstrapping => proto::BootstrapStage::Bootstrapping,
+            Stage::Bootstrapped => proto::BootstrapStage::Bootstrapped,
+            Stage::Started => proto::BootstrapStage::Started,
         };
         proto::ClusterRecord {
             cluster_id: Bytes::copy_from_slice(&record.cluster_id.0),
             members: record.members.iter().map(Into::into).collect(),
             shard_count: record.shard_count.into(),
-            founder: record.founder.0,
+            bootstrap_node: record.bootstrap_node.0,
             stage: stage.into(),
-            roster_version: record.roster_version,
+            membership_version: record.membership_version,
             feature_level: match record.feature_level {
                 // Not written by the first release.
                 1 => 0,
@@ -142,10 +142,10 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
 
     fn try_from(record: proto::ClusterRecord) -> Result<Self, MalformedError> {
         let stage = match record.stage() {
-            proto::FoundingStage::Founding => Stage::Founding,
-            proto::FoundingStage::Founded => Stage::Founded,
-            proto::FoundingStage::Started => Stage::Started,
-            proto::FoundingStage::Unspecified => return Err(MalformedError("founding stage")),
+            proto::BootstrapStage::Bootstrapping => Stage::Bootstrapping,
+            proto::BootstrapStage::Bootstrapped => Stage::Bootstrapped,
+            proto::BootstrapStage::Started => Stage::Started,
+            proto::BootstrapStage::Unspecified => return Err(MalformedError("founding stage")),
         };
         let id = record.cluster_id.as_ref().try_into();
         let shard_count = u16::try_from(record.shard_count).ok();
@@ -162,9 +162,9 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
             shard_count: shard_count
                 .filter(|count| *count > 0)
                 .ok_or(MalformedError("shard count"))?,
-            founder: NodeId(record.founder),
+            bootstrap_node: NodeId(record.bootstrap_node),
             stage,
-            roster_version: record.roster_version,
+            membership_version: record.membership_version,
             feature_level: record.feature_level.max(1),
         })
     }
@@ -184,9 +184,9 @@ mod tests {
             cluster_id: ClusterId([7; 16]),
             members: vec![member(1, "a:9326"), member(2, "b:9326")],
             shard_count: 8,
-            founder: NodeId(1),
-            stage: Stage::Founding,
-            roster_version: 0,
+            bootstrap_node: NodeId(1),
+            stage: Stage::Bootstrapping,
+            membership_version: 0,
             feature_level: 1,
         }
     }

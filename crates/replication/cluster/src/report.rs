@@ -9,7 +9,7 @@ use squorum_proto::cluster as proto;
 use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::disk::DiskSpace;
-use super::starts::Refused;
+use super::starts::RejectedPeer;
 
 /// Digests that a report carries of one group, at most.
 const FIXED_DIGESTS_MAX: usize = 16;
@@ -28,7 +28,7 @@ pub struct NodeReport {
     pub groups: Vec<GroupReport>,
     pub disk: Option<DiskSpace>,
     /// Bytes of the disk that messages may still take, as the node itself works it out.
-    pub room_bytes: Option<u64>,
+    pub usable_bytes: Option<u64>,
     /// Its log knows every group.
     pub has_started: bool,
     /// The highest that its program has.
@@ -40,7 +40,7 @@ pub struct NodeReport {
     /// Why it cannot write its state, if so.
     pub state_failure: Option<String>,
     /// Who says that it is a member and is refused.
-    pub refused: Vec<Refused>,
+    pub rejected: Vec<RejectedPeer>,
     /// Names of the master keys that it has.
     pub master_keys: Vec<String>,
     /// It reaches all other members by TLS.
@@ -91,7 +91,7 @@ pub trait ReportSource: Send + Sync + 'static {
     fn disk(&self) -> Option<DiskSpace>;
 
     /// What messages may still take of the disk; `None` where it is not known.
-    fn room_bytes(&self) -> Option<u64>;
+    fn usable_bytes(&self) -> Option<u64>;
 
     /// The node's log knows every group.
     fn has_started(&self) -> bool;
@@ -109,7 +109,7 @@ pub trait ReportSource: Send + Sync + 'static {
     fn acknowledged_by(&self, member: NodeId) -> Vec<(GroupId, LogId)>;
 
     /// Who says that it is a member and is refused.
-    fn refused(&self) -> Vec<Refused>;
+    fn rejected(&self) -> Vec<RejectedPeer>;
 
     /// Names of the master keys that the node has.
     fn master_keys(&self) -> Vec<String>;
@@ -145,13 +145,13 @@ impl Reporter {
             wall_clock: self.clock.now(),
             groups: self.source.groups(),
             disk: self.source.disk(),
-            room_bytes: self.source.room_bytes(),
+            usable_bytes: self.source.usable_bytes(),
             has_started: self.source.has_started(),
             feature_level: self.feature_level,
             stored_feature_level: self.source.stored_feature_level(),
             hears: self.source.hears(),
             state_failure: self.source.state_failure(),
-            refused: self.source.refused(),
+            rejected: self.source.rejected(),
             master_keys: self.source.master_keys(),
             encrypts: self.source.encrypts(),
             encryption: self.source.encryption(),
@@ -179,13 +179,13 @@ impl From<NodeReport> for proto::NodeReport {
             groups: report.groups.into_iter().map(Into::into).collect(),
             disk_free_bytes: report.disk.map(|disk| disk.free_bytes),
             disk_total_bytes: report.disk.map(|disk| disk.total_bytes),
-            disk_room_bytes: report.room_bytes,
+            disk_usable_bytes: report.usable_bytes,
             has_started: report.has_started,
             feature_level: report.feature_level,
             stored_feature_level: report.stored_feature_level,
             hears: report.hears.into_iter().map(|node| node.0).collect(),
             state_failure: report.state_failure.unwrap_or_default(),
-            refused: report.refused.into_iter().map(Into::into).collect(),
+            rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
             encrypts: report.encrypts,
             encryption: Some(report.encryption),
@@ -208,14 +208,14 @@ impl From<proto::NodeReport> for NodeReport {
                 free_bytes,
                 total_bytes,
             }),
-            room_bytes: report.disk_room_bytes,
+            usable_bytes: report.disk_usable_bytes,
             has_started: report.has_started,
             // The first release does not say it.
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
             hears: report.hears.into_iter().map(NodeId).collect(),
             state_failure: Some(report.state_failure).filter(|reason| !reason.is_empty()),
-            refused: report.refused.into_iter().map(Into::into).collect(),
+            rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
             encrypts: report.encrypts,
             encryption: report.encryption.unwrap_or_default(),

@@ -14,8 +14,8 @@ use squorum_peer::Peers;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::founding::introduction_of;
-use crate::{Introduction, RosterWatch, Stage, stopped};
+use crate::bootstrap::introduction_of;
+use crate::{Introduction, MembershipWatch, Stage, stopped};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long a seed that stops responding is still assumed to be in the other cluster.
@@ -45,7 +45,7 @@ pub struct Seed {
 pub struct SeedWatch {
     peers: Peers,
     cluster: ClusterId,
-    roster: RosterWatch,
+    membership: MembershipWatch,
     /// The last response of each seed and its time.
     responses: Arc<Mutex<BTreeMap<String, (SeedState, Instant)>>>,
     addresses: Arc<[String]>,
@@ -55,13 +55,13 @@ impl SeedWatch {
     pub fn new(
         peers: Peers,
         cluster: ClusterId,
-        roster: RosterWatch,
+        membership: MembershipWatch,
         other_seeds: Vec<String>,
     ) -> SeedWatch {
         SeedWatch {
             peers,
             cluster,
-            roster,
+            membership,
             responses: Arc::default(),
             addresses: other_seeds.into(),
         }
@@ -126,8 +126,8 @@ impl SeedWatch {
     }
 
     fn is_member(&self, address: &str) -> bool {
-        let roster = self.roster.get();
-        let mut members = roster.members.iter();
+        let membership = self.membership.get();
+        let mut members = membership.members.iter();
         members.any(|member| self.peers.address(member.node).as_deref() == Some(address))
     }
 
@@ -148,7 +148,7 @@ impl SeedWatch {
 
     fn classify(&self, seed: &Introduction) -> SeedState {
         let record = seed.record.as_ref();
-        match record.filter(|record| record.stage >= Stage::Founded) {
+        match record.filter(|record| record.stage >= Stage::Bootstrapped) {
             None => SeedState::Unknown,
             Some(record) if record.cluster_id != self.cluster => {
                 SeedState::OtherCluster(record.cluster_id)

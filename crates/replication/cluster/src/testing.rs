@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use futures::{FutureExt, stream};
 use parking_lot::Mutex;
-use squorum_meta::{Member, Roster};
+use squorum_meta::{ClusterMembership, Member};
 use squorum_peer::{BoxedIo, Dialer, Peers, Services, serve};
 use squorum_types::{Clock, Entropy, NodeId, Timestamp};
 use tokio::sync::mpsc;
@@ -17,10 +17,10 @@ const BUFFER_BYTES: usize = 1 << 16;
 const BACKLOG: usize = 64;
 
 /// All of them active.
-pub(super) fn roster_of(nodes: impl IntoIterator<Item = u64>) -> Roster {
+pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMembership {
     let members = nodes.into_iter();
     let members = members.map(|node| Member::active(NodeId(node), format!("node{node}:9326")));
-    Roster {
+    ClusterMembership {
         version: 1,
         members: members.collect(),
         removed: Vec::new(),
@@ -90,11 +90,11 @@ impl Dialer for NodeDialer {
         let listener = self.network.listeners.lock().get(address).cloned();
         let isolated = self.network.isolated.lock().contains(&self.node);
         async move {
-            let refused = || io::Error::from(io::ErrorKind::ConnectionRefused);
-            let listener = listener.filter(|_| !isolated).ok_or_else(refused)?;
+            let rejected = || io::Error::from(io::ErrorKind::ConnectionRefused);
+            let listener = listener.filter(|_| !isolated).ok_or_else(rejected)?;
             let (near, far) = tokio::io::duplex(BUFFER_BYTES);
             let far: BoxedIo = Box::new(far);
-            listener.send(far).await.map_err(|_| refused())?;
+            listener.send(far).await.map_err(|_| rejected())?;
             Ok(Box::new(near) as BoxedIo)
         }
         .boxed()

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_meta::Roster;
+use squorum_meta::ClusterMembership;
 use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
@@ -32,7 +32,7 @@ struct Inner {
     /// Until someone is heard, silence counts from here.
     began: Instant,
     // Held for a few instructions, never across an await.
-    members: Mutex<Members>,
+    members: Mutex<MemberTable>,
     alive: watch::Sender<BTreeSet<NodeId>>,
     /// The other members.
     others: watch::Sender<BTreeSet<NodeId>>,
@@ -41,7 +41,7 @@ struct Inner {
 }
 
 #[derive(Debug, Default)]
-struct Members {
+struct MemberTable {
     others: BTreeMap<NodeId, Observation>,
     /// Those that count for a majority.
     active: BTreeSet<NodeId>,
@@ -81,7 +81,7 @@ pub struct ObservedMember {
 
 impl ClusterView {
     /// Must be called within the runtime whose time counts.
-    pub fn new(node: NodeId, roster: &Roster) -> ClusterView {
+    pub fn new(node: NodeId, membership: &ClusterMembership) -> ClusterView {
         let view = ClusterView {
             inner: Arc::new(Inner {
                 node,
@@ -92,13 +92,13 @@ impl ClusterView {
                 expelled: watch::Sender::new(false),
             }),
         };
-        view.set_roster(roster);
+        view.set_membership(membership);
         view
     }
 
     /// From now on these are the members.
-    pub fn set_roster(&self, roster: &Roster) {
-        let others = roster.members.iter().map(|member| member.node);
+    pub fn set_membership(&self, membership: &ClusterMembership) {
+        let others = membership.members.iter().map(|member| member.node);
         let others: BTreeSet<_> = others.filter(|node| *node != self.inner.node).collect();
         {
             let mut members = self.inner.members.lock();
@@ -107,7 +107,7 @@ impl ClusterView {
                 let new = members.others.entry(*node);
                 new.or_insert_with(Observation::new);
             }
-            members.active = roster.active_set();
+            members.active = membership.active_set();
         }
         self.inner.others.send_replace(others);
         self.publish_alive();
@@ -358,7 +358,7 @@ mod tests {
     use squorum_types::Timestamp;
 
     use super::*;
-    use crate::testing::roster_of;
+    use crate::testing::membership_of;
 
     const OFFSET: ClockOffset = ClockOffset {
         offset_ms: 3,
@@ -378,9 +378,9 @@ mod tests {
             feature_level: 2,
             stored_feature_level: 2,
             hears: BTreeSet::new(),
-            room_bytes: None,
+            usable_bytes: None,
             state_failure: None,
-            refused: Vec::new(),
+            rejected: Vec::new(),
             master_keys: Vec::new(),
             encrypts: false,
             encryption: Default::default(),
@@ -389,7 +389,7 @@ mod tests {
     }
 
     fn view(node: u64, members: &[u64]) -> ClusterView {
-        ClusterView::new(NodeId(node), &roster_of(members.iter().copied()))
+        ClusterView::new(NodeId(node), &membership_of(members.iter().copied()))
     }
 
     fn hear(view: &ClusterView, node: u64) {
@@ -449,7 +449,7 @@ mod tests {
             before.elapsed().as_millis()
         };
         pass(400).await;
-        view.set_roster(&roster_of(1..=4));
+        view.set_membership(&membership_of(1..=4));
         assert_eq!(elapsed_ms(2).await, 600);
         assert_eq!(elapsed_ms(4).await, 400);
         hear(&view, 3);
@@ -483,9 +483,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn only_active_members_count_for_a_majority() {
         let view = view(4, &[1, 2, 3]);
-        let mut roster = roster_of(1..=4);
-        roster.members[3].state = MemberState::Joining;
-        view.set_roster(&roster);
+        let mut membership = membership_of(1..=4);
+        membership.members[3].state = MemberState::Joining;
+        view.set_membership(&membership);
         pass(900).await;
         hear(&view, 1);
         pass(200).await;
@@ -493,8 +493,8 @@ mod tests {
         assert!(view.is_cut_off());
         hear(&view, 2);
         assert!(!view.is_cut_off());
-        roster.members.remove(1);
-        view.set_roster(&roster);
+        membership.members.remove(1);
+        view.set_membership(&membership);
         assert!(!view.is_alive(NodeId(2)) && view.is_cut_off());
         hear(&view, 3);
         assert!(!view.is_cut_off());

@@ -116,7 +116,7 @@ pub enum TransferError {
     NotCaughtUp(NodeId),
 
     #[error("another hand-over is under way")]
-    UnderWay,
+    Pending,
 
     /// The hand-over began, but somebody else was elected.
     #[error("node {} leads instead", .0.0)]
@@ -138,7 +138,7 @@ pub enum MembershipError {
 
     /// Another change is under way, for example.
     #[error("{reason}")]
-    Refused { reason: String },
+    Rejected { reason: String },
 
     /// The change may be completed later, or stay half done.
     #[error("the change was not committed in time")]

@@ -5,7 +5,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use squorum_types::NodeId;
 use tonic::{Code, Status};
 
-use crate::start::Start;
+use crate::start::Incarnation;
 
 /// The node that answers.
 const NODE: HeaderName = HeaderName::from_static("squorum-node");
@@ -15,7 +15,7 @@ const START: HeaderName = HeaderName::from_static("squorum-start");
 const REMOVED: HeaderName = HeaderName::from_static("squorum-removed");
 
 /// Marks an answer as given by `node`.
-pub(crate) fn sign(headers: &mut HeaderMap, node: NodeId, start: Option<Start>) {
+pub(crate) fn sign(headers: &mut HeaderMap, node: NodeId, start: Option<Incarnation>) {
     headers.insert(NODE, value(node));
     if let Some(start) = start {
         let start = HeaderValue::from_str(&start.to_string());
@@ -24,7 +24,7 @@ pub(crate) fn sign(headers: &mut HeaderMap, node: NodeId, start: Option<Start>) 
 }
 
 /// Which start answers. The first release does not say it.
-pub(crate) fn start(headers: &HeaderMap) -> Option<Start> {
+pub(crate) fn start(headers: &HeaderMap) -> Option<Incarnation> {
     headers.get(START)?.to_str().ok()?.parse().ok()
 }
 

@@ -15,7 +15,7 @@ use crate::error::ConnectError;
 pub enum CallError {
     /// The peer said no.
     #[error("refused ({code:?}): {message}")]
-    Refused { code: Code, message: String },
+    Rejected { code: Code, message: String },
 
     /// A member says that `node` is no member any more.
     #[error("refused: node {node} was removed from the cluster")]
@@ -50,7 +50,7 @@ impl CallError {
     /// The connection broke or does not work: the next caller needs another.
     pub fn is_of_connection(&self) -> bool {
         match self {
-            CallError::Refused { .. }
+            CallError::Rejected { .. }
             | CallError::Removed { .. }
             | CallError::Unsigned { .. }
             | CallError::OtherStart => false,
@@ -66,7 +66,7 @@ impl CallError {
     /// unless an answer was refused for its size; the called service may define more.
     pub fn may_have_been_processed(&self) -> bool {
         match self {
-            CallError::Refused { code, .. } => *code == Code::OutOfRange,
+            CallError::Rejected { code, .. } => *code == Code::OutOfRange,
             CallError::Removed { .. } => false,
             CallError::Unsigned { .. } | CallError::OtherStart => true,
             CallError::Unreachable {
@@ -86,7 +86,7 @@ impl From<Status> for CallError {
             let (code, message) = (status.code(), status.message().to_owned());
             return match answer::removed(&status) {
                 Some(node) => CallError::Removed { node },
-                None if answer::is_signed(&status) => CallError::Refused { code, message },
+                None if answer::is_signed(&status) => CallError::Rejected { code, message },
                 None => CallError::Unsigned { code, message },
             };
         };

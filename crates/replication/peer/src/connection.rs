@@ -12,7 +12,7 @@ use tower::Service;
 
 use crate::answer;
 use crate::error::ConnectError;
-use crate::greeting::Greeting;
+use crate::handshake::Handshake;
 use crate::link::Link;
 use crate::peers::Identity;
 
@@ -61,8 +61,8 @@ impl Connection {
         self.link.failed(generation);
     }
 
-    fn greeting(&self) -> Greeting {
-        self.identity.greeting(self.target)
+    fn handshake(&self) -> Handshake {
+        self.identity.handshake(self.target)
     }
 }
 
@@ -85,7 +85,7 @@ impl Service<Request<Body>> for Connection {
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        self.greeting().insert_into(request.headers_mut());
+        self.handshake().insert_into(request.headers_mut());
         *request.uri_mut() = self.link.absolute(std::mem::take(request.uri_mut()));
         let answer = Arc::clone(&self.link).send(request);
         let Some(target) = self.target.filter(|_| !self.to_any_start) else {

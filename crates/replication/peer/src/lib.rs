@@ -19,11 +19,11 @@
 //!    under way on it may still end.
 //! 2. Until a peer answers again, it is dialled with a growing pause, which stays below
 //!    [`PAUSE_MAX`]: a node that restarts is found at once. Calls within a pause fail at once.
-//! 3. Every RPC tells who calls whom ([`Greeting`]), and the server checks it before any handler
+//! 3. Every RPC tells who calls whom ([`Handshake`]), and the server checks it before any handler
 //!    sees the call: connections outlive what was true when they were made.
 //! 4. Every answer tells which node gives it. An answer from anybody else at its address means only
 //!    that the outcome is unknown.
-//! 5. A member is one process: the [`Start`] that was admitted. Another process under the same name,
+//! 5. A member is one process: the [`Incarnation`] that was admitted. Another process under the same name,
 //!    for example a copy of the node, is not served, and its answers do not count.
 
 mod answer;
@@ -32,7 +32,7 @@ mod connection;
 mod dialer;
 mod encryption;
 mod error;
-mod greeting;
+mod handshake;
 mod link;
 mod peers;
 mod plain_stream;
@@ -46,12 +46,12 @@ pub use self::connection::Connection;
 pub use self::dialer::{BoxedIo, Dialer, Io, TcpDialer};
 pub use self::encryption::{Encryption, HANDSHAKES_MAX, accept_encrypted};
 pub use self::error::{ConnectError, PeerError};
-pub use self::greeting::{Greeting, PROTOCOL_VERSION, caller};
+pub use self::handshake::{Handshake, PROTOCOL_VERSION, caller};
 pub use self::link::PAUSE_MAX;
 pub use self::peers::{Lane, Peers};
 pub use self::server::{accept, serve};
 pub use self::services::{CONNECTIONS_MAX, Services};
-pub use self::start::Start;
+pub use self::start::Incarnation;
 
 /// Largest message between nodes, in bytes. Clients and servers have to be told
 /// (`max_decoding_message_size`), because tonic's own limit is lower.

@@ -10,9 +10,9 @@ use tokio::runtime::Handle;
 use crate::connection::Connection;
 use crate::dialer::Dialer;
 use crate::error::PeerError;
-use crate::greeting::{Greeting, PROTOCOL_VERSION};
+use crate::handshake::{Handshake, PROTOCOL_VERSION};
 use crate::link::Link;
-use crate::start::Start;
+use crate::start::Incarnation;
 
 /// What a call is for. Each lane to a peer is a connection of its own, so that none waits for
 /// another's bytes.
@@ -52,11 +52,11 @@ pub(crate) struct Identity {
     pub(crate) node: NodeId,
     feature_level: u32,
     cluster: Mutex<Option<[u8; 16]>>,
-    start: OnceLock<Start>,
+    start: OnceLock<Incarnation>,
     /// Former members.
     expelled: Mutex<BTreeSet<NodeId>>,
     /// The start of each other member that counts, as far as one is known.
-    admitted: Mutex<BTreeMap<NodeId, Start>>,
+    admitted: Mutex<BTreeMap<NodeId, Incarnation>>,
     /// No node runs the first release any more, which does not tell its start.
     all_tell_starts: AtomicBool,
 }
@@ -70,12 +70,12 @@ impl Identity {
         self.expelled.lock().contains(&node)
     }
 
-    pub(crate) fn start(&self) -> Option<Start> {
+    pub(crate) fn start(&self) -> Option<Incarnation> {
         self.start.get().copied()
     }
 
     /// Whether who says that it is `node`, by this start of it, is taken for it.
-    pub(crate) fn counts(&self, node: NodeId, start: Option<Start>) -> bool {
+    pub(crate) fn counts(&self, node: NodeId, start: Option<Incarnation>) -> bool {
         let admitted = self.admitted.lock().get(&node).copied();
         match (admitted, start) {
             (None, _) => true,
@@ -84,8 +84,8 @@ impl Identity {
         }
     }
 
-    pub(crate) fn greeting(&self, target: Option<NodeId>) -> Greeting {
-        Greeting {
+    pub(crate) fn handshake(&self, target: Option<NodeId>) -> Handshake {
+        Handshake {
             protocol_version: PROTOCOL_VERSION,
             feature_level: self.feature_level,
             caller: self.node,
@@ -134,26 +134,26 @@ impl Peers {
     }
 
     /// Tells others from now on which start of this node it is. Once.
-    pub fn set_start(&self, start: Start) {
+    pub fn set_start(&self, start: Incarnation) {
         let is_first = self.inner.identity.start.set(start).is_ok();
         assert!(is_first, "a process is one start");
     }
 
-    pub fn start(&self) -> Option<Start> {
+    pub fn start(&self) -> Option<Incarnation> {
         self.inner.identity.start()
     }
 
     /// From now on this start of a member counts, and no other. As long as none was admitted, all do.
-    pub fn admit(&self, node: NodeId, start: Start) {
+    pub fn admit(&self, node: NodeId, start: Incarnation) {
         self.inner.identity.admitted.lock().insert(node, start);
     }
 
-    pub fn admitted(&self, node: NodeId) -> Option<Start> {
+    pub fn admitted(&self, node: NodeId) -> Option<Incarnation> {
         self.inner.identity.admitted.lock().get(&node).copied()
     }
 
     /// Whether who says that it is `node`, by this start of it, is taken for it.
-    pub fn counts(&self, node: NodeId, start: Option<Start>) -> bool {
+    pub fn counts(&self, node: NodeId, start: Option<Incarnation>) -> bool {
         self.inner.identity.counts(node, start)
     }
 

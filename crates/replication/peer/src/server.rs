@@ -29,7 +29,7 @@ use tower::Service;
 
 use crate::answer;
 use crate::dialer::BoxedIo;
-use crate::greeting::Greeting;
+use crate::handshake::Handshake;
 use crate::link::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 use crate::peers::{Identity, Peers};
 use crate::services::Services;
@@ -182,25 +182,25 @@ struct Greeted {
 }
 
 impl Greeted {
-    fn check(&self, request: &Request<Incoming>) -> Result<Greeting, Status> {
-        let refusal = |reason: String| Status::failed_precondition(reason);
-        let greeting = Greeting::read_from(request.headers()).map_err(refusal)?;
+    fn check(&self, request: &Request<Incoming>) -> Result<Handshake, Status> {
+        let rejection = |reason: String| Status::failed_precondition(reason);
+        let handshake = Handshake::read_from(request.headers()).map_err(rejection)?;
         let for_members = !self.services.is_for_anyone(request.uri().path());
-        let checked = greeting.check(self.identity.node, self.identity.cluster(), for_members);
-        checked.map_err(refusal)?;
-        if for_members && self.identity.has_expelled(greeting.caller) {
-            return Err(answer::removal(greeting.caller));
+        let checked = handshake.check(self.identity.node, self.identity.cluster(), for_members);
+        checked.map_err(rejection)?;
+        if for_members && self.identity.has_expelled(handshake.caller) {
+            return Err(answer::removal(handshake.caller));
         }
         let needs_start = for_members && !self.services.is_for_any_start(request.uri().path());
-        if needs_start && !self.identity.counts(greeting.caller, greeting.start) {
-            let caller = greeting.caller;
+        if needs_start && !self.identity.counts(handshake.caller, handshake.start) {
+            let caller = handshake.caller;
             let reason = format!("this start of node {caller} is not admitted here");
             return Err(Status::unavailable(reason));
         }
         if for_members {
             self.is_member.store(true, Ordering::Relaxed);
         }
-        Ok(greeting)
+        Ok(handshake)
     }
 }
 
@@ -216,14 +216,14 @@ impl Service<Request<Incoming>> for Greeted {
     fn call(&mut self, mut request: Request<Incoming>) -> Self::Future {
         self.is_used.store(true, Ordering::Relaxed);
         let answer = match self.check(&request) {
-            Ok(greeting) => {
-                request.extensions_mut().insert(greeting);
+            Ok(handshake) => {
+                request.extensions_mut().insert(handshake);
                 Either::Left(self.routes.call(request))
             }
-            Err(refusal) => {
-                let (reason, path) = (refusal.message(), request.uri().path());
+            Err(rejection) => {
+                let (reason, path) = (rejection.message(), request.uri().path());
                 tracing::debug!(reason, path, "a caller was refused");
-                Either::Right(futures::future::ready(Ok(refusal.into_http())))
+                Either::Right(futures::future::ready(Ok(rejection.into_http())))
             }
         };
         let (node, start) = (self.identity.node, self.identity.start());

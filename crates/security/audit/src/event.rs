@@ -1,7 +1,7 @@
 use std::net::IpAddr;
 
 use serde_json::Value;
-use squorum_policy::{PolicyType, Verdict};
+use squorum_policy::{PolicyDecision, PolicyType};
 
 use crate::UserIdentity;
 
@@ -29,7 +29,7 @@ pub struct Event<'a> {
     /// Only of actions that change something. The log hides its secrets, too.
     pub response: Option<Value>,
     pub error: Option<EventError<'a>>,
-    pub decided_by: Option<Decision<'a>>,
+    pub decided_by: Option<AuditedDecision<'a>>,
     /// The resources that were authorized or denied, in that order.
     pub resources: &'a [Resource],
     /// The account that the request was about.
@@ -57,7 +57,7 @@ pub struct Resource {
 
 /// What settled whether a request was allowed.
 #[derive(Clone, Copy, Debug)]
-pub struct Decision<'a> {
+pub struct AuditedDecision<'a> {
     pub policy_type: PolicyType,
     /// The ARN of a managed policy, the name of an inline one; `None` for a resource's own policy, and where no
     /// policy of this type allowed the request.
@@ -66,21 +66,21 @@ pub struct Decision<'a> {
     pub statement: Option<&'a str>,
 }
 
-impl<'a> Decision<'a> {
+impl<'a> AuditedDecision<'a> {
     /// `None`: nobody had to be asked.
-    pub fn of(verdict: &'a Verdict) -> Option<Decision<'a>> {
-        let reason = match verdict {
-            Verdict::Allowed(reason) => reason.as_ref()?,
-            Verdict::Denied(reason) => reason,
-            Verdict::NotAllowed(policy_type) => {
-                return Some(Decision {
+    pub fn of(decision: &'a PolicyDecision) -> Option<AuditedDecision<'a>> {
+        let reason = match decision {
+            PolicyDecision::Allowed(reason) => reason.as_ref()?,
+            PolicyDecision::Denied(reason) => reason,
+            PolicyDecision::NotAllowed(policy_type) => {
+                return Some(AuditedDecision {
                     policy_type: *policy_type,
                     policy: None,
                     statement: None,
                 });
             }
         };
-        Some(Decision {
+        Some(AuditedDecision {
             policy_type: reason.policy_type,
             policy: reason.policy.as_deref(),
             statement: reason.sid.as_deref(),

@@ -28,7 +28,7 @@ mod unwritten;
 mod user_identity;
 mod writer;
 
-pub use self::event::{Decision, Event, EventError, Resource};
+pub use self::event::{AuditedDecision, Event, EventError, Resource};
 pub use self::failures::Failures;
 pub use self::log::{AuditLog, NodeLabel};
 pub use self::parameters::HIDDEN;

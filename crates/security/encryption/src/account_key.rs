@@ -7,8 +7,8 @@ use aws_lc_rs::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, Salt};
 use parking_lot::Mutex;
 
-use crate::aead::{NONCE_BYTES, open};
-use crate::{DataKey, Key, SealError};
+use crate::aead::{NONCE_BYTES, decrypt};
+use crate::{DataKey, DecryptError, Key};
 
 /// Of the form below. Part of the persisted format, as is the form: never change.
 pub(crate) const VERSION: u8 = 1;
@@ -45,16 +45,18 @@ impl AccountKey {
     }
 
     /// Opens what a [`DataKey`] has sealed with the same context.
-    pub fn open(&self, context: &[u8], sealed: Vec<u8>) -> Result<Vec<u8>, SealError> {
-        let (head, _) = sealed.split_first_chunk::<HEAD_BYTES>().ok_or(SealError)?;
+    pub fn decrypt(&self, context: &[u8], ciphertext: Vec<u8>) -> Result<Vec<u8>, DecryptError> {
+        let (head, _) = ciphertext
+            .split_first_chunk::<HEAD_BYTES>()
+            .ok_or(DecryptError)?;
         let [VERSION, rest @ ..] = head else {
-            return Err(SealError);
+            return Err(DecryptError);
         };
         let (mut salt, mut nonce) = ([0; SALT_BYTES], [0; NONCE_BYTES]);
         salt.copy_from_slice(&rest[..SALT_BYTES]);
         nonce.copy_from_slice(&rest[SALT_BYTES..]);
         let cipher = self.derived(&salt);
-        open(&cipher, nonce, context, sealed, HEAD_BYTES)
+        decrypt(&cipher, nonce, context, ciphertext, HEAD_BYTES)
     }
 
     fn derived(&self, salt: &[u8; SALT_BYTES]) -> Arc<LessSafeKey> {

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use aws_lc_rs::aead::LessSafeKey;
 
 use crate::account_key::{HEAD_BYTES, SALT_BYTES, VERSION};
-use crate::aead::{NONCE_BYTES, seal};
+use crate::aead::{NONCE_BYTES, encrypt};
 
 /// Messages that one data key seals, at most.
 const COUNT_MAX: u64 = 1 << 32;
@@ -34,12 +34,12 @@ impl DataKey {
     }
 
     /// Seals what was appended to a [room](Self::room). It opens only with the same context.
-    pub fn seal(&self, context: &[u8], mut room: Vec<u8>) -> Vec<u8> {
+    pub fn encrypt(&self, context: &[u8], mut room: Vec<u8>) -> Vec<u8> {
         let mut nonce = [0; NONCE_BYTES];
         let count = self.count.fetch_add(1, Ordering::Relaxed);
         nonce[NONCE_BYTES - 8..].copy_from_slice(&count.to_be_bytes());
         room[HEAD_BYTES - NONCE_BYTES..HEAD_BYTES].copy_from_slice(&nonce);
-        seal(&self.cipher, nonce, context, &mut room, HEAD_BYTES);
+        encrypt(&self.cipher, nonce, context, &mut room, HEAD_BYTES);
         room
     }
 }

@@ -23,7 +23,7 @@ mod master_keys;
 pub mod secret_file;
 
 pub use self::account_key::AccountKey;
-pub use self::aead::SealError;
+pub use self::aead::DecryptError;
 pub use self::data_key::DataKey;
 pub use self::digest_key::DigestKey;
 pub use self::key::Key;

@@ -10,8 +10,8 @@ use base64::engine::general_purpose::STANDARD;
 use thiserror::Error;
 use zeroize::Zeroizing;
 
-use crate::aead::{NONCE_BYTES, cipher, open, seal};
-use crate::{Key, SealError};
+use crate::aead::{NONCE_BYTES, cipher, decrypt, encrypt};
+use crate::{DecryptError, Key};
 
 const ID_CHARACTERS_MAX: usize = 64;
 /// What tells keys apart that have the same id on different nodes. Part of the persisted format.
@@ -111,7 +111,7 @@ impl MasterKeys {
     }
 
     /// Seals something small, such as a key, by one of the keys. `nonce` is random. `None`: there is no such key.
-    pub fn seal(
+    pub fn encrypt(
         &self,
         name: &str,
         nonce: [u8; NONCE_BYTES],
@@ -119,25 +119,31 @@ impl MasterKeys {
         secret: &[u8],
     ) -> Option<Vec<u8>> {
         let cipher = self.cipher(name)?;
-        let mut sealed = Vec::with_capacity(NONCE_BYTES + secret.len() + 16);
-        sealed.extend_from_slice(&nonce);
-        sealed.extend_from_slice(secret);
-        seal(cipher, nonce, context, &mut sealed, NONCE_BYTES);
-        Some(sealed)
+        let mut ciphertext = Vec::with_capacity(NONCE_BYTES + secret.len() + 16);
+        ciphertext.extend_from_slice(&nonce);
+        ciphertext.extend_from_slice(secret);
+        encrypt(cipher, nonce, context, &mut ciphertext, NONCE_BYTES);
+        Some(ciphertext)
     }
 
     /// Opens what was sealed by the key of this name and the same context. `None`: there is no such key.
-    pub fn open(
+    pub fn decrypt(
         &self,
         name: &str,
         context: &[u8],
-        sealed: &[u8],
-    ) -> Option<Result<Vec<u8>, SealError>> {
+        ciphertext: &[u8],
+    ) -> Option<Result<Vec<u8>, DecryptError>> {
         let cipher = self.cipher(name)?;
-        let Some((nonce, _)) = sealed.split_first_chunk::<NONCE_BYTES>() else {
-            return Some(Err(SealError));
+        let Some((nonce, _)) = ciphertext.split_first_chunk::<NONCE_BYTES>() else {
+            return Some(Err(DecryptError));
         };
-        Some(open(cipher, *nonce, context, sealed.to_vec(), NONCE_BYTES))
+        Some(decrypt(
+            cipher,
+            *nonce,
+            context,
+            ciphertext.to_vec(),
+            NONCE_BYTES,
+        ))
     }
 
     fn cipher(&self, name: &str) -> Option<&LessSafeKey> {
@@ -221,12 +227,18 @@ mod tests {
         let both = parse("# keys\r\none:%\r\n\r\n two : %").unwrap();
         assert!(both.newest().starts_with("two/") && both.names().count() == 2);
         let one = old.newest();
-        let sealed = old.seal(one, [7; NONCE_BYTES], b"a", b"secret").unwrap();
-        assert_eq!(both.open(one, b"a", &sealed).unwrap().unwrap(), b"secret");
-        assert_eq!(both.open(one, b"b", &sealed), Some(Err(SealError)));
-        assert_eq!(both.open(one, b"a", b"short"), Some(Err(SealError)));
+        let ciphertext = old.encrypt(one, [7; NONCE_BYTES], b"a", b"secret").unwrap();
+        assert_eq!(
+            both.decrypt(one, b"a", &ciphertext).unwrap().unwrap(),
+            b"secret"
+        );
+        assert_eq!(
+            both.decrypt(one, b"b", &ciphertext),
+            Some(Err(DecryptError))
+        );
+        assert_eq!(both.decrypt(one, b"a", b"short"), Some(Err(DecryptError)));
         let same_id = parse(&format!("one:{}", KEY.replace("AAEC", "AAEB"))).unwrap();
-        assert_eq!(same_id.open(one, b"a", &sealed), None);
+        assert_eq!(same_id.decrypt(one, b"a", &ciphertext), None);
         assert!(!format!("{both:?}").contains(KEY));
     }
 

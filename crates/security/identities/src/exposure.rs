@@ -3,7 +3,7 @@
 //! Encrypting a record does not erase its earlier versions from log segments, SST files or backups, so
 //! such a secret stays exposed until it is replaced.
 
-use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionStart, Sealing};
+use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionRecord, EncryptionStart};
 use squorum_records::{Record, RecordError, RecordKey, Records};
 use squorum_types::{Feature, Timestamp};
 
@@ -22,20 +22,20 @@ pub enum Exposure {
 /// which also reach the log. The flag must not be computed again when a write is retried.
 pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
     let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
-    Ok(has_flag && records.read(&RecordKey::sealing())?.is_some())
+    Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
 }
 
 /// Returns the record that turns encryption on in a running cluster, or changes its master key.
 pub fn with_master_key(
-    previous: Option<&Record<Sealing>>,
+    previous: Option<&Record<EncryptionRecord>>,
     master_key: &str,
     now: Timestamp,
     feature_level: u32,
-) -> Record<Sealing> {
-    let mut value = Sealing {
+) -> Record<EncryptionRecord> {
+    let mut value = EncryptionRecord {
         master_key: master_key.to_owned(),
         begun_at_ms: now.0,
-        ..Sealing::default()
+        ..EncryptionRecord::default()
     };
     match previous {
         _ if !Feature::ExposureTracking.is_enabled_at(feature_level) => {}
@@ -50,14 +50,14 @@ pub fn with_master_key(
 }
 
 /// Returns the earliest revision and time at which encryption is known to have been on.
-fn encrypted_since(encryption: &Record<Sealing>) -> (u64, u64) {
+fn encrypted_since(encryption: &Record<EncryptionRecord>) -> (u64, u64) {
     match encryption.value.first_revision {
         0 => (encryption.revision, encryption.value.begun_at_ms),
         revision => (revision, encryption.value.first_begun_at_ms),
     }
 }
 
-fn of_unflagged_secret(encryption: Option<&Record<Sealing>>) -> Option<Exposure> {
+fn of_unflagged_secret(encryption: Option<&Record<EncryptionRecord>>) -> Option<Exposure> {
     match encryption.map(|encryption| encryption.value.start()) {
         None | Some(EncryptionStart::Later) => Some(Exposure::Certain),
         Some(EncryptionStart::Unknown) => Some(Exposure::Possible),
@@ -67,7 +67,7 @@ fn of_unflagged_secret(encryption: Option<&Record<Sealing>>) -> Option<Exposure>
 
 /// Returns `None` if the key was always encrypted.
 pub fn of_cluster_key(
-    encryption: Option<&Record<Sealing>>,
+    encryption: Option<&Record<EncryptionRecord>>,
     purpose: KeyPurpose,
     key: &ClusterKey,
 ) -> Option<Exposure> {
@@ -80,9 +80,9 @@ pub fn of_cluster_key(
 }
 
 /// Returns `None` if the secret was always encrypted. `holder_revision` is the revision of the key's
-/// `KeyHolder` record, which is written when the key is created and when its user is renamed.
+/// `AccessKeyOwner` record, which is written when the key is created and when its user is renamed.
 pub fn of_access_key(
-    encryption: Option<&Record<Sealing>>,
+    encryption: Option<&Record<EncryptionRecord>>,
     key: &AccessKey,
     holder_revision: u64,
 ) -> Option<Exposure> {
@@ -101,7 +101,7 @@ pub fn of_access_key(
 mod tests {
     use super::*;
 
-    fn stored(revision: u64, record: Record<Sealing>) -> Record<Sealing> {
+    fn stored(revision: u64, record: Record<EncryptionRecord>) -> Record<EncryptionRecord> {
         Record { revision, ..record }
     }
 

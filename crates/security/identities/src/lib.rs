@@ -22,9 +22,9 @@ mod aws_managed;
 pub mod cluster_keys;
 mod credential;
 mod credentials_file;
+mod denials;
 pub mod exposure;
 pub mod named_principals;
-mod refusals;
 mod resolve;
 mod securing;
 mod service;
@@ -36,10 +36,10 @@ pub use self::arn::{policy_arn, role_arn, user_arn};
 pub use self::aws_managed::{AWS_MANAGED, AwsManaged};
 pub use self::credential::{Credential, KeyUsed, ScopedKey, is_same_secret};
 pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
-pub use self::refusals::{ObservedRefusal, Refusals};
+pub use self::denials::{ObservedDenial, ObservedDenials};
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};
 pub use self::securing::{
-    RootKey, SecuringError, close, digest_of, founding_change, new_root_key, prepare,
+    RootKey, SecuringError, bootstrap_change, close, digest_of, new_root_key, prepare,
 };
 pub use self::service::{Access, AccessState, Identities};
-pub use self::session::{Session, open_token, seal_token};
+pub use self::session::{SessionCredentials, encrypt_token, open_token};

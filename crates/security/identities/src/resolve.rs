@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use squorum_policy::{AttachedPolicy, Identity, Policy, PolicyKind, Principal};
 use squorum_proto::identity::{
-    AccessKey, Entity, InlinePolicy, KeyHolder, ManagedPolicy, Role, Root, SessionToken, Tag, User,
+    AccessKey, AccessKeyOwner, Entity, InlinePolicy, ManagedPolicy, Role, Root, SessionToken, Tag,
+    User,
 };
 use squorum_types::{AccountId, Timestamp};
 use thiserror::Error;
@@ -40,7 +41,7 @@ fn of_lasting_key(
     identities: &impl Records,
     access_key_id: &str,
 ) -> Result<Credential, CredentialError> {
-    let holder = identities.get::<KeyHolder>(&RecordKey::key_holder(access_key_id))?;
+    let holder = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
     let holder = holder.ok_or(CredentialError::Unknown)?.value;
     let account = account(&holder.account)?;
     let (keys, principal) = if holder.user.is_empty() {

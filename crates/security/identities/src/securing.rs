@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sha2::{Digest, Sha256};
-use squorum_proto::identity::{Access, AccessKey, AccessState, KeyHolder, Root};
+use squorum_proto::identity::{Access, AccessKey, AccessKeyOwner, AccessState, Root};
 use squorum_types::{AccountId, Entropy, Timestamp};
 use thiserror::Error;
 
@@ -110,7 +110,7 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     let mut change = Change::default();
     if root.value.access_keys.len() >= ROOT_KEYS_MAX {
         let oldest = root.value.access_keys.remove(0);
-        let holder = RecordKey::key_holder(&oldest.id);
+        let holder = RecordKey::access_key_owner(&oldest.id);
         if let Some((revision, _)) = identities.read(&holder)? {
             change = change.delete(&holder, revision);
         }
@@ -119,7 +119,7 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
         is_always_encrypted: is_always_encrypted(identities)?,
         ..access_key(key, now)
     });
-    let new = RecordKey::key_holder(&key.access_key_id);
+    let new = RecordKey::access_key_owner(&key.access_key_id);
     let change = change.put(&record, &root);
     Ok(change.put(&new, &Record::new(holder(&key.account))))
 }
@@ -136,7 +136,7 @@ pub fn digest_of(keys: &[(AccountId, Profile)]) -> [u8; 32] {
 }
 
 /// What a cluster is founded with that is closed from its first request on.
-pub fn founding_change(
+pub fn bootstrap_change(
     keys: &[(AccountId, Profile)],
     entropy: &dyn Entropy,
     now: Timestamp,
@@ -160,7 +160,7 @@ pub fn founding_change(
                 secret: profile.secret.clone(),
             };
             root.access_keys.push(access_key(&key, now));
-            let record = RecordKey::key_holder(&key.access_key_id);
+            let record = RecordKey::access_key_owner(&key.access_key_id);
             change = change.put(&record, &Record::new(holder(account)));
         }
         change = change.put(&RecordKey::root(account), &Record::new(root));
@@ -186,8 +186,8 @@ fn access_key(key: &RootKey, now: Timestamp) -> AccessKey {
     }
 }
 
-fn holder(account: &AccountId) -> KeyHolder {
-    KeyHolder {
+fn holder(account: &AccountId) -> AccessKeyOwner {
+    AccessKeyOwner {
         account: account.as_str().to_owned(),
         user: String::new(),
     }

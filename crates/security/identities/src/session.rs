@@ -15,23 +15,23 @@ const TOKEN_BYTES_MAX: usize = 16 * 1024;
 
 /// What the client of a session gets.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Session {
+pub struct SessionCredentials {
     pub access_key_id: String,
     pub secret: String,
     pub token: String,
 }
 
-impl std::fmt::Debug for Session {
+impl std::fmt::Debug for SessionCredentials {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Session {{ access_key_id: {}, .. }}", self.access_key_id)
     }
 }
 
 /// Makes the token of a session, and its secret.
-pub fn seal_token(session_key: &[u8], token: &SessionToken) -> Session {
+pub fn encrypt_token(session_key: &[u8], token: &SessionToken) -> SessionCredentials {
     let content = token.encode_to_vec();
     let tag = mac(session_key, b"token", &content);
-    Session {
+    SessionCredentials {
         access_key_id: token.access_key_id.clone(),
         secret: secret(session_key, &content),
         token: STANDARD_NO_PAD.encode([&tag[..], &content].concat()),
@@ -84,7 +84,7 @@ mod tests {
             role: "reader".to_owned(),
             ..SessionToken::default()
         };
-        let session = seal_token(&[1; 32], &token);
+        let session = encrypt_token(&[1; 32], &token);
         let (opened, secret) = open_token(&[1; 32], &session.token).unwrap();
         assert!(opened == token && secret == session.secret && secret.len() == 40);
         assert!(open_token(&[2; 32], &session.token).is_none());

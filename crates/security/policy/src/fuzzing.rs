@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::{
-    AttachedPolicy, Identity, KeyValue, Keys, Policy, PolicyKind, Principal, Request, Verdict,
-    judge,
+    AttachedPolicy, Identity, KeyValue, Keys, Policy, PolicyDecision, PolicyKind, Principal,
+    Request, evaluate,
 };
 
 const ACCOUNT: &str = "111122223333";
@@ -32,10 +32,10 @@ pub fn policy(input: &[u8]) -> bool {
         return false;
     };
     let stored = Policy::parse_stored(text);
-    let stored_verdicts = verdicts(Some(&stored), None);
+    let stored_decisions = decisions(Some(&stored), None);
     let resource = Policy::parse(text, PolicyKind::Resource);
     if let Ok(resource) = &resource {
-        assert_eq!(verdicts(Some(resource), None), stored_verdicts, "{text}");
+        assert_eq!(decisions(Some(resource), None), stored_decisions, "{text}");
         assert_eq!(
             resource.lets_strangers_in(),
             stored.lets_strangers_in(),
@@ -45,16 +45,16 @@ pub fn policy(input: &[u8]) -> bool {
     }
     let trust = Policy::parse(text, PolicyKind::Trust);
     if let Ok(trust) = &trust {
-        verdicts(Some(trust), None);
+        decisions(Some(trust), None);
     }
     let identity = Policy::parse(text, PolicyKind::Identity).map(Arc::new);
     if let Ok(identity) = &identity {
-        verdicts(None, Some(identity));
+        decisions(None, Some(identity));
     }
     resource.is_ok() || trust.is_ok() || identity.is_ok()
 }
 
-fn verdicts(resource_policy: Option<&Policy>, own: Option<&Arc<Policy>>) -> Vec<Verdict> {
+fn decisions(resource_policy: Option<&Policy>, own: Option<&Arc<Policy>>) -> Vec<PolicyDecision> {
     let attached = own.map(|policy| AttachedPolicy {
         name: "policy".to_owned(),
         is_managed: false,
@@ -65,14 +65,14 @@ fn verdicts(resource_policy: Option<&Policy>, own: Option<&Arc<Policy>>) -> Vec<
         boundary: attached.clone(),
         ..caller
     });
-    let mut verdicts = Vec::new();
+    let mut decisions = Vec::new();
     for principal in callers {
         for action in [
             "sqs:SendMessageBatch",
             "sqs:SetQueueAttributes",
             "sts:AssumeRole",
         ] {
-            verdicts.push(judge(&Request {
+            decisions.push(evaluate(&Request {
                 principal: &principal,
                 action,
                 resource: QUEUE,
@@ -82,7 +82,7 @@ fn verdicts(resource_policy: Option<&Policy>, own: Option<&Arc<Policy>>) -> Vec<
             }));
         }
     }
-    verdicts
+    decisions
 }
 
 fn callers() -> [Principal; 5] {

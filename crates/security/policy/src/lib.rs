@@ -26,23 +26,23 @@ mod action;
 mod budget;
 mod condition;
 mod context;
+mod decision;
 mod error;
+mod evaluate;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod json;
-mod judge;
 mod key;
 mod pattern;
 mod policy;
 mod principal;
 mod request;
 mod values;
-mod verdict;
 
 pub use self::budget::{Budget, OverBudget};
+pub use self::decision::{PolicyDecision, PolicyType, Reason};
 pub use self::error::PolicyError;
-pub use self::judge::{evaluate_within, judge};
+pub use self::evaluate::{evaluate, evaluate_within};
 pub use self::policy::{Policy, PolicyKind};
 pub use self::principal::{AttachedPolicy, Identity, Principal};
 pub use self::request::{KeyValue, Keys, Request};
-pub use self::verdict::{PolicyType, Reason, Verdict};

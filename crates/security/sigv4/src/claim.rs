@@ -10,7 +10,7 @@ use crate::{AmzDate, SignatureError, SigningKey, TERMINATOR, sha256_hex};
 const CLOCK_DIFFERENCE_SECONDS_MAX: u64 = 15 * 60;
 
 /// What a request says of its signature; read, not believed.
-pub struct Claim<'a> {
+pub struct SignatureClaim<'a> {
     pub access_key_id: Cow<'a, str>,
     /// Of a session.
     pub token: Option<Cow<'a, str>>,
@@ -37,7 +37,7 @@ pub(crate) enum TimeSource {
     },
 }
 
-impl Claim<'_> {
+impl SignatureClaim<'_> {
     /// Whether it is for this service, and for the day on which it was signed.
     pub fn check_scope(&self, service: &str) -> Result<(), SignatureError> {
         if self.terminator != TERMINATOR {
@@ -136,7 +136,7 @@ impl Claim<'_> {
     }
 }
 
-impl fmt::Debug for Claim<'_> {
+impl fmt::Debug for SignatureClaim<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Claim")
             .field("access_key_id", &self.access_key_id)

@@ -3,7 +3,7 @@
 use http::request::Parts;
 
 use crate::canonical_request::canonical_request;
-use crate::{ALGORITHM, Claim, TERMINATOR, is_normal_path, sha256_hex};
+use crate::{ALGORITHM, SignatureClaim, TERMINATOR, is_normal_path, sha256_hex};
 
 /// The start of every explanation. The wording is that of AWS.
 pub const EXPLANATION_START: &str = "\n\nThe Canonical String for this request should have been\n";
@@ -12,7 +12,7 @@ const TOKEN: &str = "x-amz-security-token";
 const LINE_CHARACTERS_MAX: usize = 2_048;
 const LINES_MAX: usize = 64;
 
-impl Claim<'_> {
+impl SignatureClaim<'_> {
     /// Returns the canonical request and the string to sign, to be appended to the error message.
     ///
     /// The session token and the values of unknown headers are hidden. The query string may still

@@ -9,7 +9,7 @@
 //!                     signing_key      what it is signed with
 //! ```
 //!
-//! Pure: no clock, no IO. A claim is believed after [`Claim::check_scope`], [`Claim::check_time`] and [`Claim::check`].
+//! Pure: no clock, no IO. A claim is believed after [`SignatureClaim::check_scope`], [`SignatureClaim::check_time`] and [`SignatureClaim::check`].
 
 mod amz_date;
 mod canonical_request;
@@ -28,7 +28,7 @@ mod sign;
 mod signing_key;
 
 pub use self::amz_date::AmzDate;
-pub use self::claim::Claim;
+pub use self::claim::SignatureClaim;
 pub use self::credentials::Credentials;
 pub use self::digest::sha256_hex;
 pub use self::error::{SignatureError, SignatureErrorKind};

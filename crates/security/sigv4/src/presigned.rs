@@ -5,7 +5,7 @@ use std::hash::BuildHasher;
 use crate::claim::TimeSource;
 use crate::query::parameters;
 use crate::read::{Fields, claim};
-use crate::{ALGORITHM, Claim, SignatureError};
+use crate::{ALGORITHM, SignatureClaim, SignatureError};
 
 /// A week.
 const EXPIRES_SECONDS_MAX: u64 = 604_800;
@@ -65,7 +65,7 @@ impl<'a> Presigned<'a> {
             .contains_key(name.to_ascii_lowercase().as_bytes())
     }
 
-    pub(crate) fn claim(mut self) -> Result<Claim<'a>, SignatureError> {
+    pub(crate) fn claim(mut self) -> Result<SignatureClaim<'a>, SignatureError> {
         let token = self.take(TOKEN);
         let fields = FIELDS.map(|name| self.take(name));
         if fields.contains(&None) {

@@ -8,12 +8,12 @@ use crate::claim::TimeSource;
 use crate::digest::from_hex;
 use crate::explanation::HIDDEN;
 use crate::presigned::Presigned;
-use crate::{ALGORITHM, AmzDate, Claim, SignatureError, X_AMZ_DATE, X_AMZ_SECURITY_TOKEN};
+use crate::{ALGORITHM, AmzDate, SignatureClaim, SignatureError, X_AMZ_DATE, X_AMZ_SECURITY_TOKEN};
 
 const FIELDS: [&str; 3] = ["Credential", "Signature", "SignedHeaders"];
 
 /// What a request says of its signature. `Ok(None)`: it has none at all, and whoever sends it is anonymous.
-pub fn read_claim(head: &Parts) -> Result<Option<Claim<'_>>, SignatureError> {
+pub fn read_claim(head: &Parts) -> Result<Option<SignatureClaim<'_>>, SignatureError> {
     let presigned = Presigned::read(head.uri.query().unwrap_or_default());
     match only(head, &AUTHORIZATION)? {
         None if presigned.is_version_2() => Err(SignatureError::Unsupported),
@@ -26,7 +26,10 @@ pub fn read_claim(head: &Parts) -> Result<Option<Claim<'_>>, SignatureError> {
     }
 }
 
-fn from_header<'a>(head: &'a Parts, authorization: &'a str) -> Result<Claim<'a>, SignatureError> {
+fn from_header<'a>(
+    head: &'a Parts,
+    authorization: &'a str,
+) -> Result<SignatureClaim<'a>, SignatureError> {
     let (algorithm, pairs) = authorization.split_once(' ').unwrap_or((authorization, ""));
     let pairs = match algorithm {
         ALGORITHM => pairs,
@@ -107,7 +110,7 @@ pub(crate) struct Fields<'a> {
     pub(crate) time_source: TimeSource,
 }
 
-pub(crate) fn claim(fields: Fields<'_>) -> Result<Claim<'_>, SignatureError> {
+pub(crate) fn claim(fields: Fields<'_>) -> Result<SignatureClaim<'_>, SignatureError> {
     let credential = match &fields.credential {
         Cow::Borrowed(text) => five(text.split('/').map(Cow::Borrowed)),
         Cow::Owned(text) => five(text.split('/').map(|part| Cow::Owned(part.to_owned()))),
@@ -118,7 +121,7 @@ pub(crate) fn claim(fields: Fields<'_>) -> Result<Claim<'_>, SignatureError> {
     let Some(signed_at) = AmzDate::parse(&fields.date) else {
         return Err(SignatureError::Date(fields.date.into_owned()));
     };
-    Ok(Claim {
+    Ok(SignatureClaim {
         access_key_id,
         token: fields.token,
         day,

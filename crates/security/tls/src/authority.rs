@@ -26,7 +26,7 @@ const CLOCK_DIFFERENCE_MAX: Duration = Duration::days(1);
 
 /// Why certificates cannot be made.
 #[derive(Debug, Error)]
-pub enum AuthorityError {
+pub enum CaError {
     #[error("{} has only one of {CA} and {CA_KEY}: both are needed, or neither", .0.display())]
     Half(PathBuf),
     #[error("the authority in {} is of no use: {reason}", path.display())]
@@ -45,7 +45,7 @@ pub enum AuthorityError {
 
 /// A directory with an authority, and a folder of certificates for each node.
 #[derive(Debug)]
-pub struct Authority {
+pub struct CertificateAuthority {
     directory: PathBuf,
     issuer: Issuer<'static, KeyPair>,
     certificate: String,
@@ -61,21 +61,21 @@ pub struct Issued {
     pub expires_at: OffsetDateTime,
 }
 
-impl Authority {
+impl CertificateAuthority {
     /// Reads the authority in a directory, or makes it there.
-    pub fn open(directory: &Path, now: OffsetDateTime) -> Result<Authority, AuthorityError> {
+    pub fn open(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
         let files = PairFiles {
             certificate: directory.join(CA),
             key: directory.join(CA_KEY),
         };
         match (files.certificate.exists(), files.key.exists()) {
-            (false, false) => Authority::make(directory, now),
-            (true, true) => Authority::read(directory, &files, now),
-            _ => Err(AuthorityError::Half(directory.to_owned())),
+            (false, false) => CertificateAuthority::make(directory, now),
+            (true, true) => CertificateAuthority::read(directory, &files, now),
+            _ => Err(CaError::Half(directory.to_owned())),
         }
     }
 
-    fn make(directory: &Path, now: OffsetDateTime) -> Result<Authority, AuthorityError> {
+    fn make(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
         let key = KeyPair::generate()?;
         let mut parameters = CertificateParams::default();
         // Clients tell authorities apart by their names.
@@ -96,7 +96,7 @@ impl Authority {
         // The key first: without its certificate the directory says that it has half an authority.
         write(&directory.join(CA_KEY), &key.serialize_pem())?;
         write(&directory.join(CA), &certificate)?;
-        Ok(Authority {
+        Ok(CertificateAuthority {
             directory: directory.to_owned(),
             expires_at: parameters.not_after,
             issuer: Issuer::new(parameters, key),
@@ -109,9 +109,9 @@ impl Authority {
         directory: &Path,
         files: &PairFiles,
         now: OffsetDateTime,
-    ) -> Result<Authority, AuthorityError> {
+    ) -> Result<CertificateAuthority, CaError> {
         let pair = files.read(now)?;
-        let damaged = |reason: &dyn ToString| AuthorityError::Damaged {
+        let damaged = |reason: &dyn ToString| CaError::Damaged {
             path: directory.to_owned(),
             reason: reason.to_string(),
         };
@@ -123,7 +123,7 @@ impl Authority {
         }
         let certificates = read_certificates(&files.certificate)?;
         let issuer = Issuer::from_ca_cert_der(&certificates[0], key);
-        Ok(Authority {
+        Ok(CertificateAuthority {
             directory: directory.to_owned(),
             issuer: issuer.map_err(|error| damaged(&error))?,
             certificate: bundle.as_str().to_owned(),
@@ -139,9 +139,9 @@ impl Authority {
         name: &str,
         hosts: &[String],
         now: OffsetDateTime,
-    ) -> Result<Issued, AuthorityError> {
+    ) -> Result<Issued, CaError> {
         if !is_name(name) {
-            return Err(AuthorityError::Name(name.to_owned()));
+            return Err(CaError::Name(name.to_owned()));
         }
         let key = KeyPair::generate()?;
         let mut parameters = CertificateParams::default();
@@ -158,7 +158,7 @@ impl Authority {
         parameters.subject_alt_names = hosts.collect::<Result<_, _>>()?;
         let identity = format!("squorum://{name}");
         let identity = identity.as_str().try_into();
-        let identity = identity.map_err(|_| AuthorityError::Name(name.to_owned()))?;
+        let identity = identity.map_err(|_| CaError::Name(name.to_owned()))?;
         parameters.subject_alt_names.push(SanType::URI(identity));
         let certificate = parameters.signed_by(&key, &self.issuer)?.pem();
         let directory = self.directory.join(name);
@@ -180,8 +180,8 @@ fn named(name: &str) -> DistinguishedName {
 }
 
 /// An address, or a name that may begin with `*.`.
-fn subject(host: &str) -> Result<SanType, AuthorityError> {
-    let wrong = || AuthorityError::Host(host.to_owned());
+fn subject(host: &str) -> Result<SanType, CaError> {
+    let wrong = || CaError::Host(host.to_owned());
     if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {
         return Ok(SanType::IpAddress(address));
     }
@@ -196,15 +196,15 @@ fn subject(host: &str) -> Result<SanType, AuthorityError> {
     }
 }
 
-fn make_directory(path: &Path) -> Result<(), AuthorityError> {
-    std::fs::create_dir_all(path).map_err(|source| AuthorityError::Write {
+fn make_directory(path: &Path) -> Result<(), CaError> {
+    std::fs::create_dir_all(path).map_err(|source| CaError::Write {
         path: path.to_owned(),
         source,
     })
 }
 
-fn write(path: &Path, text: &str) -> Result<(), AuthorityError> {
-    squorum_encryption::secret_file::write(path, text).map_err(|source| AuthorityError::Write {
+fn write(path: &Path, text: &str) -> Result<(), CaError> {
+    squorum_encryption::secret_file::write(path, text).map_err(|source| CaError::Write {
         path: path.to_owned(),
         source,
     })

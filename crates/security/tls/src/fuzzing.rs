@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock};
 use rustls::{ServerConfig, ServerConnection};
 use time::OffsetDateTime;
 
-use crate::{Authority, NodeIdentity};
+use crate::{CertificateAuthority, NodeIdentity};
 
 /// Types of records that a node sends before it knows who is there: a change of ciphers, alerts, its handshake and
 /// what is encrypted of it.
@@ -16,7 +16,8 @@ const RECORDS: [u8; 4] = [20, 21, 22, 23];
 static NODE: LazyLock<Arc<ServerConfig>> = LazyLock::new(|| {
     let directory = std::env::temp_dir().join(format!("squorum-handshakes-{}", std::process::id()));
     let now = OffsetDateTime::now_utc();
-    let authority = Authority::open(&directory, now).expect("a new directory can be written");
+    let authority =
+        CertificateAuthority::open(&directory, now).expect("a new directory can be written");
     let issued = authority.issue("node1", &[], now);
     let issued = issued.expect("the name can be a node's");
     let identity = NodeIdentity::open(&issued.directory).expect("the files were just written");

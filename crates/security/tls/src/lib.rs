@@ -22,7 +22,7 @@ mod pem;
 mod served;
 mod server_verifier;
 
-pub use self::authority::{Authority, AuthorityError, Issued};
+pub use self::authority::{CaError, CertificateAuthority, Issued};
 pub use self::client::client_config;
 pub use self::error::CertificateError;
 pub use self::node_identity::NodeIdentity;

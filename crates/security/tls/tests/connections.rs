@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
 use squorum_tls::{
-    Authority, AuthorityError, PairFiles, ServedCertificate, client_config, server_config,
+    CaError, CertificateAuthority, PairFiles, ServedCertificate, client_config, server_config,
 };
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
@@ -44,7 +44,7 @@ async fn greet(certificate: &Arc<ServedCertificate>, ca: &Path, host: &str) -> i
 async fn a_client_with_the_authority_reaches_the_named_hosts_alone() {
     let directory = tempfile::tempdir().unwrap();
     let now = OffsetDateTime::now_utc();
-    let authority = Authority::open(directory.path(), now).unwrap();
+    let authority = CertificateAuthority::open(directory.path(), now).unwrap();
     let hosts = ["sqs.internal", "10.0.0.7", "::1"].map(str::to_owned);
     let issued = authority.issue("node1", &hosts, now).unwrap();
     let certificate = ServedCertificate::open(files(&issued.directory)).unwrap();
@@ -56,10 +56,10 @@ async fn a_client_with_the_authority_reaches_the_named_hosts_alone() {
         assert!(greet(&certificate, &ca, host).await.is_err(), "{host}");
     }
     let elsewhere = tempfile::tempdir().unwrap();
-    Authority::open(elsewhere.path(), now).unwrap();
+    CertificateAuthority::open(elsewhere.path(), now).unwrap();
     let foreign = elsewhere.path().join("ca.pem");
-    let refused = greet(&certificate, &foreign, "sqs.internal").await;
-    assert!(refused.unwrap_err().to_string().contains("UnknownIssuer"));
+    let rejected = greet(&certificate, &foreign, "sqs.internal").await;
+    assert!(rejected.unwrap_err().to_string().contains("UnknownIssuer"));
 }
 
 #[tokio::test]
@@ -67,7 +67,7 @@ async fn a_bad_pair_leaves_the_old_one_in_place() {
     let directory = tempfile::tempdir().unwrap();
     let now = OffsetDateTime::now_utc();
     let issue = |host: &str| {
-        let authority = Authority::open(directory.path(), now).unwrap();
+        let authority = CertificateAuthority::open(directory.path(), now).unwrap();
         authority.issue("node1", &[host.to_owned()], now).unwrap()
     };
     let issued = issue("old.internal");
@@ -90,11 +90,11 @@ async fn a_bad_pair_leaves_the_old_one_in_place() {
 fn what_is_of_no_use_is_said() {
     let directory = tempfile::tempdir().unwrap();
     let (path, now) = (directory.path(), OffsetDateTime::now_utc());
-    let authority = Authority::open(path, now).unwrap();
-    assert!(authority.is_new && !Authority::open(path, now).unwrap().is_new);
+    let authority = CertificateAuthority::open(path, now).unwrap();
+    assert!(authority.is_new && !CertificateAuthority::open(path, now).unwrap().is_new);
     for host in ["", "a b", "a..b", "http://a", &"a".repeat(64)] {
-        let refused = authority.issue("node1", &[host.to_owned()], now);
-        assert!(matches!(refused, Err(AuthorityError::Host(_))), "{host}");
+        let rejected = authority.issue("node1", &[host.to_owned()], now);
+        assert!(matches!(rejected, Err(CaError::Host(_))), "{host}");
     }
     let files = files(&authority.issue("node1", &[], now).unwrap().directory);
     let error = |now| files.read(now).unwrap_err().to_string();
@@ -105,14 +105,14 @@ fn what_is_of_no_use_is_said() {
         certificate: files.key.clone(),
         key: files.certificate.clone(),
     };
-    let refused = swapped.read(now).unwrap_err().to_string();
+    let rejected = swapped.read(now).unwrap_err().to_string();
     assert!(
-        refused.ends_with(
+        rejected.ends_with(
             "node-key.pem has no certificate in PEM: its first block is labeled PRIVATE KEY"
         ),
-        "{refused}"
+        "{rejected}"
     );
     std::fs::remove_file(path.join("ca-key.pem")).unwrap();
-    let half = Authority::open(path, now);
-    assert!(matches!(half, Err(AuthorityError::Half(_))));
+    let half = CertificateAuthority::open(path, now);
+    assert!(matches!(half, Err(CaError::Half(_))));
 }

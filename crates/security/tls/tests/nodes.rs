@@ -9,7 +9,7 @@ use std::path::Path;
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, SanType};
 use rustls::ClientConfig;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject};
-use squorum_tls::{Authority, NodeIdentity};
+use squorum_tls::{CertificateAuthority, NodeIdentity};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
@@ -44,7 +44,7 @@ fn is_alert(greeted: &io::Result<String>) -> bool {
 
 fn identity(directory: &Path, name: &str) -> NodeIdentity {
     let now = OffsetDateTime::now_utc();
-    let authority = Authority::open(directory, now).unwrap();
+    let authority = CertificateAuthority::open(directory, now).unwrap();
     let issued = authority.issue(name, &[], now).unwrap();
     NodeIdentity::open(&issued.directory).unwrap()
 }
@@ -78,7 +78,7 @@ async fn a_pair_of_another_authority_does_not_replace_a_good_one() {
 #[test]
 fn a_path_is_no_name() {
     let (directory, now) = (tempfile::tempdir().unwrap(), OffsetDateTime::now_utc());
-    let authority = Authority::open(&directory.path().join("tls"), now).unwrap();
+    let authority = CertificateAuthority::open(&directory.path().join("tls"), now).unwrap();
     for name in ["", ".", "..", "../node", "node 1"] {
         assert!(authority.issue(name, &[], now).is_err(), "{name}");
     }
@@ -129,10 +129,10 @@ async fn who_has_no_certificate_is_turned_away() {
     let node = identity(directory.path(), "node1");
     let mut config = ClientConfig::clone(&node.client());
     config.client_auth_cert_resolver = std::sync::Arc::new(Nothing);
-    let refused = greet(&node, config.into()).await.unwrap_err();
+    let rejected = greet(&node, config.into()).await.unwrap_err();
     assert!(
-        refused.to_string().contains("CertificateRequired"),
-        "{refused}"
+        rejected.to_string().contains("CertificateRequired"),
+        "{rejected}"
     );
 }
 

@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use squorum_log::{Log, RealFileSystem};
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 use squorum_store::{Buffered, SpillOn};
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::{Entropy, NodeId};
@@ -26,7 +26,7 @@ pub(crate) struct Opened {
     pub(crate) node: NodeId,
     /// Who the node was before it lost what it had promised to keep.
     pub(crate) replaces: Option<NodeId>,
-    pub(crate) start: Option<Start>,
+    pub(crate) start: Option<Incarnation>,
 }
 
 /// Blocks. `may_start_anew`: others serve without what cannot be opened.

@@ -6,7 +6,7 @@ use squorum_store::View;
 use crate::calls::Origin;
 use crate::command::{self, Command};
 use crate::context::Context;
-use crate::{MetaError, Outcome, Refusal};
+use crate::{MetaError, MetaRejection, Outcome};
 
 pub(crate) fn apply<V: View>(
     context: &mut Context<'_, V>,
@@ -16,10 +16,10 @@ pub(crate) fn apply<V: View>(
     let origin = Origin::decode(context, proposed);
     let decoded = decoded.and_then(|command| Ok((command, origin?)));
     match (decoded, context.cluster.clone()) {
-        (Err(MalformedError(what)), _) => Ok(Outcome::Refused(Refusal::Malformed(what))),
+        (Err(MalformedError(what)), _) => Ok(Outcome::Rejected(MetaRejection::Malformed(what))),
         (Ok((Command::Tick, _)), _) => Ok(Outcome::Done),
-        (Ok((Command::Found(found), _)), _) => found.apply(context).map(Outcome::Found),
-        (Ok(_), None) => Ok(Outcome::Refused(Refusal::NotFounded)),
+        (Ok((Command::Bootstrap(found), _)), _) => found.apply(context).map(Outcome::Bootstrap),
+        (Ok(_), None) => Ok(Outcome::Rejected(MetaRejection::NotBootstrapped)),
         (Ok((command, origin)), Some(cluster)) => {
             let run =
                 |context: &mut Context<'_, V>, command| command::run(context, &cluster, command);

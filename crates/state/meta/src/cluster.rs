@@ -23,8 +23,8 @@ pub struct Cluster {
     /// At least 1; fixed when the cluster is founded.
     pub shard_count: u16,
     pub receipt_handle_key: ReceiptHandleKey,
-    pub founding_node: NodeId,
-    pub founded_at: Timestamp,
+    pub bootstrap_node: NodeId,
+    pub bootstrapped_at: Timestamp,
     pub settings: ClusterSettings,
     pub feature_level: FeatureLevel,
 }
@@ -58,8 +58,8 @@ impl From<&Cluster> for proto::ClusterRow {
             cluster_id: Bytes::copy_from_slice(&cluster.id.0),
             shard_count: cluster.shard_count.into(),
             receipt_handle_key: Bytes::copy_from_slice(&cluster.receipt_handle_key.0),
-            founding_node_id: cluster.founding_node.0,
-            founded_at_ms: cluster.founded_at.0,
+            bootstrap_node_id: cluster.bootstrap_node.0,
+            bootstrapped_at_ms: cluster.bootstrapped_at.0,
             settings: Some(cluster.settings.into()),
             feature_level: Some(cluster.feature_level.into()),
         }
@@ -74,8 +74,8 @@ impl TryFrom<proto::ClusterRow> for Cluster {
             id: decode_cluster_id(&row.cluster_id)?,
             shard_count: decode_shard_count(row.shard_count)?,
             receipt_handle_key: decode_receipt_handle_key(&row.receipt_handle_key)?,
-            founding_node: NodeId(row.founding_node_id),
-            founded_at: Timestamp(row.founded_at_ms),
+            bootstrap_node: NodeId(row.bootstrap_node_id),
+            bootstrapped_at: Timestamp(row.bootstrapped_at_ms),
             settings: row.settings.unwrap_or_default().into(),
             feature_level: decode_feature_level(row.feature_level)?,
         })

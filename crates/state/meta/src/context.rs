@@ -3,8 +3,8 @@ use squorum_store::{Overlay, StoreError, View};
 use squorum_types::{QueueId, ShardId, Timestamp};
 
 use crate::{
-    Applied, Cluster, QueueChange, QueueKey, QueueRecord, RequestId, Roster, WorkItem, WorkKind,
-    keys, rows, work,
+    Cluster, ClusterMembership, MetaApplyResult, QueueChange, QueueKey, QueueRecord, RequestId,
+    WorkItem, WorkKind, keys, rows, work,
 };
 
 /// What every entry may change.
@@ -38,7 +38,7 @@ pub(crate) struct Context<'v, V> {
     pub(crate) txn: Overlay<'v, V>,
     pub(crate) state: State,
     pub(crate) cluster: Option<Cluster>,
-    pub(crate) applied: Applied,
+    pub(crate) applied: MetaApplyResult,
 }
 
 impl<'v, V: View> Context<'v, V> {
@@ -110,15 +110,15 @@ impl<'v, V: View> Context<'v, V> {
         self.applied.ended_work.push((queue, kind, item.number));
     }
 
-    pub(crate) fn roster(&self) -> Result<Roster, StoreError> {
-        rows::get_roster(&self.txn)
+    pub(crate) fn membership(&self) -> Result<ClusterMembership, StoreError> {
+        rows::get_membership(&self.txn)
     }
 
     /// Writes the roster under the next version.
-    pub(crate) fn put_roster(&mut self, mut roster: Roster) {
-        roster.version += 1;
-        let row = proto::RosterRow::from(&roster);
-        rows::put(&mut self.txn, keys::roster(), &row);
+    pub(crate) fn put_membership(&mut self, mut membership: ClusterMembership) {
+        membership.version += 1;
+        let row = proto::MembershipRow::from(&membership);
+        rows::put(&mut self.txn, keys::membership(), &row);
         self.applied.members_changed = true;
     }
 

@@ -38,8 +38,8 @@ const CALL_NUMBERS: u8 = 13;
 const ATTEMPTS: u8 = 14;
 /// Number of an attempt → its call, 16 bytes.
 const ATTEMPT_NUMBERS: u8 = 15;
-/// → `RosterRow`.
-const ROSTER: u8 = 16;
+/// → `MembershipRow`.
+const MEMBERSHIP: u8 = 16;
 /// What only front ends understand → `IdentityRow`.
 const IDENTITIES: u8 = 48;
 /// → `IdentityRevisionRow`.
@@ -73,8 +73,8 @@ pub(crate) fn digest() -> Vec<u8> {
     key(DIGEST, &[])
 }
 
-pub(crate) fn roster() -> Vec<u8> {
-    key(ROSTER, &[])
+pub(crate) fn membership() -> Vec<u8> {
+    key(MEMBERSHIP, &[])
 }
 
 pub(crate) fn cluster() -> Vec<u8> {

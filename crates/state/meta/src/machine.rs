@@ -16,7 +16,9 @@ use squorum_store::{Overlay, Txn, View, chain_digest};
 use squorum_types::{Feature, Timestamp, log_clock_after};
 
 use crate::context::{Context, State};
-use crate::{Applied, Cluster, FEATURE_LEVEL, MetaError, apply, calls, deleted_names, keys, rows};
+use crate::{
+    Cluster, FEATURE_LEVEL, MetaApplyResult, MetaError, apply, calls, deleted_names, keys, rows,
+};
 
 /// The format of all rows; a program refuses to open a state that has another.
 const FORMAT: u32 = 1;
@@ -77,7 +79,7 @@ impl Meta {
         &mut self,
         txn: &mut T,
         entry: &proto::Entry,
-    ) -> Result<Applied, MetaError> {
+    ) -> Result<MetaApplyResult, MetaError> {
         let mut state = self.state;
         state.clock = log_clock_after(state.clock, Timestamp(entry.now_ms), entry.first_stamp);
         let cluster = self.cluster.as_ref();
@@ -89,7 +91,7 @@ impl Meta {
             txn: Overlay::new(&*txn),
             state,
             cluster: self.cluster.clone(),
-            applied: Applied::default(),
+            applied: MetaApplyResult::default(),
         };
         for command in &entry.commands {
             let outcome = apply::apply(&mut context, command)?;

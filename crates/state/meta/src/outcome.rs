@@ -1,15 +1,15 @@
 use squorum_types::QueueId;
 
 use crate::command::{
-    AdmitRefusal, CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome, FoundOutcome,
-    IdentitiesOutcome, PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, RemoveRefusal,
+    AdmitRejection, BootstrapOutcome, CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome,
+    IdentitiesOutcome, PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, RemoveRejection,
     SetAttributesOutcome, StartMoveOutcome, TagsOutcome, WorkDoneOutcome,
 };
 use crate::{QueueKey, WorkKind};
 
 /// What an entry came to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Applied {
+pub struct MetaApplyResult {
     /// Of each command, in order.
     pub outcomes: Vec<Outcome>,
     /// Queues that were created, changed or deleted: caches read them again.
@@ -42,8 +42,8 @@ pub struct QueueChange {
 pub enum Outcome {
     /// Ticks, changes of settings, reports of the mover and of who looks after members.
     Done,
-    Refused(Refusal),
-    Found(FoundOutcome),
+    Rejected(MetaRejection),
+    Bootstrap(BootstrapOutcome),
     RaiseFeatureLevel(RaiseFeatureLevelOutcome),
     CreateQueue(CreateQueueOutcome),
     SetAttributes(SetAttributesOutcome),
@@ -52,8 +52,8 @@ pub enum Outcome {
     WorkDone(WorkDoneOutcome),
     StartMove(StartMoveOutcome),
     CancelMove(CancelMoveOutcome),
-    AdmitNode(Result<(), AdmitRefusal>),
-    RemoveNode(Result<(), RemoveRefusal>),
+    AdmitNode(Result<(), AdmitRejection>),
+    RemoveNode(Result<(), RemoveRejection>),
     Permission(PermissionOutcome),
     Tags(TagsOutcome),
     Identities(IdentitiesOutcome),
@@ -61,9 +61,9 @@ pub enum Outcome {
 
 /// Why a command had no effect through the fault of whoever proposed it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum MetaRejection {
     #[error("cluster is not founded")]
-    NotFounded,
+    NotBootstrapped,
     #[error("command is malformed: {0}")]
     Malformed(&'static str),
     #[error("{attribute} applies to FIFO queues only")]

@@ -12,7 +12,9 @@ use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{MoveTask, QueueInfo, QueueList};
 use squorum_types::{AccountId, Attempt, Feature, QueueId, QueueName, QueueTags, Region};
 
-use crate::{Cluster, QueueKey, QueueRecord, RequestId, Roster, WorkItem, WorkKind, keys, rows};
+use crate::{
+    Cluster, ClusterMembership, QueueKey, QueueRecord, RequestId, WorkItem, WorkKind, keys, rows,
+};
 
 /// `None` until the cluster is founded.
 pub fn cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreError> {
@@ -20,8 +22,8 @@ pub fn cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreError> {
 }
 
 /// The members; none until the cluster is founded.
-pub fn roster<V: View>(view: &V) -> Result<Roster, StoreError> {
-    rows::get_roster(view)
+pub fn membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
+    rows::get_membership(view)
 }
 
 /// The queue that the name leads to.

@@ -8,7 +8,7 @@ use squorum_types::service::MoveTask;
 use squorum_types::{QueueId, QueueTags, ShardId, Timestamp};
 
 use crate::command::encode_tags;
-use crate::{Cluster, QueueKey, QueueRecord, Roster, WorkItem, WorkKind, keys};
+use crate::{Cluster, ClusterMembership, QueueKey, QueueRecord, WorkItem, WorkKind, keys};
 
 pub(crate) fn corrupt(what: &str, error: impl std::fmt::Display) -> StoreError {
     StoreError::Corruption(format!("{what} of meta: {error}"))
@@ -26,10 +26,12 @@ pub(crate) fn get_cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreErr
 }
 
 /// Empty before the cluster is founded.
-pub(crate) fn get_roster<V: View>(view: &V) -> Result<Roster, StoreError> {
-    let row: Option<proto::RosterRow> = get(view, &keys::roster())?;
-    let roster = row.map(Roster::try_from).transpose();
-    Ok(roster.map_err(malformed("roster row"))?.unwrap_or_default())
+pub(crate) fn get_membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
+    let row: Option<proto::MembershipRow> = get(view, &keys::membership())?;
+    let membership = row.map(ClusterMembership::try_from).transpose();
+    Ok(membership
+        .map_err(malformed("roster row"))?
+        .unwrap_or_default())
 }
 
 pub(crate) fn get_queue<V: View>(

@@ -39,5 +39,7 @@ pub fn scan_envelopes<V: View>(
 fn envelope_in_transfer(row: Bytes) -> Result<Option<Bytes>, StoreError> {
     let row = OutboxRow::decode(row).map_err(|_| corrupt("outbox row"))?;
     let of_message = row.message.map(|message| message.envelope);
-    Ok(of_message.or(row.parcel.map(|parcel| parcel.envelope)))
+    Ok(of_message.or(row
+        .fan_out_batch
+        .map(|fan_out_batch| fan_out_batch.envelope)))
 }

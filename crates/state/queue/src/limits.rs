@@ -35,7 +35,7 @@ pub struct Limits {
     pub outbox_max: u64,
     /// Topics have a bound of their own: while so many parcels wait for a shard, nothing is published
     /// to its queues.
-    pub parcels_max: u64,
+    pub fan_out_batches_max: u64,
     /// Messages of one partition in flight, at most. Gateways keep the same limit over all
     /// partitions of a queue.
     pub in_flight_max: u64,
@@ -57,7 +57,7 @@ impl Default for Limits {
             step_budget: 1024,
             moved_bytes_max: 4 << 20,
             outbox_max: 64 * 1024,
-            parcels_max: 16 * 1024,
+            fan_out_batches_max: 16 * 1024,
             in_flight_max: IN_FLIGHT_MAX,
             noisy_in_flight_min: NOISY_IN_FLIGHT_MIN,
         }

@@ -15,7 +15,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use squorum_proto::queue::{
-    OutboxHeadRow, OutboxRow, Parcel, Partition, Transfer, TransferredMessage,
+    FanOutBatch, OutboxHeadRow, OutboxRow, Partition, Transfer, TransferredMessage,
 };
 use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::{PartitionId, ShardId};
@@ -53,11 +53,13 @@ impl Outbox {
     /// The same without parcels.
     pub(crate) fn messages(&self) -> u64 {
         let heads = self.heads.values();
-        heads.map(|head| length(head) - head.parcels).sum()
+        heads.map(|head| length(head) - head.fan_out_batches).sum()
     }
 
-    pub(crate) fn parcels_for(&self, shard: ShardId) -> u64 {
-        self.heads.get(&shard).map_or(0, |head| head.parcels)
+    pub(crate) fn fan_out_batches_for(&self, shard: ShardId) -> u64 {
+        self.heads
+            .get(&shard)
+            .map_or(0, |head| head.fan_out_batches)
     }
 
     /// The first number that each target has not answered for.
@@ -78,21 +80,21 @@ impl Outbox {
         let row = OutboxRow {
             target: Some(target.into()),
             message: Some(message),
-            parcel: None,
+            fan_out_batch: None,
         };
         let number = self.take_number(shard, &row);
         rows::put(txn, self.shard.outbox(shard, number), &row);
     }
 
     /// Adds a parcel as the last transfer to a shard, and answers its number.
-    pub(crate) fn push_parcel<T: Txn>(
+    pub(crate) fn push_fan_out_batch<T: Txn>(
         &mut self,
         txn: &mut T,
         shard: ShardId,
-        parcel: Parcel,
+        fan_out_batch: FanOutBatch,
     ) -> u64 {
         let row = OutboxRow {
-            parcel: Some(parcel),
+            fan_out_batch: Some(fan_out_batch),
             ..OutboxRow::default()
         };
         let number = self.take_number(shard, &row);
@@ -104,9 +106,9 @@ impl Outbox {
         let head = self.heads.entry(shard).or_insert(OutboxHeadRow {
             first_number: 1,
             next_number: 1,
-            parcels: 0,
+            fan_out_batches: 0,
         });
-        head.parcels += u64::from(row.parcel.is_some());
+        head.fan_out_batches += u64::from(row.fan_out_batch.is_some());
         head.next_number += 1;
         self.moved.insert(shard);
         head.next_number - 1
@@ -129,7 +131,7 @@ impl Outbox {
         for number in numbers {
             let key = self.shard.outbox(shard, number);
             let row: OutboxRow = rows::get(txn, &key)?.ok_or_else(|| corrupt("outbox row"))?;
-            head.parcels -= u64::from(row.parcel.is_some());
+            head.fan_out_batches -= u64::from(row.fan_out_batch.is_some());
             txn.delete(key);
             taken.push((number, row));
         }
@@ -188,16 +190,16 @@ pub fn read_outbox<V: View>(
         let OutboxRow {
             target,
             message,
-            parcel,
+            fan_out_batch,
         } = rows::decode(row)?;
-        if let Some(parcel) = &parcel {
-            copied += parcel.envelope.len() * parcel.recipients.len();
+        if let Some(fan_out_batch) = &fan_out_batch {
+            copied += fan_out_batch.envelope.len() * fan_out_batch.recipients.len();
         }
         transfers.push(Transfer {
             number,
             target,
             message,
-            parcel,
+            fan_out_batch,
         });
     }
     Ok(transfers)
@@ -205,7 +207,10 @@ pub fn read_outbox<V: View>(
 
 /// The partitions that a transfer goes to.
 pub fn targets_of(transfer: &Transfer) -> impl Iterator<Item = &Partition> {
-    let recipients = transfer.parcel.iter().flat_map(|parcel| &parcel.recipients);
+    let recipients = transfer
+        .fan_out_batch
+        .iter()
+        .flat_map(|fan_out_batch| &fan_out_batch.recipients);
     let recipients = recipients.filter_map(|recipient| recipient.partition.as_ref());
     transfer.target.iter().chain(recipients)
 }

@@ -14,7 +14,7 @@ use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::index::IndexKey;
 use crate::keys::{GenerationKeys, INDEXED_LANE, ORDINARY_LANE, ShardKeys, Table};
-use crate::partition::appointment_of;
+use crate::partition::scheduled_message_of;
 use crate::rows::{self, corrupt};
 use crate::step::Now;
 use crate::stored_message::{MessageHead, StoredMessage};
@@ -155,8 +155,12 @@ impl<V: View> Walk<'_, V> {
             let mature_at = head.sent_at.plus_ms(self.settings.delay_ms);
             (MessageState::Delayed, Some(mature_at))
         } else if delivery.is_none() && self.is_delayed(place, &head)? {
-            let appointment = appointment_of(head.due).map(|moment| self.now.counted(moment));
-            (MessageState::Delayed, Some(appointment.unwrap_or(head.due)))
+            let scheduled_message =
+                scheduled_message_of(head.due).map(|moment| self.now.counted(moment));
+            (
+                MessageState::Delayed,
+                Some(scheduled_message.unwrap_or(head.due)),
+            )
         } else {
             (MessageState::Visible, None)
         };

@@ -2,11 +2,11 @@
 
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{Command, Entry, Outcome, Refusal, SessionBatch, ShardRow};
+use squorum_proto::queue::{Command, Entry, Outcome, RejectionReason, SessionBatch, ShardRow};
 use squorum_store::{Overlay, StoreError, Txn, View, chain_digest};
 use squorum_types::{FEATURE_LEVEL, Feature, PartitionId, ShardId, Timestamp, log_clock_after};
 
-use crate::commands::{self, Ran, refused};
+use crate::commands::{self, Ran, rejected};
 use crate::garbage::Garbage;
 use crate::keys::ShardKeys;
 use crate::outbox::Outbox;
@@ -24,7 +24,7 @@ const FORMAT: u32 = 1;
 
 /// What an entry did.
 #[derive(Debug, Default)]
-pub struct Applied {
+pub struct ShardApplyResult {
     /// In the order of the entry's commands.
     pub outcomes: Vec<CommandOutcome>,
     /// Of every partition that the entry touched; `None` for one that is gone.
@@ -153,7 +153,7 @@ impl Shard {
         txn: &mut Overlay<'_, V>,
         entry: &Entry,
         wants_bodies: bool,
-    ) -> Result<Applied, StoreError> {
+    ) -> Result<ShardApplyResult, StoreError> {
         txn.take_entry_digest();
         self.partitions.begin_entry();
         self.moved_bytes = 0;
@@ -171,7 +171,7 @@ impl Shard {
         self.row.digest = chain_digest(self.row.digest, txn.take_entry_digest());
         rows::put(txn, self.keys.shard(), &self.row);
         self.partitions.evict(&self.limits);
-        Ok(Applied {
+        Ok(ShardApplyResult {
             outcomes,
             statuses,
             background_work: self.has_background_work(),
@@ -232,10 +232,10 @@ impl Shard {
     ) -> Result<Ran, StoreError> {
         let session = self.sessions.get(session_id);
         let Some(session) = session.filter(|_| command.number > 0) else {
-            return Ok(refused(Refusal::Session).into());
+            return Ok(rejected(RejectionReason::Session).into());
         };
         match session.known(txn, self.keys, command.number)? {
-            Known::Acknowledged => return Ok(refused(Refusal::Session).into()),
+            Known::Acknowledged => return Ok(rejected(RejectionReason::Session).into()),
             Known::Outcome(outcome) => return self.answer_again(txn, outcome, wants_bodies),
             Known::New => {}
         }
@@ -244,7 +244,7 @@ impl Shard {
             Some(Operation::OpenSession(_) | Operation::Tick(_) | Operation::Release(_))
         );
         if session.window_len() >= self.limits.session_window && !exempt {
-            return Ok(refused(Refusal::WindowFull).into());
+            return Ok(rejected(RejectionReason::WindowFull).into());
         }
         let ran = commands::run(self, txn, session_id, command, wants_bodies)?;
         self.session(session_id)?
@@ -291,7 +291,7 @@ impl Shard {
             txn,
             now,
             wall_ahead_ms: self.row.wall_ahead_ms,
-            has_appointments: Feature::ScheduledMessages.is_enabled_at(feature_level),
+            has_scheduled_messages: Feature::ScheduledMessages.is_enabled_at(feature_level),
             feature_level,
             settings: queue.settings(),
             dead_letters: queue.dead_letters(),

@@ -45,7 +45,7 @@ pub(crate) struct Step<'a, T> {
     /// How far the wall clock is ahead of it.
     pub(crate) wall_ahead_ms: i64,
     /// Messages may wait for a moment of the wall clock.
-    pub(crate) has_appointments: bool,
+    pub(crate) has_scheduled_messages: bool,
     pub(crate) feature_level: u32,
     pub(crate) settings: &'a QueueSettings,
     /// Where messages go that were received too often, if anywhere.

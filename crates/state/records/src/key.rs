@@ -8,14 +8,14 @@ use squorum_types::AccountId;
 #[repr(u8)]
 pub enum RecordKind {
     Access = 1,
-    KeyHolder = 2,
+    AccessKeyOwner = 2,
     KeyUse = 3,
     Root = 4,
     User = 5,
     Role = 6,
     ManagedPolicy = 7,
     QueuePrincipals = 8,
-    Sealing = 9,
+    EncryptionRecord = 9,
     AccountKey = 10,
     PeerEncryption = 11,
     ServiceKeys = 12,
@@ -59,8 +59,8 @@ impl RecordKey {
         RecordKey::new(RecordKind::Access, &[])
     }
 
-    pub fn key_holder(access_key_id: &str) -> RecordKey {
-        RecordKey::new(RecordKind::KeyHolder, &[access_key_id.as_bytes()])
+    pub fn access_key_owner(access_key_id: &str) -> RecordKey {
+        RecordKey::new(RecordKind::AccessKeyOwner, &[access_key_id.as_bytes()])
     }
 
     pub fn key_use(access_key_id: &str) -> RecordKey {
@@ -84,8 +84,8 @@ impl RecordKey {
         RecordKey::new(RecordKind::QueuePrincipals, &[queue.as_bytes()])
     }
 
-    pub fn sealing() -> RecordKey {
-        RecordKey::new(RecordKind::Sealing, &[])
+    pub fn encryption() -> RecordKey {
+        RecordKey::new(RecordKind::EncryptionRecord, &[])
     }
 
     pub fn service_keys() -> RecordKey {

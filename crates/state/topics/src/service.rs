@@ -18,7 +18,7 @@ pub trait Topics: Send + Sync + 'static {
         queue: &QueueArn,
     ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
 
-    /// Fails with `KeyRefused` or `KeyUnavailable` if a message for the queue cannot be encrypted now.
+    /// Fails with `KeyDenied` or `KeyUnavailable` if a message for the queue cannot be encrypted now.
     fn check_key(&self, queue: &QueueInfo)
     -> impl Future<Output = Result<(), ServiceError>> + Send;
 

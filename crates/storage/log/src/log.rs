@@ -270,8 +270,8 @@ impl Log {
         let shared = &self.handle.shared;
         let mut state = shared.state.lock();
         loop {
-            if let Some(refusal) = state.refusal() {
-                return Err(refusal);
+            if let Some(rejection) = state.rejection() {
+                return Err(rejection);
             }
             let bytes = operation.bytes();
             if self.handle.thread.is_none()

@@ -28,23 +28,23 @@ struct Span {
 struct Collected {
     next: u64,
     end: u64,
-    room_bytes: usize,
+    usable_bytes: usize,
     entries: Vec<Entry>,
 }
 
 impl Collected {
     fn is_complete(&self) -> bool {
-        self.next >= self.end || (self.room_bytes == 0 && !self.entries.is_empty())
+        self.next >= self.end || (self.usable_bytes == 0 && !self.entries.is_empty())
     }
 
     /// False if the entry has no room.
     fn add(&mut self, entry: Entry) -> bool {
         let bytes = entry.payload.len() + HEADER_BYTES;
-        if bytes > self.room_bytes && !self.entries.is_empty() {
-            self.room_bytes = 0;
+        if bytes > self.usable_bytes && !self.entries.is_empty() {
+            self.usable_bytes = 0;
             return false;
         }
-        self.room_bytes = self.room_bytes.saturating_sub(bytes);
+        self.usable_bytes = self.usable_bytes.saturating_sub(bytes);
         self.next = entry.id.index + 1;
         self.entries.push(entry);
         true
@@ -61,7 +61,7 @@ pub(crate) fn read(
     let mut collected = Collected {
         next: range.start,
         end: range.end,
-        room_bytes: max_bytes,
+        usable_bytes: max_bytes,
         entries: Vec::new(),
     };
     loop {

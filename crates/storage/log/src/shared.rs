@@ -13,7 +13,7 @@ use crate::options::Options;
 use crate::queue::Batch;
 use crate::recovery::Recovered;
 use crate::state::{Group, State};
-use crate::writer::{Event, Figures, Writer};
+use crate::writer::{Event, Writer, WriterMetrics};
 
 #[derive(Debug)]
 pub(crate) struct Shared {
@@ -42,7 +42,7 @@ impl Shared {
             let positions = positions.remove(&group).unwrap_or_default();
             (group, Group { record, positions })
         });
-        let state = State::new(groups.collect(), files, writer.figures(), &options);
+        let state = State::new(groups.collect(), files, writer.metrics(), &options);
         let shared = Shared {
             state: Mutex::new(state),
             work: Condvar::new(),
@@ -89,7 +89,7 @@ impl Shared {
     }
 
     /// The batch is durable.
-    pub(crate) fn finish(&self, batch: &Batch, events: Vec<Event>, figures: Figures) {
+    pub(crate) fn finish(&self, batch: &Batch, events: Vec<Event>, metrics: WriterMetrics) {
         let mut state = self.state.lock();
         for event in events {
             state.learn(event);
@@ -98,7 +98,7 @@ impl Shared {
         state.durable += batch.done.len() as u64;
         let synced = state.synced;
         state.tails.evict(synced);
-        state.figures = figures;
+        state.metrics = metrics;
     }
 
     /// Ends all acknowledgements. Returns the completions that wait in the queue.

@@ -21,7 +21,7 @@ use crate::operation::Operation;
 use crate::options::Options;
 use crate::queue::Queue;
 use crate::tail::Tails;
-use crate::writer::{Event, Figures};
+use crate::writer::{Event, WriterMetrics};
 
 #[derive(Debug, Default)]
 pub(crate) struct Group {
@@ -46,7 +46,7 @@ pub(crate) struct State {
     pub(crate) io_started: Option<Instant>,
     /// Since when the writer has found no room for a new segment.
     pub(crate) no_room_since: Option<Instant>,
-    pub(crate) figures: Figures,
+    pub(crate) metrics: WriterMetrics,
 }
 
 impl std::fmt::Debug for State {
@@ -63,7 +63,7 @@ impl State {
     pub(crate) fn new(
         groups: BTreeMap<GroupId, Group>,
         files: BTreeMap<u64, Arc<dyn File>>,
-        figures: Figures,
+        metrics: WriterMetrics,
         options: &Options,
     ) -> State {
         State {
@@ -78,12 +78,12 @@ impl State {
             is_closing: false,
             io_started: None,
             no_room_since: None,
-            figures,
+            metrics,
         }
     }
 
     /// Why nothing can be submitted, if so.
-    pub(crate) fn refusal(&self) -> Option<LogError> {
+    pub(crate) fn rejection(&self) -> Option<LogError> {
         if self.failure.is_some() {
             return self.failure.clone();
         }
@@ -112,11 +112,11 @@ impl State {
         Health {
             sync_in_progress: self.io_started.map(|started| started.elapsed()),
             no_room_for: self.no_room_since.map(|since| since.elapsed()),
-            retained_bytes: self.figures.retained_bytes,
-            segments: self.figures.segments,
-            flushes: self.figures.flushes,
-            records: self.figures.records,
-            written_bytes: self.figures.written_bytes,
+            retained_bytes: self.metrics.retained_bytes,
+            segments: self.metrics.segments,
+            flushes: self.metrics.flushes,
+            records: self.metrics.records,
+            written_bytes: self.metrics.written_bytes,
             queued_bytes: self.queue.bytes(),
             tail_bytes: self.tails.bytes(),
             failure: self.failure.clone(),

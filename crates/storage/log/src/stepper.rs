@@ -40,7 +40,7 @@ impl Stepper {
             Ok(events) => {
                 self.shared.found_room();
                 self.shared.sync_times.record(took);
-                self.shared.finish(&batch, events, self.writer.figures());
+                self.shared.finish(&batch, events, self.writer.metrics());
                 for done in batch.done {
                     done(Ok(()));
                 }

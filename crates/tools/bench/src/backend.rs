@@ -55,7 +55,7 @@ pub enum Outcome {
         reason: String,
     },
     /// Nothing was done.
-    Refused {
+    Rejected {
         is_final: bool,
         reason: String,
     },

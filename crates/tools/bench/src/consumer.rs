@@ -118,7 +118,7 @@ impl<R: Receiver> Consumer<R> {
                 });
                 reason
             }
-            Outcome::Refused { is_final, reason } => {
+            Outcome::Rejected { is_final, reason } => {
                 if is_final {
                     messages.clear();
                 }

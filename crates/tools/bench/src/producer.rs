@@ -77,7 +77,7 @@ fn settle(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) 
             });
             reason
         }
-        Outcome::Refused { is_final, reason } => {
+        Outcome::Rejected { is_final, reason } => {
             if is_final {
                 shared.backlog.release(tags.len() as u64);
                 tags.clear();

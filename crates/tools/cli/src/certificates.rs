@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use squorum_tls::{Authority, AuthorityError};
+use squorum_tls::{CaError, CertificateAuthority};
 use time::OffsetDateTime;
 
 use crate::say::tell;
@@ -43,9 +43,9 @@ pub(crate) fn run(arguments: &CertificatesArguments) -> ExitCode {
     tell(make(arguments))
 }
 
-fn make(arguments: &CertificatesArguments) -> Result<String, AuthorityError> {
+fn make(arguments: &CertificatesArguments) -> Result<String, CaError> {
     let now = OffsetDateTime::now_utc();
-    let authority = Authority::open(&arguments.out, now)?;
+    let authority = CertificateAuthority::open(&arguments.out, now)?;
     let issued = authority.issue(&arguments.name, &arguments.hosts, now)?;
     let mut text = String::new();
     if authority.is_new {

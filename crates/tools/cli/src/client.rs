@@ -176,11 +176,11 @@ fn ask(
     let answer = exchange(address, &admin.trust, request, timeout)?;
     match answer.status {
         401 => Err(unusable.map_or(AskError::Unsigned, |error| {
-            AskError::Refused(format!("the node requires a signature: {error}"))
+            AskError::Rejected(format!("the node requires a signature: {error}"))
         })),
         403 => {
             let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-            Err(AskError::Refused(reason))
+            Err(AskError::Rejected(reason))
         }
         _ => Ok(answer),
     }

@@ -62,7 +62,7 @@ pub(crate) enum AskError {
     Unsigned,
     /// In the node's own words. Further lines are indented, because they may quote a client.
     #[error("{}", .0.replace('\n', "\n  "))]
-    Refused(String),
+    Rejected(String),
 }
 
 impl From<ExchangeError> for AskError {

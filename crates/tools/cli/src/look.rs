@@ -21,7 +21,7 @@ pub(crate) fn ask<T: DeserializeOwned>(admin: &AdminArguments, path: &str) -> Re
     let answer = client::get(admin, path, TIMEOUT)?;
     if answer.status != 200 {
         let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Refused(reason));
+        return Err(AskError::Rejected(reason));
     }
     serde_json::from_slice(&answer.body).map_err(|error| AskError::Unusable(error.to_string()))
 }

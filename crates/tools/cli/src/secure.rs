@@ -152,7 +152,7 @@ impl Node<'_> {
 fn read<T: DeserializeOwned>(answer: &client::NodeResponse) -> Result<T, AskError> {
     if answer.status != 200 {
         let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Refused(reason));
+        return Err(AskError::Rejected(reason));
     }
     serde_json::from_slice(&answer.body).map_err(|error| AskError::Unusable(error.to_string()))
 }
@@ -188,11 +188,11 @@ fn checked(report: &AccessReport) -> String {
     if report.access == "open" {
         text += "Nobody has an access key yet, so everybody would be refused: `squorum secure --prepare` makes the \
                  first keys.\n";
-    } else if report.refusals.is_empty() {
+    } else if report.denials.is_empty() {
         text += "Since it is prepared, nobody was served who would be refused.\n";
     } else {
         text += "\nThese were served and would be refused:\n";
-        text += &refusals(&report.refusals);
+        text += &denials(&report.denials);
     }
     for (policies, who) in [
         (&report.open_policies, ", also without a signature"),
@@ -240,23 +240,23 @@ fn denied_subscriptions(report: &AccessReport) -> String {
     )
 }
 
-fn refusals(refusals: &[WouldRefuse]) -> String {
+fn denials(denials: &[WouldRefuse]) -> String {
     let mut rows = table::plain(&["KEY", "FROM", "COUNT", "WHY"]);
-    for refusal in refusals.iter().take(ROWS_MAX) {
+    for rejection in denials.iter().take(ROWS_MAX) {
         let WouldRefuse {
             access_key_id,
             source_address,
             count,
             reason,
             ..
-        } = refusal;
+        } = rejection;
         rows.add_row([access_key_id, source_address, &count.to_string(), reason]);
     }
     let mut text = table::text(&rows);
-    if refusals.len() > ROWS_MAX {
+    if denials.len() > ROWS_MAX {
         text += &format!(
             "and {} more: `-o json` has them all\n",
-            refusals.len() - ROWS_MAX
+            denials.len() - ROWS_MAX
         );
     }
     text

@@ -34,7 +34,7 @@ fn upgrade(admin: &AdminArguments, step: UpgradeStep) -> Result<String, AskError
     let answer = client::post(admin, "/upgrade", &step, TIMEOUT)?;
     if answer.status != 200 {
         let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Refused(reason));
+        return Err(AskError::Rejected(reason));
     }
     let Upgraded { feature_level } = serde_json::from_slice(&answer.body)
         .map_err(|error| AskError::Unusable(error.to_string()))?;

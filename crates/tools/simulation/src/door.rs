@@ -22,7 +22,7 @@ pub(crate) struct Door<C> {
 pub(crate) enum Answer<T> {
     Answered(T),
     /// Nobody took the call: it did nothing.
-    Refused,
+    Rejected,
     /// The process died over it.
     Broken,
     /// There was no answer in time.
@@ -50,7 +50,7 @@ impl<C> Door<C> {
             None => false,
         };
         if !sent {
-            return Answer::Refused;
+            return Answer::Rejected;
         }
         match timeout(patience, answered).await {
             Ok(Ok(answer)) => Answer::Answered(answer),

@@ -44,7 +44,7 @@ pub enum SendOutcome {
     /// It may have happened, or may yet.
     Unknown,
     /// The service said that it did not happen.
-    Refused,
+    Rejected,
 }
 
 /// A publish of one message. Each queue has a [`Sent`] of it too, which is never acknowledged: nobody is told
@@ -101,7 +101,7 @@ pub enum Change {
 pub enum ChangeOutcome {
     Done,
     Unknown,
-    Refused,
+    Rejected,
 }
 
 /// A receive that answered: there is nothing.
@@ -241,7 +241,7 @@ impl<'a> Message<'a> {
     fn deletes(&self) -> impl Iterator<Item = &'a Changed> {
         let changes = self.changes.values().flatten().copied();
         changes.filter(|changed| {
-            changed.change == Change::Delete && changed.outcome != ChangeOutcome::Refused
+            changed.change == Change::Delete && changed.outcome != ChangeOutcome::Rejected
         })
     }
 }

@@ -1,9 +1,9 @@
 use super::QuotaError;
-use crate::{AttributeConflict, PermissionRefusal, QueueName, RedriveRefusal, Timestamp};
+use crate::{AttributeConflict, PermissionError, QueueName, RedriveError, Timestamp};
 
 /// Why a service that keeps keys does not let one be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyRefusal {
+pub enum KeyDenial {
     AccessDenied,
     Disabled,
     InvalidKeyUsage,
@@ -31,16 +31,16 @@ pub enum ServiceError {
     AttributesConflict(AttributeConflict),
     #[error("queue {queue} would have too many tags")]
     TooManyTags { queue: QueueName },
-    #[error("permission {label} is refused: {refusal}")]
-    PermissionRefused {
+    #[error("permission {label} is refused: {rejection}")]
+    PermissionRejected {
         label: String,
-        refusal: PermissionRefusal,
+        rejection: PermissionError,
     },
     /// `text` is the redrive policy as it was given.
-    #[error("redrive policy {text} is invalid: {refusal}")]
-    RedrivePolicyRefused {
+    #[error("redrive policy {text} is invalid: {rejection}")]
+    RedrivePolicyRejected {
         text: String,
-        refusal: RedriveRefusal,
+        rejection: RedriveError,
     },
     #[error("no queue's dead letters go to this queue")]
     NotADeadLetterQueue,
@@ -71,8 +71,8 @@ pub enum ServiceError {
     Quota(#[from] QuotaError),
     /// The key that a queue names cannot be used; `message` is what the service says that keeps it.
     #[error("{message}")]
-    KeyRefused {
-        refusal: KeyRefusal,
+    KeyDenied {
+        rejection: KeyDenial,
         message: String,
     },
     /// This node cannot get a key now. No other partition of the queue helps; another node or a retry may.

@@ -13,7 +13,7 @@ mod request;
 
 pub use authorized::Authorized;
 pub use delivery::{Delivery, PendingReceive, ReceivedMessage};
-pub use error::{KeyRefusal, MessageError, ServiceError};
+pub use error::{KeyDenial, MessageError, ServiceError};
 pub use move_task::{MoveFailure, MoveStatus, MoveTask, StartMove};
 pub use peek::{MessageState, PeekPage, PeekPlace, PeekPosition, PeekedMessage, UnreadableMessage};
 pub use queue::{QueueCounters, QueueDescription, QueueInfo};

@@ -34,7 +34,8 @@ pub struct AccessReport {
     /// `open`, `prepared` or `closed`.
     pub access: String,
     /// Requests that were served and would be refused, the latest first.
-    pub refusals: Vec<WouldRefuse>,
+    #[serde(rename = "refusals")]
+    pub denials: Vec<WouldRefuse>,
     /// Statements of queue policies that let anybody in.
     pub open_policies: Vec<OpenPolicy>,
     /// Those that let anybody in who meets a condition, such as an address.

@@ -4,14 +4,16 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Explanation {
-    pub verdict: ShownVerdict,
+    #[serde(rename = "verdict")]
+    pub decision: ShownDecision,
     /// As refusals name him: an ARN, or `anonymous`.
     pub principal: String,
     /// The permission that the action needs.
     pub action: String,
     pub resource: String,
     /// What a refused client is told.
-    pub refusal: Option<String>,
+    #[serde(rename = "refusal")]
+    pub denial: Option<String>,
     /// `None`: no statement is about it. The root of an account needs none that allows.
     pub decided_by: Option<DecidingStatement>,
     /// Keys that conditions ask for, and that nobody set. Requests may have them.
@@ -24,7 +26,7 @@ pub struct Explanation {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ShownVerdict {
+pub enum ShownDecision {
     Allowed,
     /// A statement denies it, whatever others allow.
     Denied,

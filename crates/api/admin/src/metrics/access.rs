@@ -4,9 +4,9 @@ use std::fmt;
 
 use squorum_pipeline::RejectionCounts;
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut Sheet<'_>, counts: &RejectionCounts) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, counts: &RejectionCounts) -> fmt::Result {
     let labelled = |(reason, count): &(&'static str, u64)| ([("reason", *reason)], *count);
     sheet.counters(
         "squorum_authentication_failures",

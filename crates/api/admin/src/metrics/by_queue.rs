@@ -4,7 +4,7 @@ use std::fmt;
 
 use squorum_node::{QueueCounts, QueueKey, QueuesByName};
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 /// No queue or topic can have this name.
 pub(super) const OTHERS: &str = "(others)";
@@ -39,7 +39,7 @@ const COUNTERS: [Counter; 5] = [
     ),
 ];
 
-pub(super) fn write(sheet: &mut Sheet<'_>, queues: &QueuesByName) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> fmt::Result {
     let named = &queues.queues;
     let states = named.iter().flat_map(|queue| {
         let messages = &queue.messages;

@@ -5,7 +5,7 @@ use std::fmt;
 use squorum_aws::{TopicCounters, TopicCounts};
 
 use super::by_queue::OTHERS;
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 type Counter = (&'static str, &'static str, fn(&TopicCounts) -> u64);
 
@@ -42,7 +42,7 @@ const COUNTERS: [Counter; 6] = [
     ),
 ];
 
-pub(super) fn write(sheet: &mut Sheet<'_>, topics: &TopicCounters) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, topics: &TopicCounters) -> fmt::Result {
     let labels =
         |account, region, topic| [("account", account), ("region", region), ("topic", topic)];
     for (name, help, count) in COUNTERS {

@@ -4,33 +4,36 @@ use std::fmt;
 
 use squorum_tls::{NodeIdentity, ServedCertificate};
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 #[derive(Clone, Copy, Debug)]
-pub struct CertificateFigures {
+pub struct CertificateMetrics {
     expires_at_seconds: u64,
     failed_reads: u64,
 }
 
-impl CertificateFigures {
-    pub(crate) fn of(certificate: &ServedCertificate) -> CertificateFigures {
+impl CertificateMetrics {
+    pub(crate) fn of(certificate: &ServedCertificate) -> CertificateMetrics {
         let expires_at = certificate.expires_at().unix_timestamp();
-        CertificateFigures {
+        CertificateMetrics {
             expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
             failed_reads: certificate.failed_reads(),
         }
     }
 
-    pub(crate) fn of_node(identity: &NodeIdentity) -> CertificateFigures {
+    pub(crate) fn of_node(identity: &NodeIdentity) -> CertificateMetrics {
         let expires_at = identity.expires_at().unix_timestamp();
-        CertificateFigures {
+        CertificateMetrics {
             expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
             failed_reads: identity.failed_reads(),
         }
     }
 }
 
-pub(super) fn write(sheet: &mut Sheet<'_>, certificate: &CertificateFigures) -> fmt::Result {
+pub(super) fn write(
+    sheet: &mut MetricsEncoder<'_>,
+    certificate: &CertificateMetrics,
+) -> fmt::Result {
     sheet.gauge(
         "squorum_tls_certificate_expires_at_seconds",
         "When the certificate that clients are shown ends, in seconds since 1970",
@@ -44,8 +47,8 @@ pub(super) fn write(sheet: &mut Sheet<'_>, certificate: &CertificateFigures) -> 
 }
 
 pub(super) fn write_cluster(
-    sheet: &mut Sheet<'_>,
-    certificate: &CertificateFigures,
+    sheet: &mut MetricsEncoder<'_>,
+    certificate: &CertificateMetrics,
 ) -> fmt::Result {
     sheet.gauge(
         "squorum_cluster_tls_certificate_expires_at_seconds",

@@ -10,7 +10,7 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 use squorum_node::{QueueOverview, QueuesOverview};
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 /// Queues of one answer: those with the oldest messages.
 const QUEUES_MAX: usize = 1_000;
@@ -72,7 +72,7 @@ impl CloudWatchNames {
         CloudWatchNames(queues)
     }
 
-    fn gauges(&self, sheet: &mut Sheet<'_>, name: &str, figure: &Figure) -> fmt::Result {
+    fn gauges(&self, sheet: &mut MetricsEncoder<'_>, name: &str, figure: &Figure) -> fmt::Result {
         let (_, help, value) = figure;
         let series = self.0.iter().map(|overview| {
             let queue = &overview.queue;
@@ -90,7 +90,7 @@ impl CloudWatchNames {
 
 impl Collector for CloudWatchNames {
     fn encode(&self, encoder: DescriptorEncoder<'_>) -> fmt::Result {
-        let mut sheet = Sheet::new(encoder);
+        let mut sheet = MetricsEncoder::new(encoder);
         for level in &LEVELS {
             for statistic in STATISTICS {
                 let name = format!("aws_sqs_{}_{statistic}", level.0);

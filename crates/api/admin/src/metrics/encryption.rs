@@ -5,9 +5,12 @@ use std::fmt;
 use squorum_node::EncryptionObservation;
 use squorum_types::QueueArn;
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut Sheet<'_>, encryption: &EncryptionObservation) -> fmt::Result {
+pub(super) fn write(
+    sheet: &mut MetricsEncoder<'_>,
+    encryption: &EncryptionObservation,
+) -> fmt::Result {
     sheet.gauge(
         "squorum_encryption_pending",
         "1 if this node is configured to encrypt, but new messages are still stored in plaintext",

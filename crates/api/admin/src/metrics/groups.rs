@@ -4,9 +4,9 @@ use std::fmt;
 
 use squorum_node::{GroupObservation, Observation};
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     members(sheet, node)?;
     let groups = &node.groups;
     sheet.gauges(
@@ -60,7 +60,7 @@ pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
     )
 }
 
-fn members(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
+fn members(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let id = node.node.to_string();
     sheet.info(
         "squorum_node",

@@ -5,7 +5,7 @@ use std::fmt;
 use squorum_http::LimitCounts;
 use squorum_node::QuotaObservation;
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 #[derive(Clone, Debug, Default)]
 pub struct LimitMetrics {
@@ -15,7 +15,7 @@ pub struct LimitMetrics {
     pub admin_port: LimitCounts,
 }
 
-pub(super) fn write(sheet: &mut Sheet<'_>, limits: &LimitMetrics) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> fmt::Result {
     let (quotas, sqs, admin) = (&limits.quotas, limits.sqs_port, limits.admin_port);
     let rejections = [
         ("allowed-regions", quotas.rejected_by_regions),

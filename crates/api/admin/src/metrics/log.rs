@@ -4,9 +4,9 @@ use std::fmt;
 
 use squorum_node::Observation;
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let log = &node.log;
     if let Some(space) = &log.space {
         sheet.gauge(
@@ -22,7 +22,7 @@ pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
         sheet.gauge(
             "squorum_disk_room_bytes",
             "What messages may still take there; at 0 sends are refused",
-            log.room_bytes,
+            log.usable_bytes,
         )?;
     }
     sheet.gauge(
@@ -79,7 +79,7 @@ pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
     snapshots(sheet, node)
 }
 
-fn snapshots(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
+fn snapshots(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let snapshots = &node.snapshots;
     sheet.counter(
         "squorum_snapshots_sent",

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Add;
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 /// Lines lost on standard output and standard error since the process started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,7 +23,7 @@ impl Add for LostLines {
     }
 }
 
-pub(super) fn write(sheet: &mut Sheet<'_>, lost: LostLines) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, lost: LostLines) -> fmt::Result {
     sheet.counter(
         "squorum_output_lost_lines",
         "Lines of standard output and error that were lost: nobody took them, or not in time",
@@ -36,7 +36,7 @@ pub(super) fn write(sheet: &mut Sheet<'_>, lost: LostLines) -> fmt::Result {
     )
 }
 
-pub(super) fn write_audit(sheet: &mut Sheet<'_>, lines: u64) -> fmt::Result {
+pub(super) fn write_audit(sheet: &mut MetricsEncoder<'_>, lines: u64) -> fmt::Result {
     sheet.counter(
         "squorum_audit_log_lost_lines",
         "Lines of the audit log that were lost: they could not be written, or not in time",

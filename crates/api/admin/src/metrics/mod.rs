@@ -28,28 +28,28 @@ use squorum_aws::{ActionCounts, TopicCounters};
 use squorum_node::{Observation, QueuesOverview};
 use squorum_pipeline::RejectionCounts;
 
-pub(crate) use self::certificate::CertificateFigures;
+pub(crate) use self::certificate::CertificateMetrics;
 use self::cloud_watch::CloudWatchNames;
 pub(crate) use self::format::Format;
 pub(crate) use self::limits::LimitMetrics;
 pub use self::lost_lines::LostLines;
-pub(crate) use self::process::ProcessFigures;
-use self::sheet::Sheet;
+pub(crate) use self::process::ProcessMetrics;
+use self::sheet::MetricsEncoder;
 
 /// Everything that one scrape shows.
 #[derive(Debug)]
-pub struct Figures {
+pub struct Scrape {
     pub version: &'static str,
     pub ready: bool,
     /// `None` where the kernel does not say.
-    pub process: Option<ProcessFigures>,
+    pub process: Option<ProcessMetrics>,
     /// `None` while the node is starting.
     pub node: Option<Observation>,
     pub requests: Option<Requests>,
     pub lost_lines: LostLines,
     /// `None`: no TLS with clients.
-    pub certificate: Option<CertificateFigures>,
-    pub cluster_certificate: Option<CertificateFigures>,
+    pub certificate: Option<CertificateMetrics>,
+    pub cluster_certificate: Option<CertificateMetrics>,
     pub audit_lost_lines: Option<u64>,
     pub rejections: Option<RejectionCounts>,
     pub limits: Option<LimitMetrics>,
@@ -65,8 +65,8 @@ pub struct Requests {
 }
 
 /// One scrape's answer.
-pub(crate) fn text(figures: Figures, format: Format) -> Result<String, fmt::Error> {
-    written(Box::new(figures), format)
+pub(crate) fn text(metrics: Scrape, format: Format) -> Result<String, fmt::Error> {
+    written(Box::new(metrics), format)
 }
 
 /// The answer to a scrape that asks for CloudWatch's names of queues.
@@ -85,9 +85,9 @@ fn written(collector: Box<dyn Collector>, format: Format) -> Result<String, fmt:
     Ok(format.written(open_metrics))
 }
 
-impl Collector for Figures {
+impl Collector for Scrape {
     fn encode(&self, encoder: DescriptorEncoder<'_>) -> fmt::Result {
-        let mut sheet = Sheet::new(encoder);
+        let mut sheet = MetricsEncoder::new(encoder);
         sheet.info("squorum_build", "The program", &[("version", self.version)])?;
         sheet.gauge(
             "squorum_ready",

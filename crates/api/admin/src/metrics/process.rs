@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
 /// A tick of the times in `/proc/self/stat`: part of Linux's ABI on every architecture there is a
 /// build for.
 const TICKS_PER_SECOND: f64 = 100.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct ProcessFigures {
+pub struct ProcessMetrics {
     cpu_seconds: f64,
     resident_bytes: u64,
     virtual_bytes: u64,
@@ -23,23 +23,23 @@ pub struct ProcessFigures {
     boot_time: Option<u64>,
 }
 
-impl ProcessFigures {
+impl ProcessMetrics {
     /// Reads a few small files of `/proc`, which do not block.
-    pub fn read() -> Option<ProcessFigures> {
+    pub fn read() -> Option<ProcessMetrics> {
         let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
         let status = std::fs::read_to_string("/proc/self/status").ok()?;
         let open_files = std::fs::read_dir("/proc/self/fd").ok();
-        let figures = ProcessFigures::parse(&stat, &status)?;
-        Some(ProcessFigures {
+        let metrics = ProcessMetrics::parse(&stat, &status)?;
+        Some(ProcessMetrics {
             // The directory itself is open while it is counted.
             open_files: open_files.map(|files| files.count().saturating_sub(1) as u64),
             open_files_max: number_after("Max open files", "/proc/self/limits"),
             boot_time: number_after("btime", "/proc/stat"),
-            ..figures
+            ..metrics
         })
     }
 
-    fn parse(stat: &str, status: &str) -> Option<ProcessFigures> {
+    fn parse(stat: &str, status: &str) -> Option<ProcessMetrics> {
         // The second field is the program's name in brackets, which may hold anything.
         let (_, fields) = stat.rsplit_once(") ")?;
         let mut fields = fields.split(' ').skip(11);
@@ -51,7 +51,7 @@ impl ProcessFigures {
             let line = lines.find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
             line.split_whitespace().next()?.parse().ok()
         };
-        Some(ProcessFigures {
+        Some(ProcessMetrics {
             cpu_seconds: cpu_ticks as f64 / TICKS_PER_SECOND,
             resident_bytes: value("VmRSS")? * 1024,
             virtual_bytes: value("VmSize")? * 1024,
@@ -71,7 +71,7 @@ fn number_after(label: &str, file: &str) -> Option<u64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-pub(super) fn write(sheet: &mut Sheet<'_>, process: &ProcessFigures) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, process: &ProcessMetrics) -> fmt::Result {
     sheet.seconds(
         "process_cpu_seconds",
         "CPU time of this process, in seconds",
@@ -117,7 +117,7 @@ mod tests {
     fn a_name_with_brackets_and_blanks_shifts_nothing() {
         let stat = "7 (a) b (c) S 1 7 7 0 -1 4194304 900 0 3 0 250 75 0 0 20 0 9 0 1000 99 88 77";
         let status = "Name:\ta\nVmSize:\t    8 kB\nVmRSS:\t    4 kB\nThreads:\t9\n";
-        let expected = ProcessFigures {
+        let expected = ProcessMetrics {
             cpu_seconds: 3.25,
             resident_bytes: 4096,
             virtual_bytes: 8192,
@@ -127,16 +127,16 @@ mod tests {
             started_after_boot: 10.0,
             boot_time: None,
         };
-        assert_eq!(ProcessFigures::parse(stat, status), Some(expected));
-        assert_eq!(ProcessFigures::parse("", status), None);
-        assert_eq!(ProcessFigures::parse(stat, "Name:\ta\n"), None);
+        assert_eq!(ProcessMetrics::parse(stat, status), Some(expected));
+        assert_eq!(ProcessMetrics::parse("", status), None);
+        assert_eq!(ProcessMetrics::parse(stat, "Name:\ta\n"), None);
     }
 
     #[test]
-    fn this_process_has_figures() {
-        let figures = ProcessFigures::read().unwrap();
-        assert!(figures.resident_bytes > 0 && figures.threads > 0);
-        assert!(figures.open_files.unwrap() >= 3);
-        assert!(figures.open_files_max > figures.open_files && figures.boot_time.is_some());
+    fn this_process_has_metrics() {
+        let metrics = ProcessMetrics::read().unwrap();
+        assert!(metrics.resident_bytes > 0 && metrics.threads > 0);
+        assert!(metrics.open_files.unwrap() >= 3);
+        assert!(metrics.open_files_max > metrics.open_files && metrics.boot_time.is_some());
     }
 }

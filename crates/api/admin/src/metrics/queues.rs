@@ -4,9 +4,9 @@ use std::fmt;
 
 use squorum_node::{CommandCounts, Observation};
 
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     messages(sheet, node)?;
     commands(sheet, &node.commands)?;
     let discards = &node.discards;
@@ -41,7 +41,7 @@ pub(super) fn write(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
     )
 }
 
-fn messages(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
+fn messages(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let messages = &node.messages;
     sheet.gauges(
         "squorum_messages",
@@ -74,7 +74,7 @@ fn messages(sheet: &mut Sheet<'_>, node: &Observation) -> fmt::Result {
     )
 }
 
-fn commands(sheet: &mut Sheet<'_>, commands: &CommandCounts) -> fmt::Result {
+fn commands(sheet: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::Result {
     sheet.counter(
         "squorum_entries_proposed",
         "Log entries that this node proposed to shards that it leads",

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use super::Requests;
-use super::sheet::Sheet;
+use super::sheet::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut Sheet<'_>, requests: &Requests) -> fmt::Result {
+pub(super) fn write(sheet: &mut MetricsEncoder<'_>, requests: &Requests) -> fmt::Result {
     sheet.gauge(
         "squorum_connections",
         "Open connections of clients",

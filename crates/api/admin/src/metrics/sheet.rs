@@ -13,11 +13,11 @@ pub(super) type Labels<'a> = [(&'a str, &'a str)];
 
 /// What a scrape writes on. Names carry their units; those of counters are given without `_total`.
 #[derive(Debug)]
-pub(super) struct Sheet<'a>(DescriptorEncoder<'a>);
+pub(super) struct MetricsEncoder<'a>(DescriptorEncoder<'a>);
 
-impl<'a> Sheet<'a> {
-    pub(super) fn new(encoder: DescriptorEncoder<'a>) -> Sheet<'a> {
-        Sheet(encoder)
+impl<'a> MetricsEncoder<'a> {
+    pub(super) fn new(encoder: DescriptorEncoder<'a>) -> MetricsEncoder<'a> {
+        MetricsEncoder(encoder)
     }
 
     pub(super) fn info(&mut self, name: &str, help: &str, labels: &Labels<'_>) -> fmt::Result {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use squorum_aws::ResponseClass;
 use squorum_node::{
     AdmissionObservation, CommandCounts, EncryptionObservation, GroupObservation, LogObservation,
-    Members, MessageTotals, NamedQueue, QueueCounters, QueueCounts, QueueKey, QueueMessages,
+    MemberCounts, MessageTotals, NamedQueue, QueueCounters, QueueCounts, QueueKey, QueueMessages,
     QueuesByName, ReplicaLag, SnapshotCounts,
 };
 use squorum_types::measure::DurationHistogram;
@@ -35,7 +35,7 @@ fn observation() -> Observation {
         node: NodeId(0xa1),
         name: "node1".to_owned(),
         feature_level: 1,
-        members: Members {
+        members: MemberCounts {
             all: 3,
             alive: 2,
             cut_off: false,
@@ -112,8 +112,8 @@ fn requests() -> Requests {
     }
 }
 
-fn everything() -> Figures {
-    Figures {
+fn everything() -> Scrape {
+    Scrape {
         certificate: None,
         cluster_certificate: None,
         lost_lines: LostLines::default(),
@@ -122,7 +122,7 @@ fn everything() -> Figures {
         limits: Some(super::LimitMetrics::default()),
         version: "0.1.0",
         ready: true,
-        process: ProcessFigures::read(),
+        process: ProcessMetrics::read(),
         node: Some(observation()),
         requests: Some(requests()),
     }
@@ -241,13 +241,13 @@ fn every_figure_is_where_dashboards_look() {
 
 #[test]
 fn a_node_that_is_starting_shows_what_there_is() {
-    let figures = Figures {
+    let metrics = Scrape {
         ready: false,
         node: None,
         requests: None,
         ..everything()
     };
-    let series = parse(&text(figures, Format::OpenMetrics).unwrap());
+    let series = parse(&text(metrics, Format::OpenMetrics).unwrap());
     assert_eq!(series["squorum_ready"], 0.0);
     assert!(series.contains_key("process_cpu_seconds_total"));
     assert!(!series.contains_key("squorum_log_disk_bytes"));

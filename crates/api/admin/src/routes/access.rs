@@ -15,7 +15,7 @@ use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use super::topic_access;
 use crate::api::access::{AccessReport, AccessStep, OpenPolicy, RootKey, RootKeys, WouldRefuse};
 use crate::state::AdminState;
@@ -25,14 +25,16 @@ pub(crate) async fn change<S: Store>(
     JsonBody(step): JsonBody<AccessStep>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     match take(running.node.gateway(), step).await {
         Ok(keys) => json(&RootKeys {
             root_keys: keys.into_iter().map(shown).collect(),
         }),
-        Err(Refusal::Account) => refusal(StatusCode::BAD_REQUEST, "an account has twelve digits"),
-        Err(Refusal::Securing(error)) => {
+        Err(AccessChangeError::Account) => {
+            rejection(StatusCode::BAD_REQUEST, "an account has twelve digits")
+        }
+        Err(AccessChangeError::Securing(error)) => {
             let status = match &error {
                 SecuringError::NotPrepared
                 | SecuringError::Change(ChangeError::NotYet | ChangeError::Conflict) => {
@@ -45,26 +47,26 @@ pub(crate) async fn change<S: Store>(
                     StatusCode::INTERNAL_SERVER_ERROR
                 }
             };
-            refusal(status, &error.to_string())
+            rejection(status, &error.to_string())
         }
     }
 }
 
-enum Refusal {
+enum AccessChangeError {
     Account,
     Securing(SecuringError),
 }
 
-impl<E: Into<SecuringError>> From<E> for Refusal {
-    fn from(error: E) -> Refusal {
-        Refusal::Securing(error.into())
+impl<E: Into<SecuringError>> From<E> for AccessChangeError {
+    fn from(error: E) -> AccessChangeError {
+        AccessChangeError::Securing(error.into())
     }
 }
 
 async fn take<S: Store>(
     gateway: &Gateway<S>,
     step: AccessStep,
-) -> Result<Vec<squorum_identities::RootKey>, Refusal> {
+) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
     // What other nodes did is known here first.
     gateway.access().await?;
     match step {
@@ -74,7 +76,7 @@ async fn take<S: Store>(
         }
         AccessStep::Close => Ok(close(gateway).await.map(|()| Vec::new())?),
         AccessStep::NewRootKey { account } => {
-            let account = AccountId::parse(&account).ok_or(Refusal::Account)?;
+            let account = AccountId::parse(&account).ok_or(AccessChangeError::Account)?;
             if gateway.access().await?.state == AccessState::Open {
                 return Err(SecuringError::NotPrepared.into());
             }
@@ -114,31 +116,31 @@ fn shown(key: squorum_identities::RootKey) -> RootKey {
 
 pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Response {
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     let gateway = running.node.gateway();
     let (access, overview) = match (gateway.access().await, gateway.queues().await) {
         (Ok(access), Ok(overview)) => (access, overview),
-        (Err(error), _) => return refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
-        (_, Err(error)) => return refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+        (Err(error), _) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+        (_, Err(error)) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
     let topics = match topic_access::examine(&running, access.revision).await {
         Ok(topics) => topics,
-        Err(error) => return refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+        Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
-    let (refusals, silent) = gateway.refusals().await;
-    let refusals = refusals.into_iter().map(|refusal| WouldRefuse {
-        access_key_id: refusal.access_key_id,
-        source_address: refusal.source_address,
-        action: refusal.action,
-        resource: refusal.resource,
-        reason: refusal.reason,
-        count: refusal.count,
-        last_at_ms: refusal.last_at.0,
+    let (denials, silent) = gateway.denials().await;
+    let denials = denials.into_iter().map(|rejection| WouldRefuse {
+        access_key_id: rejection.access_key_id,
+        source_address: rejection.source_address,
+        action: rejection.action,
+        resource: rejection.resource,
+        reason: rejection.reason,
+        count: rejection.count,
+        last_at_ms: rejection.last_at.0,
     });
     json(&AccessReport {
         access: name_of(access.state).to_owned(),
-        refusals: refusals.collect(),
+        denials: denials.collect(),
         open_policies: statements(&overview, Policy::lets_strangers_in),
         conditional_policies: statements(&overview, Policy::lets_strangers_in_on_condition),
         open_topic_policies: topics.open_policies,

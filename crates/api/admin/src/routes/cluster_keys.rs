@@ -9,8 +9,8 @@ use squorum_identities::exposure::Exposure;
 use squorum_node::{ClusterKeyInfo, EncryptionStart, ExposureReport, Node, Secret};
 use squorum_store::Store;
 
-use super::keys::refused;
-use super::response::{json, refusal};
+use super::keys::rejected;
+use super::response::{json, rejection};
 use crate::api::keys::{
     ClusterKeyKind, ClusterKeysRotated, ExposedSecret, Plaintext, ShownClusterKey, ShownExposure,
 };
@@ -31,11 +31,11 @@ pub(super) async fn rotate<S: Store>(
             let cluster_keys = keys.filter(|key| kinds.contains(&key.kind)).collect();
             json(&ClusterKeysRotated { cluster_keys })
         }
-        Err(RotationError::Change(error)) => refused(&error),
+        Err(RotationError::Change(error)) => rejected(&error),
         Err(error @ RotationError::NotRevocable) => {
-            refusal(StatusCode::BAD_REQUEST, &error.to_string())
+            rejection(StatusCode::BAD_REQUEST, &error.to_string())
         }
-        Err(error) => refusal(StatusCode::CONFLICT, &error.to_string()),
+        Err(error) => rejection(StatusCode::CONFLICT, &error.to_string()),
     }
 }
 

@@ -11,7 +11,7 @@ use squorum_types::AccountId;
 
 use super::cluster_keys::{self, shown_exposure, shown_key};
 use super::request::JsonBody;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::keys::{
     KeyRotated, KeyRotation, ShownAccountKey, ShownKeys, ShownKmsKey, ShownMessageScan,
     ShownNodeKeys, ShownSecrets,
@@ -30,7 +30,7 @@ pub(crate) async fn show<S: Store>(
     Query(query): Query<KeysQuery>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     match running.node.key_overview() {
         Ok(overview) => {
@@ -44,7 +44,7 @@ pub(crate) async fn show<S: Store>(
                 ..shown(overview, needed)
             })
         }
-        Err(error) => refused(&error.into()),
+        Err(error) => rejected(&error.into()),
     }
 }
 
@@ -53,39 +53,39 @@ pub(crate) async fn rotate<S: Store>(
     JsonBody(rotation): JsonBody<KeyRotation>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     match (rotation.account, rotation.keys.is_empty(), rotation.revoke) {
         (Some(account), true, false) => rotate_account_key(&running.node, &account).await,
         (None, false, revoke) => cluster_keys::rotate(&running.node, &rotation.keys, revoke).await,
         _ => {
             let reason = "the body must have either `account`, or `keys` and optionally `revoke`";
-            refusal(StatusCode::BAD_REQUEST, reason)
+            rejection(StatusCode::BAD_REQUEST, reason)
         }
     }
 }
 
 async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response {
     let Some(account) = AccountId::parse(account) else {
-        return refusal(StatusCode::BAD_REQUEST, "an account has twelve digits");
+        return rejection(StatusCode::BAD_REQUEST, "an account has twelve digits");
     };
     match node.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
         Err(ChangeError::NotYet) => {
             let reason = "encryption is not on yet; it starts a few seconds after all nodes have the same --master-key-file";
-            refusal(StatusCode::CONFLICT, reason)
+            rejection(StatusCode::CONFLICT, reason)
         }
-        Err(error) => refused(&error),
+        Err(error) => rejected(&error),
     }
 }
 
-pub(super) fn refused(error: &ChangeError) -> Response {
+pub(super) fn rejected(error: &ChangeError) -> Response {
     let status = match error {
         ChangeError::Conflict | ChangeError::NotYet => StatusCode::CONFLICT,
         ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
         ChangeError::Store(RecordError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
     };
-    refusal(status, &error.to_string())
+    rejection(status, &error.to_string())
 }
 
 fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
@@ -94,7 +94,7 @@ fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
         master_keys: uses.master_keys,
         messages: needed.messages.map(|_| uses.messages),
     });
-    let (master_key, since) = overview.sealing.unzip();
+    let (master_key, since) = overview.encryption.unzip();
     let node = |keys: NodeKeys| ShownNodeKeys {
         node: keys.node.to_string(),
         name: keys.name,

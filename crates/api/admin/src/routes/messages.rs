@@ -26,7 +26,7 @@ use squorum_types::{AccountId, QueueName, Region};
 use tokio::time::Instant;
 
 use super::Target;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::messages::{
     Filter, LIMIT, LIMIT_DEFAULT, MessagesPage, ShownMessage, ShownUnreadable, Token,
 };
@@ -45,29 +45,29 @@ pub(crate) async fn messages<S: Store>(
 ) -> Response {
     let request = match PeekRequest::parse(&target.account, &target.name, parameters) {
         Ok(request) => request,
-        Err(reason) => return refusal(StatusCode::BAD_REQUEST, &reason),
+        Err(reason) => return rejection(StatusCode::BAD_REQUEST, &reason),
     };
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     let Some(queue) = &target.queue else {
-        return refusal(StatusCode::NOT_FOUND, "the queue does not exist");
+        return rejection(StatusCode::NOT_FOUND, "the queue does not exist");
     };
     match request.answer(running.node.gateway(), queue).await {
         Ok(answer) => json(&answer),
-        Err(PeekError::Token) => refusal(
+        Err(PeekError::Token) => rejection(
             StatusCode::BAD_REQUEST,
             "the token is none of this queue and state",
         ),
         Err(PeekError::Service(ServiceError::QueueDoesNotExist)) => {
-            refusal(StatusCode::NOT_FOUND, "the queue does not exist")
+            rejection(StatusCode::NOT_FOUND, "the queue does not exist")
         }
         Err(PeekError::Service(error @ ServiceError::Internal { .. })) => {
             tracing::error!(%error, "messages cannot be shown");
-            refusal(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
+            rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
         }
         Err(PeekError::Service(error)) => {
-            refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string())
+            rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string())
         }
     }
 }

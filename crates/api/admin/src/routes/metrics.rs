@@ -8,7 +8,7 @@ use serde::Deserialize;
 use squorum_store::Store;
 
 use super::queues::overview;
-use super::response::refusal;
+use super::response::rejection;
 use crate::metrics::{self, Format};
 use crate::state::AdminState;
 
@@ -26,12 +26,12 @@ pub(crate) async fn metrics<S: Store>(
     let accept = accept.and_then(|accept| accept.to_str().ok());
     let format = Format::accepted(accept.unwrap_or_default());
     let text = match parameters.names.as_deref() {
-        None => metrics::text(state.figures(), format),
+        None => metrics::text(state.scrape(), format),
         Some("cloudwatch") => match overview(&state).await {
             Ok(overview) => metrics::cloud_watch_text(overview, format),
-            Err(refusal) => return refusal,
+            Err(rejection) => return rejection,
         },
-        Some(_) => return refusal(StatusCode::BAD_REQUEST, "names is cloudwatch or not given"),
+        Some(_) => return rejection(StatusCode::BAD_REQUEST, "names is cloudwatch or not given"),
     };
     match text {
         Ok(text) => ([(header::CONTENT_TYPE, format.content_type())], text).into_response(),

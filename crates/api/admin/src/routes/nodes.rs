@@ -3,13 +3,13 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_node::{AdministrationError, MembershipStatus, Node, NodeStatus, Verdict};
+use squorum_node::{AdministrationError, ClusterHealth, MembershipStatus, Node, NodeStatus};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::{NodeChange, NodeChanged, node_id};
 use crate::state::AdminState;
 
@@ -21,7 +21,7 @@ pub(crate) async fn change<S: Store>(
     JsonBody(change): JsonBody<NodeChange>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     let result = make(&running.node, &change).await;
     let status = running.node.status();
@@ -33,11 +33,11 @@ pub(crate) async fn change<S: Store>(
             json(&NodeChanged { node, warning })
         }
         // The errors recommend other changes, which cannot be made either.
-        Err(Refusal::Refused(_)) if status.verdict == Verdict::NoQuorum => {
-            refusal(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
+        Err(NodeChangeError::Rejected(_)) if status.health == ClusterHealth::NoQuorum => {
+            rejection(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
         }
-        Err(Refusal::Malformed(reason)) => refusal(StatusCode::BAD_REQUEST, &reason),
-        Err(Refusal::Refused(error)) => {
+        Err(NodeChangeError::Malformed(reason)) => rejection(StatusCode::BAD_REQUEST, &reason),
+        Err(NodeChangeError::Rejected(error)) => {
             let status = match &error {
                 AdministrationError::Service(ServiceError::Internal { .. }) => {
                     StatusCode::INTERNAL_SERVER_ERROR
@@ -45,7 +45,7 @@ pub(crate) async fn change<S: Store>(
                 AdministrationError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
                 _ => StatusCode::CONFLICT,
             };
-            refusal(status, &error.to_string())
+            rejection(status, &error.to_string())
         }
     }
 }
@@ -68,15 +68,16 @@ fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
     Some(format!("{warning}; add members with `squorum node add`"))
 }
 
-enum Refusal {
+enum NodeChangeError {
     Malformed(String),
-    Refused(AdministrationError),
+    Rejected(AdministrationError),
 }
 
 /// Makes the change. Returns the node that comes or goes.
-async fn make<S: Store>(node: &Node<S>, change: &NodeChange) -> Result<NodeId, Refusal> {
-    let id = |text: &str| node_id(text).map_err(Refusal::Malformed);
-    let member = |text: &str| member(&node.status().nodes, text).map_err(Refusal::Malformed);
+async fn make<S: Store>(node: &Node<S>, change: &NodeChange) -> Result<NodeId, NodeChangeError> {
+    let id = |text: &str| node_id(text).map_err(NodeChangeError::Malformed);
+    let member =
+        |text: &str| member(&node.status().nodes, text).map_err(NodeChangeError::Malformed);
     let result = match change {
         NodeChange::Add { node: new } => node.add_node(id(new)?).await,
         NodeChange::Replace { lost, with } => {
@@ -92,7 +93,7 @@ async fn make<S: Store>(node: &Node<S>, change: &NodeChange) -> Result<NodeId, R
             node.remove_node(lost).await.map(|()| lost)
         }
     };
-    result.map_err(Refusal::Refused)
+    result.map_err(NodeChangeError::Rejected)
 }
 
 /// The member that has this id or name. One that is only joining leaves its name to the member that it

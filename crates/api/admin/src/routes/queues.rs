@@ -17,7 +17,7 @@ use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::Target;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::queues::{LIMIT, LIMIT_DEFAULT, Order, ShownQueue, ShownQueues};
 use crate::state::AdminState;
 
@@ -45,11 +45,11 @@ pub(crate) async fn list<S: Store>(
     let order = parameters.order.as_deref().unwrap_or("trouble");
     let Ok(order) = Order::from_str(order, false) else {
         let reason = "order is trouble, age, size, traffic or name";
-        return refusal(StatusCode::BAD_REQUEST, reason);
+        return rejection(StatusCode::BAD_REQUEST, reason);
     };
     let limit = parameters.limit.unwrap_or(LIMIT_DEFAULT);
     if !LIMIT.contains(&limit) {
-        return refusal(StatusCode::BAD_REQUEST, "limit is a number from 1 to 10000");
+        return rejection(StatusCode::BAD_REQUEST, "limit is a number from 1 to 10000");
     }
     let is = |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|it| it == found);
     let is_wanted = |overview: &QueueOverview| {
@@ -59,7 +59,7 @@ pub(crate) async fn list<S: Store>(
     };
     match overview(&state).await {
         Ok(overview) => json(&ShownQueues::new(overview, is_wanted, order, limit)),
-        Err(refusal) => refusal,
+        Err(rejection) => rejection,
     }
 }
 
@@ -70,23 +70,23 @@ pub(crate) async fn show<S: Store>(
 ) -> Response {
     let overview = match overview(&state).await {
         Ok(overview) => overview,
-        Err(refusal) => return refusal,
+        Err(rejection) => return rejection,
     };
     let id = target.queue.as_ref().map(|queue| queue.id);
     let found = overview.queues.iter().find(|it| Some(it.queue.id) == id);
     match found {
         Some(queue) => json(&ShownQueue::new(queue)),
-        None => refusal(StatusCode::NOT_FOUND, "the queue does not exist"),
+        None => rejection(StatusCode::NOT_FOUND, "the queue does not exist"),
     }
 }
 
 pub(crate) async fn overview<S: Store>(state: &AdminState<S>) -> Result<QueuesOverview, Response> {
     let Some(running) = state.running() else {
         let reason = state.waits_for();
-        return Err(refusal(StatusCode::SERVICE_UNAVAILABLE, &reason));
+        return Err(rejection(StatusCode::SERVICE_UNAVAILABLE, &reason));
     };
     running.node.gateway().queues().await.map_err(|error| {
         tracing::error!(%error, "queues cannot be shown");
-        refusal(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
+        rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
     })
 }

@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::de::DeserializeOwned;
 
-use super::response::refusal;
+use super::response::rejection;
 
 const JSON: &str = "application/json";
 /// Every valid body is far shorter. Decoding a tagged enum buffers its input in many times its size.
@@ -25,14 +25,15 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
         let body = body.map_err(IntoResponse::into_response)?;
         if !is_json {
             let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
-            return Err(refusal(status, "the body must be JSON"));
+            return Err(rejection(status, "the body must be JSON"));
         }
         if body.len() > JSON_BYTES_MAX {
             let reason = format!("the body must not be longer than {JSON_BYTES_MAX} bytes");
-            return Err(refusal(StatusCode::PAYLOAD_TOO_LARGE, &reason));
+            return Err(rejection(StatusCode::PAYLOAD_TOO_LARGE, &reason));
         }
         let value = serde_json::from_slice(&body);
-        let value = value.map_err(|error| refusal(StatusCode::BAD_REQUEST, &error.to_string()))?;
+        let value =
+            value.map_err(|error| rejection(StatusCode::BAD_REQUEST, &error.to_string()))?;
         Ok(JsonBody(value))
     }
 }

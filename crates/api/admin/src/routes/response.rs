@@ -15,6 +15,6 @@ pub(super) fn json(value: &impl Serialize) -> Response {
     }
 }
 
-pub(super) fn refusal(status: StatusCode, reason: &str) -> Response {
+pub(super) fn rejection(status: StatusCode, reason: &str) -> Response {
     (status, format!("{reason}\n")).into_response()
 }

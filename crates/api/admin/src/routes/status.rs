@@ -9,7 +9,7 @@ use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::{PartitionLocation, QueueLocation};
 use crate::state::AdminState;
 
@@ -43,13 +43,13 @@ pub(crate) async fn queue<S: Store>(
     Query(query): Query<QueueQuery>,
 ) -> Response {
     let Some((account, region, name)) = query.parse() else {
-        return refusal(
+        return rejection(
             StatusCode::BAD_REQUEST,
             "no such name, account or region can be",
         );
     };
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     let places = running
         .node
@@ -62,9 +62,9 @@ pub(crate) async fn queue<S: Store>(
             partitions: places.iter().map(location).collect(),
         }),
         Err(ServiceError::QueueDoesNotExist) => {
-            refusal(StatusCode::NOT_FOUND, "the queue does not exist")
+            rejection(StatusCode::NOT_FOUND, "the queue does not exist")
         }
-        Err(error) => refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+        Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     }
 }
 

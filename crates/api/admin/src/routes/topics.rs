@@ -18,7 +18,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, Region};
 
 use super::Target;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::topics::{
     ShownSubscription, ShownTopic, ShownTopics, SubscriptionTrouble, TopicSummary,
 };
@@ -47,7 +47,7 @@ pub(crate) async fn list<S: Store>(
 ) -> Response {
     match page(&state, parameters.after.as_deref()).await {
         Ok(page) => json(&page),
-        Err(error) => refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+        Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     }
 }
 
@@ -61,15 +61,15 @@ pub(crate) async fn show<S: Store>(
     let Some(arn) =
         place.and_then(|(region, account)| TopicArn::new(region, account, &target.name))
     else {
-        return refusal(
+        return rejection(
             StatusCode::BAD_REQUEST,
             "no topic can have this account, region and name",
         );
     };
     match topic(&state, &arn).await {
         Ok(Some(topic)) => json(&topic),
-        Ok(None) => refusal(StatusCode::NOT_FOUND, "the topic does not exist"),
-        Err(error) => refusal(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+        Ok(None) => rejection(StatusCode::NOT_FOUND, "the topic does not exist"),
+        Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     }
 }
 
@@ -156,7 +156,7 @@ async fn trouble<S: Store>(
         found => found?,
     };
     match gateway.check_key(&queue).await {
-        Err(ServiceError::KeyRefused { .. } | ServiceError::KeyUnavailable { .. }) => {
+        Err(ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }) => {
             return Ok(Some(SubscriptionTrouble::NoKey));
         }
         checked => checked?,

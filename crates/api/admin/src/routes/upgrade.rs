@@ -8,7 +8,7 @@ use squorum_store::Store;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
-use super::response::{json, refusal};
+use super::response::{json, rejection};
 use crate::api::{UpgradeStep, Upgraded};
 use crate::state::AdminState;
 
@@ -17,7 +17,7 @@ pub(crate) async fn upgrade<S: Store>(
     JsonBody(step): JsonBody<UpgradeStep>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     let finished = match step {
         UpgradeStep::Finish => running.node.finish_upgrade().await,
@@ -32,7 +32,7 @@ pub(crate) async fn upgrade<S: Store>(
                 }
                 UpgradeError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
             };
-            refusal(status, &error.to_string())
+            rejection(status, &error.to_string())
         }
     }
 }

@@ -2,7 +2,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_identities::exposure::is_always_encrypted;
 use squorum_identities::{AccessKeyKind, new_access_key_id, new_secret};
-use squorum_proto::identity::{AccessKey, KeyHolder, KeyUse, Root, User};
+use squorum_proto::identity::{AccessKey, AccessKeyOwner, KeyUse, Root, User};
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
@@ -105,13 +105,13 @@ pub(super) async fn create(
             is_always_encrypted: is_always_encrypted(context.identities)?,
             created_at_ms: context.now_ms(),
         };
-        let holder = Record::new(KeyHolder {
+        let holder = Record::new(AccessKeyOwner {
             account: context.account().to_string(),
             user: owner.name().to_owned(),
         });
         let mut answer = shown(owner.name(), &access_key);
         answer["SecretAccessKey"] = access_key.secret.clone().into();
-        let change = Change::default().put(&RecordKey::key_holder(&access_key.id), &holder);
+        let change = Change::default().put(&RecordKey::access_key_owner(&access_key.id), &holder);
         owner.keys().push(access_key);
         Ok((owner.put(change, &record), json!({"AccessKey": answer})))
     });
@@ -158,7 +158,7 @@ pub(super) async fn delete(
         owner.key(id)?;
         owner.keys().retain(|key| key.id != *id);
         let change = Change::default()
-            .remove(&RecordKey::key_holder(id))
+            .remove(&RecordKey::access_key_owner(id))
             .remove(&RecordKey::key_use(id));
         Ok((owner.put(change, &record), Value::Null))
     });
@@ -170,7 +170,7 @@ pub(super) fn last_used(
     request: &KeyNamed,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;
-    let holder = context.get::<KeyHolder>(&RecordKey::key_holder(id))?;
+    let holder = context.get::<AccessKeyOwner>(&RecordKey::access_key_owner(id))?;
     let holder = holder.filter(|holder| holder.account == context.account().as_str());
     // AWS does not reveal whether the key exists in another account.
     let holder = holder.ok_or_else(|| {

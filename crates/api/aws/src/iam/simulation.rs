@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_identities::{role_principal, user_principal};
 use squorum_policy::{
-    AttachedPolicy, Budget, Identity, Policy, PolicyKind, Principal, Request, Verdict,
+    AttachedPolicy, Budget, Identity, Policy, PolicyDecision, PolicyKind, Principal, Request,
     evaluate_within,
 };
 use squorum_proto::identity::{Entity, Role, User};
@@ -91,7 +91,7 @@ pub(super) fn run(
             resource_policy: policy.as_ref().or(trust),
             keys: &keys,
         };
-        let mut shown = shown(&asked, &judge(&asked, &budget)?, &sources);
+        let mut shown = shown(&asked, &evaluate(&asked, &budget)?, &sources);
         if let Some(boundary) = &boundary {
             let asked = Request {
                 principal: boundary,
@@ -100,7 +100,7 @@ pub(super) fn run(
                 ..asked
             };
             shown["PermissionsBoundaryDecisionDetail"] =
-                json!({"AllowedByPermissionsBoundary": judge(&asked, &budget)?.is_allowed()});
+                json!({"AllowedByPermissionsBoundary": evaluate(&asked, &budget)?.is_allowed()});
         }
         let missing = keys.missing();
         let cost = budget.spent() + principal_steps + result_steps(resource, &missing);
@@ -117,9 +117,9 @@ pub(super) fn run(
         .page_until("EvaluationResults", results, is_full)
 }
 
-fn judge(request: &Request<'_>, budget: &Budget) -> Result<Verdict, IamError> {
-    let verdict = evaluate_within(request, budget);
-    verdict
+fn evaluate(request: &Request<'_>, budget: &Budget) -> Result<PolicyDecision, IamError> {
+    let decision = evaluate_within(request, budget);
+    decision
         .map_err(|error| IamError::InvalidInput(format!("The simulation failed because {error}.")))
 }
 
@@ -300,11 +300,11 @@ fn parse(text: &str, kind: PolicyKind) -> Result<Policy, IamError> {
     policy.map_err(|error| IamError::InvalidInput(error.to_string()))
 }
 
-fn shown(request: &Request<'_>, verdict: &Verdict, sources: &Sources) -> Value {
-    let (decision, reason) = match verdict {
-        Verdict::Allowed(reason) => ("allowed", reason.as_ref()),
-        Verdict::Denied(reason) => ("explicitDeny", Some(reason)),
-        Verdict::NotAllowed(_) => ("implicitDeny", None),
+fn shown(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) -> Value {
+    let (decision, reason) = match decision {
+        PolicyDecision::Allowed(reason) => ("allowed", reason.as_ref()),
+        PolicyDecision::Denied(reason) => ("explicitDeny", Some(reason)),
+        PolicyDecision::NotAllowed(_) => ("implicitDeny", None),
     };
     let matched = reason.map(|reason| sources.describe(reason));
     json!({

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use squorum_identities::policy_arn;
 use squorum_pipeline::{AccessRequest, Resource};
-use squorum_proto::identity::{Entity, KeyHolder, Role, Tag, User};
+use squorum_proto::identity::{AccessKeyOwner, Entity, Role, Tag, User};
 use squorum_records::{RecordKey, Records};
 use squorum_types::Caller;
 
@@ -95,9 +95,9 @@ fn subject(
         Action::ListRoles => below("role"),
         Action::ListPolicies => below("policy"),
         Action::GetAccessKeyLastUsed => {
-            let key = RecordKey::key_holder(text("AccessKeyId").unwrap_or_default());
+            let key = RecordKey::access_key_owner(text("AccessKeyId").unwrap_or_default());
             match context
-                .get::<KeyHolder>(&key)?
+                .get::<AccessKeyOwner>(&key)?
                 .filter(|holder| holder.account == account)
             {
                 Some(holder) if holder.user.is_empty() => {

@@ -1,6 +1,6 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_proto::identity::{KeyHolder, Root, User};
+use squorum_proto::identity::{AccessKeyOwner, Root, User};
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
@@ -84,11 +84,11 @@ pub(super) async fn update(
         }
         let mut change = Change::default().delete(&old_key, found.revision);
         for access_key in &found.value.access_keys {
-            let holder = KeyHolder {
+            let holder = AccessKeyOwner {
                 account: context.account().to_string(),
                 user: name.clone(),
             };
-            change = change.overwrite(&RecordKey::key_holder(&access_key.id), &holder);
+            change = change.overwrite(&RecordKey::access_key_owner(&access_key.id), &holder);
         }
         Ok((change.put(&new_key, &Record::new(found.value)), Value::Null))
     });

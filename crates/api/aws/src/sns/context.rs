@@ -54,7 +54,7 @@ impl<S: Backend> Context<'_, S> {
     pub(super) async fn edit(
         &self,
         edit: impl Fn(&mut Topic) -> Result<(), SnsError> + Send + Sync,
-    ) -> Result<xml::Members, SnsError> {
+    ) -> Result<xml::ResultElements, SnsError> {
         let plan = || {
             let mut topic = self.topic()?;
             edit(&mut topic)?;

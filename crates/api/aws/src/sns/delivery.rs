@@ -8,7 +8,7 @@ use squorum_policy::{Identity, Principal};
 use squorum_topics::{Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
 use squorum_types::QueueArn;
 use squorum_types::service::Authorized;
-use squorum_types::service::{KeyRefusal, QueueInfo, ServiceError};
+use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use thiserror::Error;
 
 use super::Context;
@@ -31,7 +31,7 @@ pub(super) enum Obstacle {
     Forbidden,
     /// This obstacle never drops a copy: without a usable dead-letter queue, the publish fails.
     #[error("the KMS rejects the queue's key")]
-    KeyRefused(KeyRefusal),
+    KeyDenied(KeyDenial),
     #[error("the message has more than 10 attributes, or characters that queues do not take")]
     Content,
 }
@@ -73,7 +73,7 @@ impl<S: Backend> Context<'_, S> {
             fate.counts.delivered += u64::from(queue.is_ok());
             if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
                 queue = match self.recipient(&topic.arn, dead_letters, is_valid).await? {
-                    fallback @ (Ok(_) | Err(Obstacle::KeyRefused(_))) => fallback,
+                    fallback @ (Ok(_) | Err(Obstacle::KeyDenied(_))) => fallback,
                     Err(_) => queue,
                 };
                 fate.counts.dead_letters += u64::from(queue.is_ok());
@@ -84,9 +84,9 @@ impl<S: Backend> Context<'_, S> {
                     subscription,
                     is_raw,
                 }),
-                Err(Obstacle::KeyRefused(refusal)) => {
+                Err(Obstacle::KeyDenied(rejection)) => {
                     let queue = subscriber.queue.name.to_string();
-                    return Err(SnsError::KeyRefused { refusal, queue });
+                    return Err(SnsError::KeyDenied { rejection, queue });
                 }
                 Err(obstacle) => {
                     fate.counts.dropped += 1;
@@ -151,8 +151,8 @@ impl<S: Backend> Context<'_, S> {
     /// Transient KMS errors fail the request, so that the client retries it.
     async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), Obstacle>, SnsError> {
         match self.service.check_key(queue).await {
-            Err(ServiceError::KeyRefused { refusal, .. }) if refusal != KeyRefusal::Throttled => {
-                Ok(Err(Obstacle::KeyRefused(refusal)))
+            Err(ServiceError::KeyDenied { rejection, .. }) if rejection != KeyDenial::Throttled => {
+                Ok(Err(Obstacle::KeyDenied(rejection)))
             }
             checked => Ok(Ok(checked?)),
         }

@@ -6,7 +6,7 @@ use squorum_identities::named_principals::BindError;
 use squorum_pipeline::AccessError;
 use squorum_records::{ChangeError, RecordError};
 use squorum_topics::SigningError;
-use squorum_types::service::{KeyRefusal, QuotaError, ServiceError};
+use squorum_types::service::{KeyDenial, QuotaError, ServiceError};
 use thiserror::Error;
 
 use crate::offload::OffloadError;
@@ -65,7 +65,7 @@ pub(crate) enum SnsError {
         "The message was not delivered, because the KMS rejects the key of the subscribed queue \
          {queue} or of its subscription's dead-letter queue"
     )]
-    KeyRefused { refusal: KeyRefusal, queue: String },
+    KeyDenied { rejection: KeyDenial, queue: String },
     #[error("{0}")]
     Throttled(String),
     #[error("We encountered an internal error. Please try again.")]
@@ -127,13 +127,13 @@ impl SnsError {
             E::Access(error) => return error.into(),
             E::NotFound(_) => (404, "NotFound"),
             E::ResourceNotFound => (404, "ResourceNotFound"),
-            E::KeyRefused { refusal, .. } => match refusal {
-                KeyRefusal::AccessDenied => (400, "KMSAccessDenied"),
-                KeyRefusal::Disabled => (400, "KMSDisabled"),
-                KeyRefusal::InvalidKeyUsage | KeyRefusal::InvalidState => (400, "KMSInvalidState"),
-                KeyRefusal::NotFound => (400, "KMSNotFound"),
-                KeyRefusal::OptInRequired => (403, "KMSOptInRequired"),
-                KeyRefusal::Throttled => (400, "KMSThrottling"),
+            E::KeyDenied { rejection, .. } => match rejection {
+                KeyDenial::AccessDenied => (400, "KMSAccessDenied"),
+                KeyDenial::Disabled => (400, "KMSDisabled"),
+                KeyDenial::InvalidKeyUsage | KeyDenial::InvalidState => (400, "KMSInvalidState"),
+                KeyDenial::NotFound => (400, "KMSNotFound"),
+                KeyDenial::OptInRequired => (403, "KMSOptInRequired"),
+                KeyDenial::Throttled => (400, "KMSThrottling"),
             },
             E::Throttled(_) | E::Quota(QuotaError::StoredBytes { .. }) => (429, "Throttled"),
             E::Internal => (500, "InternalError"),
@@ -160,15 +160,15 @@ impl From<ServiceError> for SnsError {
         use ServiceError as E;
         match error {
             E::Throttled
-            | E::KeyRefused {
-                refusal: KeyRefusal::Throttled,
+            | E::KeyDenied {
+                rejection: KeyDenial::Throttled,
                 ..
             } => throttled(),
             E::DiskFull { reason } => SnsError::Throttled(reason),
             E::Quota(error) => SnsError::Quota(error),
             E::Unsupported { reason } => invalid(reason),
             // A key was refused after its queue was chosen: the next attempt goes round that queue.
-            E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyRefused { .. } => {
+            E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyDenied { .. } => {
                 tracing::debug!(%error, "a request of SNS cannot be served now");
                 AccessError::Unavailable.into()
             }

@@ -6,7 +6,7 @@ use squorum_types::service::Authorized;
 
 use super::error::{SnsError, invalid};
 use super::target::Target;
-use super::xml::{self, Members};
+use super::xml::{self, ResultElements};
 use super::{Action, Context, Sns, actions};
 use crate::backend::Backend;
 use crate::protocol::Response;
@@ -54,7 +54,7 @@ pub(crate) fn unknown_action(name: &str, request_id: &str) -> Response {
 impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
     type Input = Value;
     type Target = Target;
-    type Output = Members;
+    type Output = ResultElements;
     type Error = SnsError;
     type Response = Response;
 
@@ -104,7 +104,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         call: &Call<'_, S>,
         request: Value,
         target: Authorized<Target>,
-    ) -> Result<Members, SnsError> {
+    ) -> Result<ResultElements, SnsError> {
         let context = Context {
             call,
             service: call.backend,
@@ -116,11 +116,11 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         actions::run(&context, self.action, request).await
     }
 
-    fn response_elements(&self, members: &Members) -> Option<Value> {
+    fn response_elements(&self, members: &ResultElements) -> Option<Value> {
         xml::to_json(members)
     }
 
-    fn encode(&self, request_id: &str, result: Result<Members, SnsError>) -> Response {
+    fn encode(&self, request_id: &str, result: Result<ResultElements, SnsError>) -> Response {
         match result {
             Ok(members) => xml::success(self.action, members, request_id),
             Err(error) => xml::failure(&error, request_id),

@@ -19,7 +19,7 @@ pub(crate) enum Element<'a> {
 }
 
 /// The members of an action's result.
-pub(super) type Members = Vec<Element<'static>>;
+pub(super) type ResultElements = Vec<Element<'static>>;
 
 pub(super) fn text(name: &'static str, value: impl ToString) -> Element<'static> {
     Element::Text(name, value.to_string())
@@ -27,7 +27,7 @@ pub(super) fn text(name: &'static str, value: impl ToString) -> Element<'static>
 
 pub(super) fn list(
     name: &'static str,
-    structures: impl IntoIterator<Item = Members>,
+    structures: impl IntoIterator<Item = ResultElements>,
 ) -> Element<'static> {
     let members = structures
         .into_iter()
@@ -45,7 +45,7 @@ pub(super) fn map(
 }
 
 /// Returns the scalar members of a result, which are all that a write returns, or `None` if it has none.
-pub(super) fn to_json(members: &Members) -> Option<Value> {
+pub(super) fn to_json(members: &ResultElements) -> Option<Value> {
     let texts = members.iter().filter_map(|member| match member {
         Element::Text(name, text) => Some(((*name).to_owned(), Value::from(text.as_str()))),
         Element::Nested(..) => None,
@@ -55,7 +55,7 @@ pub(super) fn to_json(members: &Members) -> Option<Value> {
         .map(Value::Object)
 }
 
-pub(super) fn success(action: Action, members: Members, request_id: &str) -> Response {
+pub(super) fn success(action: Action, members: ResultElements, request_id: &str) -> Response {
     let [result, response] = ["Result", "Response"].map(|end| [action.as_str(), end].concat());
     let mut elements = Vec::new();
     // Of the actions that have nothing to say, two say it with an empty element.

@@ -5,8 +5,8 @@ use std::borrow::Cow;
 
 use squorum_pipeline::AccessError;
 use squorum_types::limits::{PERMISSION_ACCOUNTS_MAX, POLICY_STATEMENTS_MAX};
-use squorum_types::service::{KeyRefusal, MessageError, QuotaError, ServiceError};
-use squorum_types::{AttributeConflict, PermissionRefusal, QueueName, RedriveRefusal};
+use squorum_types::service::{KeyDenial, MessageError, QuotaError, ServiceError};
+use squorum_types::{AttributeConflict, PermissionError, QueueName, RedriveError};
 
 use crate::protocol::{Fault, Protocol, Response, ResponseClass, Unreadable, Unwritable, echo};
 use crate::sqs::generated::ErrorShape;
@@ -170,8 +170,8 @@ pub(crate) enum ApiError {
 
     /// In the words of the service that keeps the queue's key.
     #[error("{message}")]
-    KeyRefused {
-        refusal: KeyRefusal,
+    KeyDenied {
+        rejection: KeyDenial,
         message: String,
     },
 
@@ -310,21 +310,17 @@ impl ApiError {
     }
 
     /// Why a queue's policy could not be changed.
-    fn of_permission(label: &str, refusal: PermissionRefusal) -> ApiError {
-        match refusal {
-            PermissionRefusal::LabelExists => ApiError::invalid(label, "Label", "Already exists."),
-            PermissionRefusal::LabelMissing => {
-                ApiError::invalid(label, "Label", "can't find label.")
-            }
-            PermissionRefusal::TooManyStatements { found } => ApiError::PermissionTooLarge {
+    fn of_permission(label: &str, rejection: PermissionError) -> ApiError {
+        match rejection {
+            PermissionError::LabelExists => ApiError::invalid(label, "Label", "Already exists."),
+            PermissionError::LabelMissing => ApiError::invalid(label, "Label", "can't find label."),
+            PermissionError::TooManyStatements { found } => ApiError::PermissionTooLarge {
                 found,
                 what: "Statements",
                 allowed: POLICY_STATEMENTS_MAX,
             },
-            PermissionRefusal::PolicyTooLong => ApiError::PolicyTooLong,
-            PermissionRefusal::PolicyUnreadable => {
-                ApiError::AttributeValueInvalid { name: "Policy" }
-            }
+            PermissionError::PolicyTooLong => ApiError::PolicyTooLong,
+            PermissionError::PolicyUnreadable => ApiError::AttributeValueInvalid { name: "Policy" },
         }
     }
 
@@ -366,14 +362,14 @@ impl ApiError {
             | E::ReceiptHandleUnreadable
             | E::ReceiptHandleOfAnotherQueue { .. } => S::ReceiptHandleIsInvalid,
             E::Access(_) => S::InvalidSecurity,
-            E::KeyRefused { refusal, .. } => match refusal {
-                KeyRefusal::AccessDenied => S::KmsAccessDenied,
-                KeyRefusal::Disabled => S::KmsDisabled,
-                KeyRefusal::InvalidKeyUsage => S::KmsInvalidKeyUsage,
-                KeyRefusal::InvalidState => S::KmsInvalidState,
-                KeyRefusal::NotFound => S::KmsNotFound,
-                KeyRefusal::OptInRequired => S::KmsOptInRequired,
-                KeyRefusal::Throttled => S::KmsThrottled,
+            E::KeyDenied { rejection, .. } => match rejection {
+                KeyDenial::AccessDenied => S::KmsAccessDenied,
+                KeyDenial::Disabled => S::KmsDisabled,
+                KeyDenial::InvalidKeyUsage => S::KmsInvalidKeyUsage,
+                KeyDenial::InvalidState => S::KmsInvalidState,
+                KeyDenial::NotFound => S::KmsNotFound,
+                KeyDenial::OptInRequired => S::KmsOptInRequired,
+                KeyDenial::Throttled => S::KmsThrottled,
             },
             E::Quota(QuotaError::StoredBytes { .. }) => S::ThrottlingException,
             E::Quota(_)
@@ -487,15 +483,15 @@ impl From<ServiceError> for ApiError {
             ServiceError::PurgeInProgress { queue } => ApiError::PurgeQueueInProgress { queue },
             ServiceError::AttributesConflict(conflict) => conflict.into(),
             ServiceError::TooManyTags { queue } => ApiError::TooManyTags { queue },
-            ServiceError::PermissionRefused { label, refusal } => {
-                ApiError::of_permission(&label, refusal)
+            ServiceError::PermissionRejected { label, rejection } => {
+                ApiError::of_permission(&label, rejection)
             }
-            ServiceError::RedrivePolicyRefused { text, refusal } => {
-                let value = match refusal {
-                    RedriveRefusal::NotAllowed => named_redrive(&text),
+            ServiceError::RedrivePolicyRejected { text, rejection } => {
+                let value = match rejection {
+                    RedriveError::NotAllowed => named_redrive(&text),
                     _ => text,
                 };
-                ApiError::invalid(value, "RedrivePolicy", refusal_reason(refusal))
+                ApiError::invalid(value, "RedrivePolicy", refusal_reason(rejection))
             }
             ServiceError::NotADeadLetterQueue => ApiError::ParameterRefused(
                 "Source queue must be configured as a Dead Letter Queue.",
@@ -517,8 +513,8 @@ impl From<ServiceError> for ApiError {
             ServiceError::Unsupported { reason } => ApiError::Unsupported { reason },
             ServiceError::Throttled => ApiError::Throttled,
             ServiceError::DiskFull { reason } => ApiError::DiskFull { reason },
-            ServiceError::KeyRefused { refusal, message } => {
-                ApiError::KeyRefused { refusal, message }
+            ServiceError::KeyDenied { rejection, message } => {
+                ApiError::KeyDenied { rejection, message }
             }
             ServiceError::Unavailable { reason } | ServiceError::KeyUnavailable { reason } => {
                 tracing::debug!(reason, "service is unavailable");
@@ -545,13 +541,13 @@ impl From<AttributeConflict> for ApiError {
     }
 }
 
-fn refusal_reason(refusal: RedriveRefusal) -> &'static str {
-    match refusal {
-        RedriveRefusal::OtherRegion => "Dead-letter target must be in same region as the source.",
-        RedriveRefusal::OtherAccount => "Dead-letter target owner should be same as the source.",
-        RedriveRefusal::TargetMissing => "Dead letter target does not exist.",
-        RedriveRefusal::OtherKind => "Dead-letter queue must be same type of queue as the source..",
-        RedriveRefusal::NotAllowed => {
+fn refusal_reason(rejection: RedriveError) -> &'static str {
+    match rejection {
+        RedriveError::OtherRegion => "Dead-letter target must be in same region as the source.",
+        RedriveError::OtherAccount => "Dead-letter target owner should be same as the source.",
+        RedriveError::TargetMissing => "Dead letter target does not exist.",
+        RedriveError::OtherKind => "Dead-letter queue must be same type of queue as the source..",
+        RedriveError::NotAllowed => {
             "The value for the dead-letter queue's RedriveAllowPolicy attribute prevents you from \
              completing this request."
         }

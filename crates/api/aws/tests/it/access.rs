@@ -76,7 +76,7 @@ fn signature(credentials: &Credentials, action: &str, body: &Value) -> String {
     format!("X-Amz-Date: {date}\r\nAuthorization: {authorization}\r\n")
 }
 
-fn refusal(reply: &Reply) -> (u16, String) {
+fn rejection(reply: &Reply) -> (u16, String) {
     let code = reply.header("x-amzn-query-error").unwrap_or_default();
     (reply.status, code.split(';').next().unwrap().to_owned())
 }
@@ -98,17 +98,17 @@ async fn what_is_wrong_first_is_said() {
         .client
         .call_with("ReceiveMessage", &headers, missing.to_string())
         .await;
-    assert_eq!(refusal(&reply), (403, "InvalidClientTokenId".to_owned()));
+    assert_eq!(rejection(&reply), (403, "InvalidClientTokenId".to_owned()));
 
     let reply = closed
         .client
         .call("ReceiveMessage", missing.to_string())
         .await;
     let code = "AWS.SimpleQueueService.NonExistentQueue".to_owned();
-    assert_eq!(refusal(&reply), (400, code));
+    assert_eq!(rejection(&reply), (400, code));
 
     let reply = closed.client.call("ReceiveMessage", bad.to_string()).await;
-    assert_eq!(refusal(&reply), (403, "AccessDenied".to_owned()));
+    assert_eq!(rejection(&reply), (403, "AccessDenied".to_owned()));
     assert_eq!(
         reply.json()["Message"],
         "User: anonymous is not authorized to perform: sqs:receivemessage on resource: \
@@ -117,7 +117,7 @@ async fn what_is_wrong_first_is_said() {
     );
 
     let reply = closed.signed("ReceiveMessage", &bad).await;
-    assert_eq!(refusal(&reply), (400, "InvalidParameterValue".to_owned()));
+    assert_eq!(rejection(&reply), (400, "InvalidParameterValue".to_owned()));
 }
 
 /// A poll that waits when its key goes gets nothing, and what it would have got stays in the queue.
@@ -152,7 +152,7 @@ async fn who_waits_is_judged_again() {
     let sent = closed.signed("SendMessage", &message).await;
     assert_eq!(sent.status, 200);
     assert_eq!(
-        refusal(&waits.await.unwrap()),
+        rejection(&waits.await.unwrap()),
         (403, "InvalidClientTokenId".to_owned())
     );
     assert_eq!(

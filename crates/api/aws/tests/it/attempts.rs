@@ -30,8 +30,8 @@ async fn an_attempt_that_finds_no_queue_answers_what_another_has_done() {
     let running = Running::start().await;
     let mut client = running.client().await;
     let delete = json!({"QueueUrl": QUEUE}).to_string();
-    let refused = client.call_with("DeleteQueue", AGAIN, &delete).await;
-    assert_eq!(refused.status, 400, "there was no other");
+    let rejected = client.call_with("DeleteQueue", AGAIN, &delete).await;
+    assert_eq!(rejected.status, 400, "there was no other");
     running.fake.state().effect = Some(Effect { task: None });
     assert_eq!(client.call("DeleteQueue", &delete).await.status, 400);
     let deleted = client.call_with("DeleteQueue", AGAIN, &delete).await;

@@ -108,7 +108,7 @@ async fn bodies_wait_for_their_share_of_memory() {
     greedy.stream.write_all(almost.as_bytes()).await.unwrap();
     let large = " ".repeat(200_000) + "{}";
     let until = tokio::time::Instant::now() + PATIENCE;
-    let refused = loop {
+    let rejected = loop {
         let reply = running.client().await.call("ListQueues", &large).await;
         if reply.status != 200 {
             break reply;
@@ -116,10 +116,10 @@ async fn bodies_wait_for_their_share_of_memory() {
         assert!(tokio::time::Instant::now() < until, "never refused");
     };
     assert_eq!(
-        (refused.status, refused.header("x-amzn-query-error")),
+        (rejected.status, rejected.header("x-amzn-query-error")),
         (503, Some("ServiceUnavailable;Receiver"))
     );
-    assert!(refused.text().contains("--connection-memory-mib"));
+    assert!(rejected.text().contains("--connection-memory-mib"));
     assert_eq!(running.handle.limit_counts().rejected_for_memory, 1);
     assert_eq!(client.call("ListQueues", "{}").await.status, 200);
     drop(greedy);

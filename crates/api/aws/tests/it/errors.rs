@@ -36,7 +36,7 @@ fn coral(shape: &str) -> String {
     format!("com.amazon.coral.service#{shape}")
 }
 
-async fn refused(client: &mut Client, action: &str, body: Value, message: &str) {
+async fn rejected(client: &mut Client, action: &str, body: Value, message: &str) {
     let reply = client.call(action, body.to_string()).await;
     let json_type = coral("InvalidParameterValueException");
     check(&reply, 400, &json_type, INVALID, message);
@@ -188,7 +188,7 @@ async fn what_is_refused_of_a_time_of_delivery() {
     ] {
         let mut request = request;
         request["MessageBody"] = "x".into();
-        refused(&mut client, "SendMessage", request, message).await;
+        rejected(&mut client, "SendMessage", request, message).await;
     }
 }
 
@@ -212,7 +212,7 @@ async fn what_the_service_refuses_of_a_receipt_handle() {
     ] {
         running.fake.state().message_failure = Some(failure);
         let body = json!({"QueueUrl": QUEUE, "ReceiptHandle": "a", "VisibilityTimeout": 7});
-        refused(&mut client, action, body, message).await;
+        rejected(&mut client, action, body, message).await;
     }
 }
 
@@ -224,7 +224,7 @@ async fn what_is_refused_of_a_message_by_newer_attributes() {
     let shorter = "Message must be shorter than 1024 bytes.";
     let no_id = "The queue should either have ContentBasedDeduplication enabled or \
                  MessageDeduplicationId provided explicitly";
-    let refusals = [
+    let denials = [
         (
             MessageError::TooLong { bytes_max: 1_024 },
             format!("One or more parameters are invalid. Reason: {shorter}"),
@@ -236,10 +236,10 @@ async fn what_is_refused_of_a_message_by_newer_attributes() {
             no_id.to_owned(),
         ),
     ];
-    for (failure, alone, in_batch) in refusals {
+    for (failure, alone, in_batch) in denials {
         running.fake.state().message_failure = Some(failure.clone());
         let body = json!({"QueueUrl": QUEUE, "MessageBody": "x"});
-        refused(&mut client, "SendMessage", body, &alone).await;
+        rejected(&mut client, "SendMessage", body, &alone).await;
         running.fake.state().message_failure = Some(failure);
         let entries = json!([{"Id": "a", "MessageBody": "x"}]);
         let body = json!({"QueueUrl": QUEUE, "Entries": entries}).to_string();

@@ -15,8 +15,8 @@ use squorum_types::service::{
     ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
 };
 use squorum_types::{
-    AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, PermissionRefusal,
-    QueueArn, QueueId, QueueName, QueueTags, Timestamp,
+    AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, PermissionError, QueueArn,
+    QueueId, QueueName, QueueTags, Timestamp,
 };
 use tokio::sync::Notify;
 
@@ -358,8 +358,8 @@ impl Queues for Fake {
         let mut state = self.begin(caller)?;
         let permissions = &mut state.queue(queue)?.permissions;
         let position = permissions.iter().position(|it| it.label == label);
-        let refusal = PermissionRefusal::LabelMissing;
-        let position = position.ok_or(ServiceError::PermissionRefused { label, refusal })?;
+        let rejection = PermissionError::LabelMissing;
+        let position = position.ok_or(ServiceError::PermissionRejected { label, rejection })?;
         permissions.remove(position);
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use squorum_types::service::ServiceError;
-use squorum_types::{AccountId, Permission, PermissionRefusal};
+use squorum_types::{AccountId, Permission, PermissionError};
 
 use crate::client::{Client, QUEUE, Reply, Running};
 
@@ -63,30 +63,30 @@ async fn what_the_policy_does_not_take_is_said() {
     let mut client = running.client_with_queues().await;
     let exists = "Value l for parameter Label is invalid. Reason: Already exists.";
     let value = "com.amazonaws.sqs#InvalidAttributeValue";
-    for (refusal, status, shape, message) in [
-        (PermissionRefusal::LabelExists, 400, INVALID, exists),
+    for (rejection, status, shape, message) in [
+        (PermissionError::LabelExists, 400, INVALID, exists),
         (
-            PermissionRefusal::TooManyStatements { found: 21 },
+            PermissionError::TooManyStatements { found: 21 },
             403,
             OVER_LIMIT,
             "21 Statements were found, maximum allowed is 20. ",
         ),
         (
-            PermissionRefusal::PolicyTooLong,
+            PermissionError::PolicyTooLong,
             403,
             OVER_LIMIT,
             "Submitted policy is over max allowed size.",
         ),
         (
-            PermissionRefusal::PolicyUnreadable,
+            PermissionError::PolicyUnreadable,
             400,
             value,
             "Invalid value for the parameter Policy.",
         ),
     ] {
-        let failure = ServiceError::PermissionRefused {
+        let failure = ServiceError::PermissionRejected {
             label: "l".to_owned(),
-            refusal,
+            rejection,
         };
         running.fake.state().permission_failure = Some(failure);
         let body = request("l", json!(["111122223333"]), json!(["SendMessage"]));

@@ -12,8 +12,8 @@ use tokio::time::Instant;
 
 use super::Wanted;
 use crate::operations::Gateway;
-use crate::proposals::{Applied, OperationError, ShardHandle, Terms};
-use crate::replicas::Claim;
+use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms};
+use crate::replicas::ReceivePermit;
 
 /// A replica that is further behind than this asks the leader once more than needed.
 const SEEN_TIMEOUT: Duration = Duration::from_millis(100);
@@ -88,7 +88,7 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
     ) -> Result<Option<Delivery>, ServiceError> {
         let shard = self.shard_of(partition)?;
-        match shard.board.claim(partition, shard.stamper.now()) {
+        match shard.readiness.claim(partition, shard.log_clock.now()) {
             Some(claim) => self.use_claim(queue, claim, wanted).await,
             None => Ok(None),
         }
@@ -99,7 +99,7 @@ impl<S: Store> Gateway<S> {
     pub(super) async fn use_claim(
         &self,
         queue: &Arc<QueueInfo>,
-        claim: Claim,
+        claim: ReceivePermit,
         wanted: &Wanted,
     ) -> Result<Option<Delivery>, ServiceError> {
         let Some(wanted) = &self.within_flight(queue, wanted)? else {
@@ -156,7 +156,7 @@ impl<S: Store> Gateway<S> {
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
         wanted: &Wanted,
-        applied: Applied,
+        applied: CommandResult,
     ) -> Result<Option<Delivery>, ServiceError> {
         let moved = applied.moved;
         let delivery = self.delivery(queue, partition, wanted, applied).await?;

@@ -13,9 +13,9 @@ use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, ReceiptHandleKe
 use super::Wanted;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::sealing::{OpenError, label_of};
+use crate::operations::encryption::{OpenError, label_of};
 use crate::operations::send::sequence_number;
-use crate::proposals::{Applied, unexpected};
+use crate::proposals::{CommandResult, unexpected};
 
 /// The messages of one receive, sorted by whether they could be decrypted.
 #[derive(Default)]
@@ -34,7 +34,7 @@ impl<S: Store> Gateway<S> {
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
         wanted: &Wanted,
-        applied: Applied,
+        applied: CommandResult,
     ) -> Result<Option<Delivery>, ServiceError> {
         let received = match applied.kind {
             Kind::Received(received) => received,

@@ -15,7 +15,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Defer, DeliveryReference};
 use squorum_store::Store;
 use squorum_types::service::{
-    ChangeVisibilityEntry, KeyRefusal, QueueInfo, ReceivedMessage, ServiceError,
+    ChangeVisibilityEntry, KeyDenial, QueueInfo, ReceivedMessage, ServiceError,
 };
 use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
@@ -37,7 +37,7 @@ pub(super) const HOLD_SECONDS: u32 = 10;
 pub(super) fn is_about_a_key(error: &ServiceError) -> bool {
     matches!(
         error,
-        ServiceError::KeyRefused { .. } | ServiceError::KeyUnavailable { .. }
+        ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }
     )
 }
 
@@ -49,7 +49,7 @@ impl<S: Store> Gateway<S> {
     }
 
     pub(super) fn kms_deadline(&self, queue: &QueueInfo, wanted: &Wanted) -> Instant {
-        let service = self.sealer.service.as_ref();
+        let service = self.encryptor.service.as_ref();
         let wait = match service.and_then(|service| service.kms.outage()) {
             Some(_) => KMS_WAIT_IN_OUTAGE,
             None => KMS_WAIT,
@@ -101,12 +101,13 @@ impl<S: Store> Gateway<S> {
         skipped: Option<ServiceError>,
     ) -> Result<(), ServiceError> {
         match skipped {
-            Some(ServiceError::KeyRefused { refusal, .. }) if refusal != KeyRefusal::Throttled => {}
+            Some(ServiceError::KeyDenied { rejection, .. })
+                if rejection != KeyDenial::Throttled => {}
             Some(transient) => return Err(transient),
             None => {}
         }
         if self.service_key_of(queue).is_some() {
-            self.sealing_key(queue).await?;
+            self.message_key(queue).await?;
         }
         Ok(())
     }

@@ -42,8 +42,8 @@ impl<S: Store> Gateway<S> {
         };
         let others = routing::partitions(queue).filter(|partition| *partition != asked);
         let groups = others.filter_map(|partition| {
-            let board = &self.shard_of(partition).ok()?.board;
-            Some((partition, board.status(partition).deliverable))
+            let readiness = &self.shard_of(partition).ok()?.readiness;
+            Some((partition, readiness.status(partition).deliverable))
         });
         let asked = shares(groups, missing as u64).into_iter();
         let asked = asked.map(async |(partition, messages_max)| {

@@ -24,8 +24,8 @@ impl<S: Store> Gateway<S> {
         }
         let mut in_flight = 0;
         for partition in routing::partitions(queue) {
-            let board = &self.shard_of(partition)?.board;
-            in_flight += board.status(partition).in_flight;
+            let readiness = &self.shard_of(partition)?.readiness;
+            in_flight += readiness.status(partition).in_flight;
         }
         let room = self.capacity.in_flight_max.saturating_sub(in_flight);
         match u32::try_from(room).unwrap_or(u32::MAX) {

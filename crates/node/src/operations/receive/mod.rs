@@ -24,7 +24,7 @@ use squorum_types::{DeduplicationHash, PartitionId};
 use tokio::time::Instant;
 
 use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_about_a_key};
-pub(crate) use self::trust::BoardTrust;
+pub(crate) use self::trust::ReadinessTrust;
 use crate::operations::Gateway;
 use crate::routing;
 
@@ -55,7 +55,7 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Delivery, ServiceError> {
         let room = Arc::clone(&self.capacity.receives);
         let _permit = room.try_acquire_owned().map_err(|_| {
-            self.figures.receives_refused.increment();
+            self.metrics.receives_refused.increment();
             ServiceError::Throttled
         })?;
         if self.missing_master_key().is_some() {
@@ -72,7 +72,7 @@ impl<S: Store> Gateway<S> {
             attempt_hash: attempt_hash(queue, &request.attempt_id),
             short: wait_seconds == 0,
         };
-        let is_held = self.sealer.service.is_some() && wanted.visibility_seconds(queue) == 0;
+        let is_held = self.encryptor.service.is_some() && wanted.visibility_seconds(queue) == 0;
         if is_held {
             wanted.visibility_timeout_seconds = Some(HOLD_SECONDS);
             // A receive that hides nothing is not remembered.
@@ -104,7 +104,7 @@ impl<S: Store> Gateway<S> {
                 break Delivery::empty();
             }
         };
-        let unreadable = &self.sealer.data_keys.unreadable;
+        let unreadable = &self.encryptor.data_keys.unreadable;
         if delivery.messages.is_empty() && (skipped.is_some() || unreadable.has_any_in(queue.id)) {
             Box::pin(self.explain_empty(queue, skipped)).await?;
         }
@@ -160,7 +160,7 @@ impl<S: Store> Gateway<S> {
         if self.disks.standby.is_on() {
             return Box::pin(self.poll_leaders(queue, partitions, wanted, deadline)).await;
         }
-        let ask_at = self.board_trust.ask_at(Instant::now());
+        let ask_at = self.readiness_trust.ask_at(Instant::now());
         if let Some(ask_at) = ask_at {
             let offering = self.offering(partitions);
             if let Some(delivery) = self.ask_all(queue, &offering, wanted, false).await? {
@@ -172,7 +172,7 @@ impl<S: Store> Gateway<S> {
         }
         if let Some(delivery) = self.ask_all(queue, partitions, wanted, false).await? {
             if ask_at.is_some() {
-                self.board_trust.missed(Instant::now());
+                self.readiness_trust.missed(Instant::now());
             }
             return Ok(delivery);
         }
@@ -192,7 +192,7 @@ impl<S: Store> Gateway<S> {
     fn offering(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
         let offers = |partition: &PartitionId| {
             let shard = self.shard_of(*partition);
-            shard.is_ok_and(|shard| shard.board.status(*partition).deliverable > 0)
+            shard.is_ok_and(|shard| shard.readiness.status(*partition).deliverable > 0)
         };
         partitions.iter().copied().filter(offers).collect()
     }

@@ -13,11 +13,11 @@ const TRUST: Duration = Duration::from_millis(100);
 const DOUBT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
-pub(crate) struct BoardTrust {
+pub(crate) struct ReadinessTrust {
     missed_at: Mutex<Option<Instant>>,
 }
 
-impl BoardTrust {
+impl ReadinessTrust {
     /// When a poll that begins `now` asks the leaders. `None`: at once.
     pub(super) fn ask_at(&self, now: Instant) -> Option<Instant> {
         let is_trusted = self.missed_at.lock().is_none_or(|at| at + DOUBT <= now);
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn polls_ask_at_once_for_a_while_after_a_miss() {
-        let (trust, now) = (BoardTrust::default(), Instant::now());
+        let (trust, now) = (ReadinessTrust::default(), Instant::now());
         assert_eq!(trust.ask_at(now), Some(now + TRUST));
         trust.missed(now);
         assert_eq!(trust.ask_at(now + DOUBT / 2), None);

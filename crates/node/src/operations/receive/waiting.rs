@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use super::Wanted;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::replicas::{Board, Claim};
+use crate::replicas::{ReadinessIndex, ReceivePermit};
 
 /// After a claim that gave nothing: a poll of another node was faster, or too many messages are in
 /// flight. It doubles with each such claim.
@@ -69,7 +69,7 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
-        let _waiting = self.figures.polls_waiting.enter();
+        let _waiting = self.metrics.polls_waiting.enter();
         loop {
             if let Some(delivery) = self.ask_all(queue, partitions, wanted, true).await? {
                 return Ok(delivery);
@@ -93,8 +93,8 @@ impl<S: Store> Gateway<S> {
 
 /// A poll that is parked at the boards of its partitions.
 struct Waiting<'a> {
-    claims: mpsc::Receiver<Claim>,
-    parked: Vec<(&'a Board, PartitionId)>,
+    claims: mpsc::Receiver<ReceivePermit>,
+    parked: Vec<(&'a ReadinessIndex, PartitionId)>,
     _counted: Entered<'a>,
 }
 
@@ -106,19 +106,19 @@ impl<'a> Waiting<'a> {
         let (waiter, claims) = mpsc::channel(1);
         let mut parked = Vec::with_capacity(partitions.len());
         for partition in partitions {
-            parked.push((&gateway.shard_of(*partition)?.board, *partition));
+            parked.push((&gateway.shard_of(*partition)?.readiness, *partition));
         }
-        for (board, partition) in &parked {
-            board.wait(*partition, waiter.clone());
+        for (readiness, partition) in &parked {
+            readiness.wait(*partition, waiter.clone());
         }
         Ok(Waiting {
             claims,
             parked,
-            _counted: gateway.figures.polls_waiting.enter(),
+            _counted: gateway.metrics.polls_waiting.enter(),
         })
     }
 
-    async fn claim(&mut self) -> Option<Claim> {
+    async fn claim(&mut self) -> Option<ReceivePermit> {
         self.claims.recv().await
     }
 }
@@ -130,8 +130,8 @@ impl Drop for Waiting<'_> {
         while let Ok(claim) = self.claims.try_recv() {
             drop(claim);
         }
-        for (board, partition) in &self.parked {
-            board.forget_waiters(*partition);
+        for (readiness, partition) in &self.parked {
+            readiness.forget_waiters(*partition);
         }
     }
 }

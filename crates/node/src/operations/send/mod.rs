@@ -23,7 +23,7 @@ pub(crate) use self::room::DiskRoom;
 use super::call::message_error;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::sealing::SealingKey;
+use crate::operations::encryption::MessageKey;
 use crate::proposals::{Admission, Terms, unexpected};
 
 /// AWS's sequence numbers have 20 digits; ours begin where AWS's do.
@@ -51,7 +51,7 @@ impl<S: Store> Gateway<S> {
         self.admit_to_disks(queue.id, bytes)?;
         let admission = self.admit_to_memory(entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
-        let key = self.sealing_key(&queue).await?;
+        let key = self.message_key(&queue).await?;
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
         // A queue that was deleted and made again meanwhile takes the messages of its name.
         for round in 0.. {
@@ -81,7 +81,7 @@ impl<S: Store> Gateway<S> {
 
     pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
         let has_room = self.disks.admit(queue, bytes as u64);
-        has_room.inspect_err(|_| self.figures.sends_refused_by_disk.increment())
+        has_room.inspect_err(|_| self.metrics.sends_refused_by_disk.increment())
     }
 
     pub(super) fn admit_to_memory(
@@ -94,7 +94,7 @@ impl<S: Store> Gateway<S> {
         room.try_acquire_many_owned(kibibytes)
             .map(Arc::new)
             .map_err(|_| {
-                self.figures.sends_refused.increment();
+                self.metrics.sends_refused.increment();
                 ServiceError::Throttled
             })
     }
@@ -105,7 +105,7 @@ impl<S: Store> Gateway<S> {
         caller: &Caller,
         queue: &QueueInfo,
         entries: Vec<SendEntry>,
-        key: Option<&SealingKey>,
+        key: Option<&MessageKey>,
         results: &mut Results,
     ) -> Vec<Prepared> {
         let now = self.meta.wall();
@@ -180,7 +180,7 @@ impl<S: Store> Gateway<S> {
         let now = self.meta.wall();
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
         let sends = &self.shard_of(partition)?.sends;
-        let _under_way = sends.enter(prepared.len(), bytes);
+        let _pending = sends.enter(prepared.len(), bytes);
         let key = self.deduplication_key(queue.deduplication_key)?;
         let make = |queue: &QueueInfo| {
             let taken = prepared.iter();

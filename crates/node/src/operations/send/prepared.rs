@@ -7,7 +7,7 @@ use squorum_proto::queue as proto;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry};
 use squorum_types::{Caller, MessageEnvelope, MessageId, Timestamp, tenant_of};
 
-use crate::operations::sealing::SealingKey;
+use crate::operations::encryption::MessageKey;
 use crate::routing::deduplication_hash;
 
 /// Whatever depends on the queue's attributes is made and checked when the message is sent: a shard may
@@ -32,7 +32,7 @@ impl Prepared {
         position: usize,
         id: MessageId,
         entry: SendEntry,
-        key: Option<&SealingKey>,
+        key: Option<&MessageKey>,
     ) -> Prepared {
         let (group_id, tenant) = if fifo {
             (entry.group_id.clone(), 0)
@@ -52,7 +52,7 @@ impl Prepared {
             dead_letter_source: String::new(),
         };
         let envelope = match key {
-            Some(key) => key.seal(envelope),
+            Some(key) => key.encrypt(envelope),
             None => envelope,
         };
         let message = proto::NewMessage {

@@ -14,7 +14,7 @@ const PARTITIONS_MAX: usize = 256;
 pub(crate) fn queue_sizes<S: Store>(store: &S, shards: &[ShardHandle]) -> BTreeMap<QueueId, u64> {
     let mut sizes = BTreeMap::new();
     for (id, shard) in (0..).map(ShardId).zip(shards) {
-        let partitions = shard.board.largest(PARTITIONS_MAX);
+        let partitions = shard.readiness.largest(PARTITIONS_MAX);
         let ranges = partitions.iter();
         let ranges: Vec<_> = ranges
             .map(|partition| messages_range(id, *partition))

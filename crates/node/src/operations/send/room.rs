@@ -101,12 +101,12 @@ impl<S: Store> DiskRoom<S> {
     /// What messages may still take of this node's disk, as other members are told several times a second.
     pub(crate) fn own_bytes(&self) -> Option<u64> {
         let last = self.last.lock().own;
-        if let Some((_, room_bytes)) = last.filter(|(at, _)| at.elapsed() < LOOK_INTERVAL) {
-            return Some(room_bytes);
+        if let Some((_, usable_bytes)) = last.filter(|(at, _)| at.elapsed() < LOOK_INTERVAL) {
+            return Some(usable_bytes);
         }
-        let room_bytes = Budget::new(self.log.space()?, self.store.disk_needs()).room_bytes;
-        self.last.lock().own = Some((Instant::now(), room_bytes));
-        Some(room_bytes)
+        let usable_bytes = Budget::new(self.log.space()?, self.store.disk_needs()).usable_bytes;
+        self.last.lock().own = Some((Instant::now(), usable_bytes));
+        Some(usable_bytes)
     }
 
     /// Returns true if deleted messages in this node's state may keep a member in standby from having
@@ -128,17 +128,17 @@ impl<S: Store> DiskRoom<S> {
         let rooms = members.iter().map(|(room, report)| {
             let future = report.and_then(|report| future_room(&report, &reports));
             MemberRoom {
-                room_bytes: future.unwrap_or(room.room_bytes),
+                usable_bytes: future.unwrap_or(room.usable_bytes),
                 ..*room
             }
         });
-        let fullest = rooms.min_by_key(|member| member.room_bytes)?;
+        let fullest = rooms.min_by_key(|member| member.usable_bytes)?;
         let gateways = self.view.watch_alive().borrow().len();
         let space = self.log.space().unwrap_or(fullest.space);
         let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
         // No queue holds more than the disk does.
         let measures = fullest.is_too_little_for(used_bytes);
-        if !measures && fullest.room_bytes >= SCARCE_BYTES {
+        if !measures && fullest.usable_bytes >= SCARCE_BYTES {
             return None;
         }
         if measures && is_due(&mut self.last.lock().measured, MEASURE_INTERVAL) {
@@ -155,7 +155,7 @@ impl<S: Store> DiskRoom<S> {
         let own = self.log.space().map(|space| {
             let room = MemberRoom {
                 node: self.view.node(),
-                room_bytes: Budget::new(space, self.store.disk_needs()).room_bytes,
+                usable_bytes: Budget::new(space, self.store.disk_needs()).usable_bytes,
                 space,
             };
             (room, self.standby.report())
@@ -167,10 +167,10 @@ impl<S: Store> DiskRoom<S> {
             // Older versions pass on the size 0 that some file systems report.
             let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
             // The first release does not say it.
-            let room_bytes = report.room_bytes;
+            let usable_bytes = report.usable_bytes;
             let room = MemberRoom {
                 node: *node,
-                room_bytes: room_bytes
+                usable_bytes: usable_bytes
                     .unwrap_or_else(|| Budget::room_of_other(disk.free_bytes, disk.total_bytes)),
                 space: Space {
                     free_bytes: disk.free_bytes,

@@ -23,14 +23,14 @@ const LOOKS: u64 = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct MemberRoom {
     pub(crate) node: NodeId,
-    pub(crate) room_bytes: u64,
+    pub(crate) usable_bytes: u64,
     pub(crate) space: Space,
 }
 
 impl MemberRoom {
     /// Whether a queue that holds so much takes no more messages.
     pub(super) fn is_too_little_for(&self, held_bytes: u64) -> bool {
-        self.room_bytes < room_to_leave(held_bytes, self.space)
+        self.usable_bytes < room_to_leave(held_bytes, self.space)
     }
 }
 
@@ -50,7 +50,7 @@ impl Scarcity {
         gateways: usize,
         queue_bytes: Arc<BTreeMap<QueueId, u64>>,
     ) -> Scarcity {
-        let left_bytes = fullest.room_bytes / LOOKS / gateways.max(1) as u64;
+        let left_bytes = fullest.usable_bytes / LOOKS / gateways.max(1) as u64;
         Scarcity {
             fullest,
             queue_bytes,
@@ -61,17 +61,17 @@ impl Scarcity {
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
         let held_bytes = self.queue_bytes.get(&queue).copied().unwrap_or(0);
         if self.fullest.is_too_little_for(held_bytes) {
-            return Err(self.refusal(Some(held_bytes)));
+            return Err(self.rejection(Some(held_bytes)));
         }
         let taken = self
             .left_bytes
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
                 left.checked_sub(bytes)
             });
-        taken.map(|_| ()).map_err(|_| self.refusal(None))
+        taken.map(|_| ()).map_err(|_| self.rejection(None))
     }
 
-    fn refusal(&self, held_bytes: Option<u64>) -> ServiceError {
+    fn rejection(&self, held_bytes: Option<u64>) -> ServiceError {
         let MemberRoom { node, space, .. } = self.fullest;
         let (free, total) = (space.free_bytes >> 20, space.total_bytes >> 20);
         let queue = held_bytes.map(|bytes| format!(", and this queue holds {} MiB", bytes >> 20));
@@ -90,10 +90,10 @@ mod tests {
 
     const MIB: u64 = 1 << 20;
 
-    fn scarcity(room_bytes: u64) -> Scarcity {
+    fn scarcity(usable_bytes: u64) -> Scarcity {
         let fullest = MemberRoom {
             node: NodeId(7),
-            room_bytes,
+            usable_bytes,
             space: Space {
                 free_bytes: 90 * MIB,
                 total_bytes: 512 * MIB,

@@ -35,8 +35,8 @@ impl Standby {
 pub(super) fn future_room(member: &SpaceReport, all: &[SpaceReport]) -> Option<u64> {
     let replicating = all.iter().filter(|report| !report.is_standby);
     let state_bytes = replicating.map(|report| report.state_bytes).max();
-    let room_bytes = member
+    let usable_bytes = member
         .state_bytes_max
         .saturating_sub(state_bytes.unwrap_or(member.state_bytes));
-    member.is_standby.then_some(room_bytes)
+    member.is_standby.then_some(usable_bytes)
 }

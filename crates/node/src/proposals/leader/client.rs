@@ -6,8 +6,8 @@ use bytes::Bytes;
 use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, Peers, call};
 use squorum_proto::gateway::gateway_client::GatewayClient;
 use squorum_proto::gateway::{
-    ConfirmMetaRequest, CountRequest, Counts, PeekRequest, ProposeMetaRequest, ReadRefusalsRequest,
-    ReadTrafficRequest, Refusal, SubmitRequest, confirm_meta_response, count_response,
+    ConfirmMetaRequest, CountRequest, Counts, ObservedDenial, PeekRequest, ProposeMetaRequest,
+    ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response, count_response,
     peek_response, propose_meta_response,
 };
 use squorum_queue::{ANSWER_BYTES, Peeked};
@@ -155,14 +155,14 @@ impl LeaderClient {
     }
 
     /// Whom another node would refuse if the cluster were closed.
-    pub(crate) async fn refusals(
+    pub(crate) async fn denials(
         &self,
         node: NodeId,
         deadline: Instant,
-    ) -> Result<Vec<Refusal>, SubmitError> {
+    ) -> Result<Vec<ObservedDenial>, SubmitError> {
         let rpc =
             |mut client: Client| async move { client.read_refusals(ReadRefusalsRequest {}).await };
-        Ok(self.ask(node, deadline, rpc).await?.refusals)
+        Ok(self.ask(node, deadline, rpc).await?.denials)
     }
 
     /// Runs an RPC of the leader's service, and says of a failure whether it may have been heard.

@@ -8,7 +8,7 @@ use squorum_queue::StoredMessage;
 use squorum_types::{NodeId, ShardId, Timestamp};
 
 use crate::proposals::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
-use crate::proposals::outcome::Applied;
+use crate::proposals::outcome::CommandResult;
 
 /// The shard of another node's batch; `Err` says what is wrong with it. Commands that cannot be decoded
 /// must not reach the log: every replica would stop at them.
@@ -40,7 +40,7 @@ pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse 
 
 fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
     match answer {
-        Submitted::Applied(Applied {
+        Submitted::Applied(CommandResult {
             kind,
             messages,
             moved,
@@ -84,7 +84,7 @@ pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBa
 
 fn submitted(outcome: proto::CommandOutcome) -> Option<Submitted> {
     Some(match outcome.result? {
-        command_outcome::Result::Outcome(applied) => Submitted::Applied(Applied {
+        command_outcome::Result::Outcome(applied) => Submitted::Applied(CommandResult {
             kind: applied.kind?,
             messages: outcome.messages.into_iter().map(stored_message).collect(),
             moved: outcome.moved,

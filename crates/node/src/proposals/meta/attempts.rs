@@ -1,6 +1,6 @@
 //! Commands for clients that may ask again, through this node or another: see [`Attempt`].
 
-use squorum_meta::{Command, Outcome, Refusal, read};
+use squorum_meta::{Command, MetaRejection, Outcome, read};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{Attempt, Caller};
@@ -25,9 +25,11 @@ impl<S: Store> MetaHandle<S> {
             None => command.of_call(call),
         };
         match self.propose_repeatedly(&command).await? {
-            Outcome::Refused(refusal @ Refusal::LateAttempt) => Err(ServiceError::Unsupported {
-                reason: refusal.to_string(),
-            }),
+            Outcome::Rejected(rejection @ MetaRejection::LateAttempt) => {
+                Err(ServiceError::Unsupported {
+                    reason: rejection.to_string(),
+                })
+            }
             outcome => Ok(outcome),
         }
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
-use squorum_cluster::{ClusterView, Stamper};
+use squorum_cluster::{ClusterView, LogClock};
 use squorum_consensus::Group;
 use squorum_meta::{
     CALL_MEMORY_MS, Cluster, Command, Outcome, QueueKey, RequestId, WorkItem, WorkKind, read,
@@ -53,7 +53,7 @@ pub(crate) struct MetaHandle<S> {
     store: S,
     directory: Directory,
     recent: RecentOutcomes,
-    stamper: Stamper,
+    log_clock: LogClock,
     entropy: Arc<dyn Entropy>,
     news: News,
     leaders: LeaderClient,
@@ -68,14 +68,14 @@ impl<S: Store> MetaHandle<S> {
     ) -> Result<MetaHandle<S>, NodeError> {
         let (directory, identities) = (Directory::default(), IdentityCache::default());
         let (news, recent) = (News::default(), RecentOutcomes::default());
-        let stamper = Stamper::new(parts.clocks.clone());
+        let log_clock = LogClock::new(parts.clocks.clone());
         let state = MetaState::open(
             &parts.store,
             (directory.clone(), identities.clone()),
             news.clone(),
             recent.clone(),
-            parts.roster.clone(),
-            stamper.clone(),
+            parts.membership.clone(),
+            log_clock.clone(),
         )?;
         let feature_level = state.watch_feature_level();
         // Nothing is applied yet beside what was on disk.
@@ -90,7 +90,7 @@ impl<S: Store> MetaHandle<S> {
             store: parts.store.clone(),
             directory,
             recent,
-            stamper,
+            log_clock,
             entropy: Arc::clone(&parts.entropy),
             news,
             leaders: leaders.clone(),
@@ -143,8 +143,8 @@ impl<S: Store> MetaHandle<S> {
         &self,
         command: squorum_proto::meta::Command,
     ) -> Result<AppliedCommand, SubmitError> {
-        self.stamper.known().await;
-        let stamp = self.stamper.stamp();
+        self.log_clock.known().await;
+        let stamp = self.log_clock.stamp();
         let entry = Entry {
             now_ms: stamp.now.0,
             // Meta's clock serves only the minute for which names and purges are blocked. A leader
@@ -160,7 +160,7 @@ impl<S: Store> MetaHandle<S> {
 
     /// What the wall clocks of the members show.
     pub(crate) fn wall(&self) -> Timestamp {
-        self.stamper.wall()
+        self.log_clock.wall()
     }
 
     /// The node that leads. Waits for one if there is none.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{Command, Delete, Entry, OpenSession, Refusal, SessionBatch};
+use squorum_proto::queue::{Command, Delete, Entry, OpenSession, RejectionReason, SessionBatch};
 use squorum_queue::{CommandOutcome, Limits, Shard};
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Overlay, Store};
@@ -161,8 +161,8 @@ impl World {
     }
 }
 
-fn is_refused_as(outcome: &CommandOutcome, refusal: Refusal) -> bool {
-    matches!(&outcome.outcome.kind, Some(Kind::Refused(refused)) if refused.refusal() == refusal)
+fn is_refused_as(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
+    matches!(&outcome.outcome.kind, Some(Kind::Rejected(rejected)) if rejected.rejection() == rejection)
 }
 
 /// Numbers that stay open, as those of answers that slow clients still read, each beside others that
@@ -178,7 +178,7 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
             let batch: Vec<u64> = (0..100).map(|_| world.numbers.open()).collect();
             let outcomes = world.delete(&batch, round % 7 == 3);
             for outcome in &outcomes {
-                let full = is_refused_as(outcome, Refusal::WindowFull);
+                let full = is_refused_as(outcome, RejectionReason::WindowFull);
                 assert!(!full, "after {passed} with {} open", open.len());
             }
             for number in batch {
@@ -196,9 +196,9 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
         // The shard has let go of nothing that is open.
         let first = *open.first().unwrap();
         let again = world.delete(&[first], false);
-        assert!(is_refused_as(&again[0], Refusal::VersionUnknown));
+        assert!(is_refused_as(&again[0], RejectionReason::VersionUnknown));
         // And what is closed does not come back.
         let closed = world.delete(&[first + 1], false);
-        assert!(is_refused_as(&closed[0], Refusal::Session));
+        assert!(is_refused_as(&closed[0], RejectionReason::Session));
     }
 }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_proto::queue::Refusal;
+use squorum_proto::queue::RejectionReason;
 use tokio::time::Instant;
 
-use super::Session;
+use super::GatewaySession;
 use super::numbering::{Numbered, NumberedBatch, session_id};
 use crate::error::unavailable;
 use crate::proposals::HOLD;
@@ -24,7 +24,7 @@ pub(super) struct SubmittedBatch {
     pub(super) result: Result<(Vec<Submitted>, bool), GaveUp>,
 }
 
-impl Session {
+impl GatewaySession {
     /// Answers whoever waits, or says what to submit again.
     pub(super) fn finish(&mut self, proposed: SubmittedBatch) -> Vec<NumberedBatch> {
         let SubmittedBatch {
@@ -105,7 +105,7 @@ impl Session {
         }
         if answers.iter().any(session_is_gone) {
             tracing::warn!(group = %self.route.group_id(), "session has expired and is opened anew");
-            self.route.figures().sessions_reopened.increment();
+            self.route.metrics().sessions_reopened.increment();
             self.renew_session();
         } else if answers.iter().any(Submitted::is_applied) {
             self.is_open = true;
@@ -154,8 +154,8 @@ impl Session {
                 applied.receive = command
                     .is_receive
                     .then(|| self.open_receive(command.number));
-                match applied.refusal() {
-                    Some(refusal) => Err(OperationError::Refused(refusal)),
+                match applied.rejection() {
+                    Some(rejection) => Err(OperationError::Rejected(rejection)),
                     None => Ok(applied),
                 }
             }
@@ -166,5 +166,5 @@ impl Session {
 }
 
 fn session_is_gone(answer: &Submitted) -> bool {
-    matches!(answer, Submitted::Applied(applied) if applied.refusal() == Some(Refusal::Session))
+    matches!(answer, Submitted::Applied(applied) if applied.rejection() == Some(RejectionReason::Session))
 }

@@ -24,8 +24,13 @@ impl Line {
         let bytes: usize = match operation {
             Operation::Send(send) => send.messages.iter().map(|it| it.envelope.len()).sum(),
             Operation::Publish(publish) => {
-                let parcels = publish.publications.iter().flat_map(|it| &it.parcels);
-                parcels.map(|parcel| parcel.envelope.len()).sum()
+                let fan_out_batches = publish
+                    .publications
+                    .iter()
+                    .flat_map(|it| &it.fan_out_batches);
+                fan_out_batches
+                    .map(|fan_out_batch| fan_out_batch.envelope.len())
+                    .sum()
             }
             _ => 0,
         };

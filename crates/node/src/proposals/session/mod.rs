@@ -68,14 +68,14 @@ impl SessionHandle {
 }
 
 /// This node's session with one shard. Runs until its handles or the shutdown are gone.
-pub(crate) struct Session {
+pub(crate) struct GatewaySession {
     route: Route,
     entropy: Arc<dyn Entropy>,
     requests: Lines<mpsc::Receiver<Request>>,
     gathering: Gathering,
     bell: Arc<Bell>,
     /// Batches under way.
-    under_way: Lines<usize>,
+    pending: Lines<usize>,
     releases: mpsc::UnboundedReceiver<PendingRelease>,
     release_sender: mpsc::UnboundedSender<PendingRelease>,
     numbers: Arc<Mutex<Numbers>>,
@@ -84,18 +84,18 @@ pub(crate) struct Session {
     is_open: bool,
 }
 
-impl Session {
-    pub(crate) fn new(route: Route, entropy: Arc<dyn Entropy>) -> (Session, SessionHandle) {
+impl GatewaySession {
+    pub(crate) fn new(route: Route, entropy: Arc<dyn Entropy>) -> (GatewaySession, SessionHandle) {
         let (line_ends, requests) = lines();
         let (release_sender, releases) = mpsc::unbounded_channel();
         let numbers = Arc::new(Mutex::new(Numbers::new(session_id(&*entropy))));
-        let session = Session {
+        let session = GatewaySession {
             route,
             entropy,
             requests,
             gathering: Gathering::of_session(),
             bell: Arc::default(),
-            under_way: Lines::default(),
+            pending: Lines::default(),
             releases,
             release_sender,
             numbers,
@@ -106,20 +106,20 @@ impl Session {
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
-        let mut under_way = FuturesUnordered::new();
+        let mut pending = FuturesUnordered::new();
         loop {
-            let is_free = self.is_open || under_way.is_empty();
+            let is_free = self.is_open || pending.is_empty();
             let gathers = self.gathers();
-            let ordinary = is_free && !gathers && self.under_way.ordinary < ORDINARY_IN_FLIGHT_MAX;
-            let bulk = is_free && self.under_way.bulk < BULK_IN_FLIGHT_MAX;
+            let ordinary = is_free && !gathers && self.pending.ordinary < ORDINARY_IN_FLIGHT_MAX;
+            let bulk = is_free && self.pending.bulk < BULK_IN_FLIGHT_MAX;
             let numbered = tokio::select! {
                 biased;
-                Some(submitted) = under_way.next() => {
+                Some(submitted) = pending.next() => {
                     let submitted: SubmittedBatch = submitted;
                     self.returned(&submitted);
                     for again in self.finish(submitted) {
-                        *self.under_way.of(again.line) += 1;
-                        under_way.push(self.submit(again));
+                        *self.pending.of(again.line) += 1;
+                        pending.push(self.submit(again));
                     }
                     continue;
                 }
@@ -138,8 +138,8 @@ impl Session {
                 () = self.gathering.over(), if gathers => continue,
                 () = stopped(&mut shutdown) => return,
             };
-            *self.under_way.of(numbered.line) += 1;
-            under_way.push(self.submit(numbered));
+            *self.pending.of(numbered.line) += 1;
+            pending.push(self.submit(numbered));
         }
     }
 
@@ -153,7 +153,7 @@ impl Session {
 
     fn returned(&mut self, submitted: &SubmittedBatch) {
         let NumberedBatch { line, commands, .. } = &submitted.numbered;
-        *self.under_way.of(*line) -= 1;
+        *self.pending.of(*line) -= 1;
         if *line == Line::Ordinary {
             let waiting = self.requests.ordinary.len();
             self.gathering

@@ -11,7 +11,7 @@ use squorum_types::Entropy;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::Session;
+use super::GatewaySession;
 use super::lines::Line;
 use crate::proposals::HOLD;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
@@ -41,7 +41,7 @@ pub(super) struct NumberedBatch {
     pub(super) may_be_renumbered: bool,
 }
 
-impl Session {
+impl GatewaySession {
     /// What the first batch of a session begins with. To be called before anything else is numbered:
     /// the shard refuses a session that nothing has opened.
     pub(super) fn opening(&self) -> Vec<Numbered> {
@@ -122,7 +122,7 @@ impl Session {
         if !release.is_of(&self.numbers) {
             return None;
         }
-        self.route.figures().releases.increment();
+        self.route.metrics().releases.increment();
         let numbered = self.numbered(release.operation());
         Some(Numbered {
             _released: Some(release),

@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use self::past::PastCheckpoints;
 pub(crate) use self::start::make_room;
 use crate::disk_budget::{Budget, Level};
-use crate::figures::Figures;
+use crate::metrics::NodeMetrics;
 use crate::operations::Started;
 use crate::options::CheckpointOptions;
 use crate::proposals::{MetaHandle, ShardHandle};
@@ -45,7 +45,7 @@ pub(crate) struct Checkpointer<S> {
     pub(crate) log: Log,
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Vec<ShardHandle>,
-    pub(crate) figures: Arc<Figures>,
+    pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) gateway: Started<S>,
 }
 
@@ -86,7 +86,7 @@ impl<S: Store> Checkpointer<S> {
                         tracing::info!("the state can be written to disk again");
                     }
                     let took = last.elapsed();
-                    self.figures.checkpoints.record(took);
+                    self.metrics.checkpoints.record(took);
                     let took_ms = took.as_millis() as u64;
                     tracing::debug!(took_ms, log_bytes = grown, "checkpoint is done");
                 }

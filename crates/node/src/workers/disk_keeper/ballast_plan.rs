@@ -63,7 +63,7 @@ pub(super) fn next_step(disk: &Disk) -> Step {
     let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
     // Growing must not cause sends to be rejected.
     let spare_room_bytes =
-        (budget.room_bytes).saturating_sub(2 * room_to_leave(disk.data_bytes, space));
+        (budget.usable_bytes).saturating_sub(2 * room_to_leave(disk.data_bytes, space));
     match missing_bytes.min(spare_room_bytes) {
         bytes if bytes >= file_bytes => Step::Grow(bytes),
         _ => Step::Keep,

@@ -105,7 +105,7 @@ impl<S: Store> DiskKeeper<S> {
         let budget = Budget::new(space, needs);
         let Some(gateway) = self.gateway.get() else {
             // Until it is known whether this node is needed, a backlog must not use up its last space.
-            let is_full = budget.room_bytes == 0 && self.introducer.has_started();
+            let is_full = budget.usable_bytes == 0 && self.introducer.has_started();
             return self.transport.pause_shards(is_full);
         };
         let own = OwnDisk {
@@ -140,7 +140,7 @@ impl<S: Store> DiskKeeper<S> {
         let directory = self.data_directory.clone();
         let own_bytes = spawn_blocking(move || allocated_bytes(&directory)).await;
         let used_bytes = own.space.total_bytes.saturating_sub(own.space.free_bytes);
-        let (view, members) = (&gateway.view, gateway.roster.get());
+        let (view, members) = (&gateway.view, gateway.membership.get());
         let others = members.active().filter(|node| *node != view.node());
         let alive = others.filter(|node| view.is_alive(*node));
         let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
@@ -153,7 +153,7 @@ impl<S: Store> DiskKeeper<S> {
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;
             (all_know_standby && replicates).then_some(Peer {
-                room_bytes: report.room_bytes.unwrap_or(u64::MAX),
+                usable_bytes: report.usable_bytes.unwrap_or(u64::MAX),
                 state_bytes: space.state_bytes,
             })
         });

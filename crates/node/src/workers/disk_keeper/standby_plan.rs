@@ -21,7 +21,7 @@ pub(super) struct OwnDisk {
 /// Another active member that is alive and replicates, and whose disk other files have not filled.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Peer {
-    pub(super) room_bytes: u64,
+    pub(super) usable_bytes: u64,
     pub(super) state_bytes: u64,
 }
 
@@ -65,13 +65,15 @@ pub(super) fn should_stand_by(situation: &Situation) -> bool {
     }
     // A replica in standby does not see deletes, so it judges by the state that it would catch up to.
     let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
-    let (room_bytes, needed_bytes) = (own.room_with(state_bytes), own.room_needed(state_bytes));
+    let (usable_bytes, needed_bytes) = (own.room_with(state_bytes), own.room_needed(state_bytes));
     if situation.is_standby {
-        return room_bytes < 2 * needed_bytes;
+        return usable_bytes < 2 * needed_bytes;
     }
     // Redundancy is given up only if that lets sends continue.
-    let with_room = peers.iter().filter(|it| it.room_bytes >= 2 * needed_bytes);
-    own.is_short() && room_bytes < needed_bytes && with_room.count() >= situation.majority
+    let with_room = peers
+        .iter()
+        .filter(|it| it.usable_bytes >= 2 * needed_bytes);
+    own.is_short() && usable_bytes < needed_bytes && with_room.count() >= situation.majority
 }
 
 #[cfg(test)]
@@ -82,7 +84,7 @@ mod tests {
 
     fn crowded() -> Situation {
         let peer = Peer {
-            room_bytes: 100 * MIB,
+            usable_bytes: 100 * MIB,
             state_bytes: 80 * MIB,
         };
         let space = Space {
@@ -109,7 +111,7 @@ mod tests {
         own_data.other_files_bytes = 20 * MIB;
         assert!(!should_stand_by(&own_data));
         let mut two_full = crowded();
-        two_full.peers[0].room_bytes = 0;
+        two_full.peers[0].usable_bytes = 0;
         assert!(!should_stand_by(&two_full));
     }
 

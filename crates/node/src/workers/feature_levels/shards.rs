@@ -12,7 +12,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// Gives a new cluster's shards the level of its founders, each of which proposes it: no older program
 /// was ever among them. Returns when all have it, as this node's replicas know.
 pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
-    let founded = shards.iter().map(async |shard| {
+    let bootstrapped = shards.iter().map(async |shard| {
         let mut reached = shard.feature_level.clone();
         let propose = async {
             while *shard.feature_level.borrow() < level {
@@ -27,7 +27,7 @@ pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
             () = propose => {}
         }
     });
-    join_all(founded).await;
+    join_all(bootstrapped).await;
 }
 
 /// May be repeated. If it fails, the shard's level stays.

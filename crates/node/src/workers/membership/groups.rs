@@ -3,20 +3,20 @@
 use std::collections::BTreeSet;
 
 use squorum_consensus::Group;
-use squorum_meta::Roster;
+use squorum_meta::ClusterMembership;
 use squorum_meta::plan::{self, MembershipChange, ObservedGroup};
 use squorum_types::NodeId;
 
 /// Makes the next change, if this node leads and there is one.
 pub(super) async fn change<O: Send + 'static>(
     group: &Group<O>,
-    roster: &Roster,
+    membership: &ClusterMembership,
     ready: &BTreeSet<NodeId>,
 ) {
     if !group.can_serve_locally() {
         return;
     }
-    let Some(change) = plan::membership_change(roster, &observed(group), ready) else {
+    let Some(change) = plan::membership_change(membership, &observed(group), ready) else {
         return;
     };
     let id = group.id();
@@ -32,12 +32,12 @@ pub(super) async fn change<O: Send + 'static>(
 }
 
 fn observed<O: Send + 'static>(group: &Group<O>) -> ObservedGroup {
-    let (membership, is_committed) = group.newest_membership();
+    let (newest, is_committed) = group.newest_membership();
     let replicas = group.replication().into_iter();
     let matched = replicas.filter_map(|replica| Some((replica.node, replica.matched_index?)));
     ObservedGroup {
         leader: group.node(),
-        membership,
+        membership: newest,
         is_committed,
         last_log_index: group.last_log_index().unwrap_or(0),
         matched_indexes: matched.collect(),

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{join, join_all};
-use squorum_cluster::{ClusterView, Introducer, Reporter, RosterWatch, stopped};
+use squorum_cluster::{ClusterView, Introducer, MembershipWatch, Reporter, stopped};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
@@ -27,20 +27,20 @@ use crate::proposals::{MetaHandle, ShardHandle};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct Membership<S> {
+pub(crate) struct MembershipWorker<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
-    pub(crate) roster: RosterWatch,
+    pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
     pub(crate) introducer: Introducer,
     pub(crate) reporter: Reporter,
 }
 
-impl<S: Store> Membership<S> {
+impl<S: Store> MembershipWorker<S> {
     /// Runs until `shutdown`. A change that is under way may then be half done; the next leader
     /// finishes it.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut roster = self.roster.clone();
+        let mut membership = self.membership.clone();
         loop {
             tokio::select! {
                 _ = join(self.change_groups(), self.take_steps()) => {}
@@ -48,18 +48,18 @@ impl<S: Store> Membership<S> {
             }
             tokio::select! {
                 () = tokio::time::sleep(INTERVAL) => {}
-                () = roster.changed() => {}
+                () = membership.changed() => {}
                 () = stopped(&mut shutdown) => return,
             }
         }
     }
 
     async fn change_groups(&self) {
-        let (roster, ready) = (self.roster.get(), self.ready());
+        let (membership, ready) = (self.membership.get(), self.ready());
         let shards = self.shards.iter();
-        let shards = shards.map(|shard| groups::change(&shard.group, &roster, &ready));
+        let shards = shards.map(|shard| groups::change(&shard.group, &membership, &ready));
         join(
-            groups::change(&self.meta.group, &roster, &ready),
+            groups::change(&self.meta.group, &membership, &ready),
             join_all(shards),
         )
         .await;
@@ -68,7 +68,7 @@ impl<S: Store> Membership<S> {
     /// Nodes that are alive, and would know after a crash what they have promised.
     fn ready(&self) -> BTreeSet<NodeId> {
         let own = self.introducer.has_started().then_some(self.view.node());
-        let members = self.roster.get();
+        let members = self.membership.get();
         let members = members.members.iter().map(|member| member.node);
         let others = members.filter(|node| {
             let report = self.view.report(*node);

@@ -3,22 +3,24 @@
 
 use std::collections::BTreeMap;
 
-use squorum_cluster::{Applicant, NodeReport};
+use squorum_cluster::{JoiningNode, NodeReport};
 use squorum_meta::command::{AdmitNode, NameMembers};
-use squorum_meta::{Command, MemberState, Roster, plan};
+use squorum_meta::{ClusterMembership, Command, MemberState, plan};
 use squorum_store::Store;
 use squorum_types::{Feature, GroupId, GroupMembership, NodeId};
 
-use super::Membership;
+use super::MembershipWorker;
 
-impl<S: Store> Membership<S> {
+impl<S: Store> MembershipWorker<S> {
     pub(super) async fn take_steps(&self) {
         if !self.meta.group.can_serve_locally() {
             return;
         }
-        let roster = self.roster.get();
-        let command = self.next_step(&roster).or_else(|| self.return_of(&roster));
-        let Some(command) = command.or_else(|| self.new_names(&roster)) else {
+        let membership = self.membership.get();
+        let command = self
+            .next_step(&membership)
+            .or_else(|| self.return_of(&membership));
+        let Some(command) = command.or_else(|| self.new_names(&membership)) else {
             return;
         };
         if let Err(error) = self.meta.propose(&command).await {
@@ -26,14 +28,14 @@ impl<S: Store> Membership<S> {
         }
     }
 
-    fn next_step(&self, roster: &Roster) -> Option<Command> {
-        let mut states = roster.members.iter().map(|member| member.state);
+    fn next_step(&self, membership: &ClusterMembership) -> Option<Command> {
+        let mut states = membership.members.iter().map(|member| member.state);
         if states.all(|state| state == MemberState::Active) {
             return None;
         }
         let own = self.reporter.report();
         let count = 1 + self.shards.len();
-        let reports = roster.members.iter().filter_map(|member| {
+        let reports = membership.members.iter().filter_map(|member| {
             let is_alive = self.view.is_alive(member.node);
             self.view.report(member.node).filter(|_| is_alive)
         });
@@ -41,7 +43,7 @@ impl<S: Store> Membership<S> {
         let heard = reports.iter().map(|report| report.node).collect();
         let others = reports.iter().map(|report| report.as_ref());
         let groups = memberships(others.chain([&own]));
-        let advance = plan::next_step(roster, &groups, count, &heard)?;
+        let advance = plan::next_step(membership, &groups, count, &heard)?;
         let (node, from) = (advance.node, advance.from);
         tracing::info!(%node, ?from, "member goes on to its next state");
         Some(Command::AdvanceMember(advance))
@@ -49,25 +51,25 @@ impl<S: Store> Membership<S> {
 
     /// Takes back a member that has lost what it had promised and asks from its old address: no
     /// operator has to agree.
-    fn return_of(&self, roster: &Roster) -> Option<Command> {
-        let waiting = self.introducer.applicants().waiting();
-        let returned = |applicant: &Applicant| {
-            let old = roster.member(applicant.replaces?)?;
-            let was_there = old.address == applicant.address
-                || self.view_address(old.node).as_ref() == Some(&applicant.address);
-            let is_new = roster.member(applicant.node).is_none()
-                && !roster.is_removed(applicant.node)
-                && roster.replacement_of(old.node).is_none();
-            let knows_enough = applicant.feature_level >= *self.meta.feature_level.borrow();
+    fn return_of(&self, membership: &ClusterMembership) -> Option<Command> {
+        let waiting = self.introducer.joining_nodes().waiting();
+        let returned = |joining_node: &JoiningNode| {
+            let old = membership.member(joining_node.replaces?)?;
+            let was_there = old.address == joining_node.address
+                || self.view_address(old.node).as_ref() == Some(&joining_node.address);
+            let is_new = membership.member(joining_node.node).is_none()
+                && !membership.is_removed(joining_node.node)
+                && membership.replacement_of(old.node).is_none();
+            let knows_enough = joining_node.feature_level >= *self.meta.feature_level.borrow();
             let is_gone = !self.view.is_alive(old.node);
             (was_there && is_new && knows_enough && is_gone).then(|| {
-                let (node, lost) = (applicant.node, old.node);
+                let (node, lost) = (joining_node.node, old.node);
                 tracing::info!(%node, %lost, "member that has lost its data comes back");
                 Command::AdmitNode(AdmitNode {
                     node,
-                    address: applicant.address.clone(),
+                    address: joining_node.address.clone(),
                     replaces: Some(lost),
-                    feature_level: self.meta.admitted_level(applicant.feature_level),
+                    feature_level: self.meta.admitted_level(joining_node.feature_level),
                 })
             })
         };
@@ -75,7 +77,7 @@ impl<S: Store> Membership<S> {
     }
 
     /// Stores the names that members report, as soon as the feature level allows it.
-    fn new_names(&self, roster: &Roster) -> Option<Command> {
+    fn new_names(&self, membership: &ClusterMembership) -> Option<Command> {
         if !Feature::MemberNames.is_enabled_at(*self.meta.feature_level.borrow()) {
             return None;
         }
@@ -83,7 +85,7 @@ impl<S: Store> Membership<S> {
             true => Some(self.reporter.name.clone()),
             false => Some(self.view.report(node)?.name.clone()),
         };
-        NameMembers::for_changes(roster, reported).map(Command::NameMembers)
+        NameMembers::for_changes(membership, reported).map(Command::NameMembers)
     }
 
     /// Where a member said that it is.

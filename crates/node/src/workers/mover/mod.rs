@@ -17,7 +17,7 @@ use squorum_meta::Command;
 use squorum_meta::command::ReportMove;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{MoveMessages, MoveProgress, MoveRoute, Refusal};
+use squorum_proto::queue::{MoveMessages, MoveProgress, MoveRoute, RejectionReason};
 use squorum_queue::StoredMessage;
 use squorum_store::Store;
 use squorum_types::service::{MoveStatus, MoveTask, QueueInfo, ServiceError};
@@ -152,8 +152,8 @@ impl<S: Store> Drive<'_, S> {
                 pace.failure = Some(failure);
             }
         }
-        let figures = steps.iter().map(|(progress, _)| progress);
-        let sum = |figure: fn(&MoveProgress) -> u64| figures.clone().map(figure).sum::<u64>();
+        let metrics = steps.iter().map(|(progress, _)| progress);
+        let sum = |figure: fn(&MoveProgress) -> u64| metrics.clone().map(figure).sum::<u64>();
         let moved = sum(|it| it.moved);
         // No task is reported as over while messages are on their way.
         let settled = sum(|it| it.in_transfer) == 0;
@@ -215,7 +215,7 @@ impl<S: Store> Drive<'_, S> {
         let shard = self.shards.get(usize::from(shard.0));
         let session = &shard.ok_or(unavailable("shard is not known"))?.session;
         let answer = session.propose(Operation::MoveMessages(command)).await;
-        if let Err(OperationError::Refused(Refusal::VersionUnknown)) = answer {
+        if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = answer {
             // For the next step.
             session.propose(self.meta.configure(self.info)?).await?;
         }

@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use self::steadiness::Steadiness;
-use super::{ClusterView, MembersClock, RosterWatch};
+use super::{ClusterView, MembersClock, MembershipWatch};
 use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -50,7 +50,7 @@ pub struct LedGroup {
 
 #[derive(Debug)]
 pub struct Balancer<L> {
-    pub roster: RosterWatch,
+    pub membership: MembershipWatch,
     pub view: ClusterView,
     pub clocks: MembersClock,
     pub leaderships: L,
@@ -67,7 +67,7 @@ impl<L: Leaderships> Balancer<L> {
 
     /// The members that may lead groups.
     fn members(&self) -> Vec<NodeId> {
-        let members = plan::leaders(&self.roster.get());
+        let members = plan::leaders(&self.membership.get());
         let wrong = self.clocks.wrong();
         let is_standby = |node: NodeId| self.view.report(node).is_some_and(|it| it.is_standby());
         let right = members.iter();

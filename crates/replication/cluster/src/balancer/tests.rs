@@ -8,9 +8,9 @@ use squorum_meta::plan::STEADY_MS_MIN;
 use squorum_types::{Clock, GroupMembership, Timestamp};
 
 use super::*;
-use crate::RosterSender;
+use crate::MembershipSender;
 use crate::report::{GroupReport, NodeReport};
-use crate::testing::{TestClock, roster_of};
+use crate::testing::{TestClock, membership_of};
 use crate::view::ClockOffset;
 
 /// Groups 0 to 3 of the members 1, 2 and 3, all led by node 1 at first.
@@ -77,8 +77,8 @@ fn start(groups: &Groups) -> (ClusterView, watch::Sender<bool>) {
 
 /// The members' wall clocks are ahead by so much.
 fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch::Sender<bool>) {
-    let roster = roster_of(1..=3);
-    let view = ClusterView::new(NodeId(1), &roster);
+    let membership = membership_of(1..=3);
+    let view = ClusterView::new(NodeId(1), &membership);
     let clock = |ahead_ms| TestClock {
         began: Instant::now(),
         ahead_ms,
@@ -88,7 +88,7 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
         clocks.heard(NodeId(node), &(0..0), clock(ahead_ms).now());
     }
     let balancer = Balancer {
-        roster: RosterSender::new(roster).watch(),
+        membership: MembershipSender::new(membership).watch(),
         view: view.clone(),
         clocks,
         leaderships: groups.clone(),
@@ -132,9 +132,9 @@ async fn pass_reported(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u
                 feature_level: 2,
                 stored_feature_level: 2,
                 hears: [NodeId(*node)].into(),
-                room_bytes: None,
+                usable_bytes: None,
                 state_failure: None,
-                refused: Vec::new(),
+                rejected: Vec::new(),
                 master_keys: Vec::new(),
                 encrypts: false,
                 encryption: Default::default(),

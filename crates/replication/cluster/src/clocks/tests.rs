@@ -5,8 +5,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::*;
-use crate::stamper::Stamper;
-use crate::testing::{TestClock, roster_of};
+use crate::log_clock::LogClock;
+use crate::testing::{TestClock, membership_of};
 
 const HOUR_MS: u64 = 3_600_000;
 /// Where the own clock stands at first.
@@ -17,7 +17,7 @@ fn members_clock(members: u64) -> MembersClock {
         began: Instant::now(),
         ahead_ms: HOUR_MS,
     };
-    let view = ClusterView::new(NodeId(1), &roster_of(1..=members));
+    let view = ClusterView::new(NodeId(1), &membership_of(1..=members));
     MembersClock::new(Arc::new(clock), view)
 }
 
@@ -69,11 +69,11 @@ async fn a_majority_is_enough_when_the_others_had_time_to_answer() {
 async fn a_group_that_knows_the_time_knows_it_also_when_members_come() {
     let clock = members_clock(3);
     hear(&clock, 2, OWN);
-    let stamper = Stamper::new(clock.clone());
-    stamper.known().await;
-    clock.inner.view.set_roster(&roster_of(1..=4));
+    let log_clock = LogClock::new(clock.clone());
+    log_clock.known().await;
+    clock.inner.view.set_membership(&membership_of(1..=4));
     assert_eq!(clock.wall(OWN), None);
-    assert!(stamper.stamp().now >= OWN);
+    assert!(log_clock.stamp().now >= OWN);
 }
 
 #[test]

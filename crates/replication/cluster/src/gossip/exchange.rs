@@ -9,7 +9,7 @@ use squorum_types::NodeId;
 
 use super::Gossip;
 use crate::report::NodeReport;
-use crate::starts::{Reception, Refusal, Told};
+use crate::starts::{Admission, IdentityConflict, Told};
 
 const TIMEOUT: Duration = Duration::from_millis(500);
 /// The asked node may have to read its disk.
@@ -25,7 +25,7 @@ pub(crate) enum GossipError {
     #[error("it answers what no node of this version would")]
     Malformed,
     #[error("who answers is not the member: {0}")]
-    Stranger(#[from] Refusal),
+    Stranger(#[from] IdentityConflict),
     #[error("it has started anew and does not take part yet")]
     Waits,
     #[error("it does not take this node for a member")]
@@ -35,7 +35,7 @@ pub(crate) enum GossipError {
 pub(super) struct GossipReply {
     pub(super) report: NodeReport,
     pub(super) told: Option<Told>,
-    pub(super) reception: Reception,
+    pub(super) admission: Admission,
     lacks: Option<proto::EntryId>,
 }
 
@@ -64,13 +64,13 @@ impl Gossip {
     ) -> Result<GossipReply, GossipError> {
         let request = self.request(report, Vec::new());
         let answer = ask(node, connection, request, TIMEOUT).await;
-        let (told, reception) = match &answer {
-            Ok(answer) => (answer.told, answer.reception.clone()),
-            Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Reception::Silent),
-            Err(_) => (None, Reception::Absent),
+        let (told, admission) = match &answer {
+            Ok(answer) => (answer.told, answer.admission.clone()),
+            Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Admission::Silent),
+            Err(_) => (None, Admission::Absent),
         };
         let told = told.map(|told| told.start);
-        self.starts.receptions.hear(node, told, reception);
+        self.starts.admissions.hear(node, told, admission);
         answer
     }
 
@@ -89,7 +89,7 @@ impl Gossip {
         let request = self.request(self.reporter.report(), acknowledged);
         let answer = ask(node, connection, request, RECOGNITION_TIMEOUT).await?;
         let told = answer.told.ok_or(GossipError::Malformed)?;
-        self.starts.judge(node, told, answer.lacks)?;
+        self.starts.check_peer(node, told, answer.lacks)?;
         if told.takes_part {
             Ok(())
         } else {
@@ -124,10 +124,10 @@ async fn ask(
     Ok(GossipReply {
         report: report.ok_or(GossipError::Malformed)?,
         told: response.start.map(Into::into),
-        reception: match response.refusal {
-            Some(reason) => Reception::Refused(reason),
-            None if response.is_undecided => Reception::Undecided,
-            None => Reception::Fine,
+        admission: match response.rejection {
+            Some(reason) => Admission::Rejected(reason),
+            None if response.is_undecided => Admission::Undecided,
+            None => Admission::Fine,
         },
         lacks: response.lacks,
     })

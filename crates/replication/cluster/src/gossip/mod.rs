@@ -27,7 +27,7 @@ use self::service::GossipService;
 use super::Seeds;
 use super::clocks::MembersClock;
 use super::report::Reporter;
-use super::starts::{Reception, Starts};
+use super::starts::{Admission, Incarnations};
 use super::view::{ClockOffset, ClusterView};
 use crate::stopped;
 
@@ -42,7 +42,7 @@ pub struct Gossip {
     pub view: ClusterView,
     pub clocks: MembersClock,
     pub reporter: Reporter,
-    pub starts: Starts,
+    pub starts: Incarnations,
     /// Where members that moved are looked for.
     pub seeds: Seeds,
 }
@@ -52,7 +52,7 @@ impl Gossip {
     pub fn service(
         peers: Peers,
         reporter: Reporter,
-        starts: Starts,
+        starts: Incarnations,
     ) -> MembersServer<impl proto::members_server::Members> {
         let answering = GossipService {
             peers,
@@ -152,7 +152,7 @@ impl Gossip {
     /// Returns when the next question to `node` should not wait: somebody has yet to be recognised.
     async fn is_waited_for(&self, node: NodeId) {
         let own = async {
-            match self.starts.receptions.is_undecided(node) {
+            match self.starts.admissions.is_undecided(node) {
                 true => sleep(UNDECIDED_PAUSE).await,
                 false => std::future::pending().await,
             }
@@ -189,7 +189,7 @@ impl Gossip {
             let claims = &self.starts.claims;
             claims.runs(node, told.start, address, sent_at);
         }
-        if answer.reception != Reception::Fine {
+        if answer.admission != Admission::Fine {
             return Err(GossipError::NotReceived);
         }
         let report = answer.report;

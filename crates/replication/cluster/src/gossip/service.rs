@@ -5,7 +5,7 @@ use squorum_types::NodeId;
 use tonic::{Request, Response, Status};
 
 use crate::report::Reporter;
-use crate::starts::{Reception, Starts, Told};
+use crate::starts::{Admission, Incarnations, Told};
 
 /// A host name of 253 bytes, a colon and a port. What a node says of its address goes on to all others.
 const ADDRESS_BYTES_MAX: usize = 259;
@@ -14,7 +14,7 @@ const ADDRESS_BYTES_MAX: usize = 259;
 pub(super) struct GossipService {
     pub(super) peers: Peers,
     pub(super) reporter: Reporter,
-    pub(super) starts: Starts,
+    pub(super) starts: Incarnations,
 }
 
 #[tonic::async_trait]
@@ -34,7 +34,7 @@ impl Members for GossipService {
             return Err(Status::invalid_argument(reason));
         }
         let (node, told) = (NodeId(report.node), request.start.map(Into::into));
-        let reception = self.starts.receive(node, told, &report.address);
+        let admission = self.starts.receive(node, told, &report.address);
         if self.peers.counts(node, told.map(|told: Told| told.start)) {
             self.learn_address(node, report.address);
         }
@@ -43,9 +43,9 @@ impl Members for GossipService {
             report: Some(self.reporter.report().into()),
             start: self.starts.told().map(Into::into),
             lacks,
-            is_undecided: reception == Reception::Undecided,
-            refusal: match reception {
-                Reception::Refused(reason) => Some(reason),
+            is_undecided: admission == Admission::Undecided,
+            rejection: match admission {
+                Admission::Rejected(reason) => Some(reason),
                 _ => None,
             },
         }))

@@ -15,7 +15,7 @@ use crate::starts::Past;
 use crate::testing::{Network, Served, TestClock};
 use crate::{
     ClusterRecord, DigestAt, DiskSpace, GroupReport, Introducer, Introduction, OtherMembers,
-    Refused, ReportSource, Stage,
+    RejectedPeer, ReportSource, Stage,
 };
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -34,7 +34,7 @@ impl ReportSource for Source {
         vec![LATELY]
     }
 
-    fn refused(&self) -> Vec<Refused> {
+    fn rejected(&self) -> Vec<RejectedPeer> {
         Vec::new()
     }
 
@@ -83,7 +83,7 @@ impl ReportSource for Source {
         })
     }
 
-    fn room_bytes(&self) -> Option<u64> {
+    fn usable_bytes(&self) -> Option<u64> {
         Some(1)
     }
 
@@ -104,7 +104,7 @@ struct Node {
     view: ClusterView,
     reporter: Reporter,
     peers: Peers,
-    starts: Starts,
+    starts: Incarnations,
     gossip: JoinHandle<()>,
     stop: watch::Sender<bool>,
     _served: Served,
@@ -120,9 +120,9 @@ fn record() -> ClusterRecord {
         cluster_id: ClusterId([1; 16]),
         members: members.to_vec(),
         shard_count: 1,
-        founder: NodeId(1),
+        bootstrap_node: NodeId(1),
         stage: Stage::Started,
-        roster_version: 1,
+        membership_version: 1,
         feature_level: 1,
     }
 }
@@ -134,7 +134,7 @@ fn start(network: &Network, node: NodeId, at: &str, advertise: bool) -> Node {
 
 fn start_after(network: &Network, node: NodeId, at: &str, advertise: bool, past: Past) -> Node {
     let peers = network.peers(node);
-    let starts = Starts::after(past, &peers);
+    let starts = Incarnations::after(past, &peers);
     peers.set_cluster([1; 16]);
     for other in NODES.into_iter().filter(|other| *other != node) {
         peers.set_address(other, address(other));
@@ -171,7 +171,7 @@ fn start_after(network: &Network, node: NodeId, at: &str, advertise: bool, past:
         ))
         .for_anyone(introducer.service());
     let served = network.serve(&peers, at, services);
-    let view = ClusterView::new(node, &record().roster());
+    let view = ClusterView::new(node, &record().membership());
     let gossip = Gossip {
         peers: peers.clone(),
         view: view.clone(),
@@ -212,7 +212,7 @@ async fn members_hear_how_the_others_are() {
     let second = observed[1].report.as_ref().unwrap();
     assert_eq!(second.groups, Source(NodeId(2)).groups());
     assert_eq!(second.disk, Source(NodeId(2)).disk());
-    assert_eq!(second.room_bytes, Some(1));
+    assert_eq!(second.usable_bytes, Some(1));
     assert_eq!(second.version, env!("CARGO_PKG_VERSION"));
     assert_eq!((second.feature_level, second.stored_feature_level), (2, 1));
     assert_eq!(second.hears, Source(NodeId(2)).hears());

@@ -31,7 +31,7 @@ pub(super) fn newest(
     records: impl IntoIterator<Item = ClusterRecord>,
 ) -> Option<ClusterRecord> {
     let records = records.into_iter();
-    records.max_by_key(|record| (record.member(node).is_some(), record.roster_version))
+    records.max_by_key(|record| (record.member(node).is_some(), record.membership_version))
 }
 
 /// `answers`: of the other members. An error says why `node` is needed, or why nobody knows.
@@ -50,7 +50,7 @@ pub(super) fn serve_without(
             "the seeds lead to cluster {cluster}, which does not know this node"
         ));
     }
-    let needed = majority(record.roster().active().count());
+    let needed = majority(record.membership().active().count());
     let counting = answers.iter();
     let counting = counting.filter(|(member, _)| member.state == MemberState::Active);
     let (mut serving, mut objections) = (0, Vec::new());
@@ -92,7 +92,7 @@ fn objection(
     report: &NodeReport,
     heard: &BTreeSet<NodeId>,
 ) -> Option<String> {
-    let active = record.roster().active_set();
+    let active = record.membership().active_set();
     if active.intersection(heard).count() < majority(active.len()) {
         return Some("hears no majority without this node".to_owned());
     }
@@ -111,20 +111,20 @@ mod tests {
     use squorum_types::{GroupMembership, Timestamp};
 
     use super::*;
-    use crate::testing::roster_of;
+    use crate::testing::membership_of;
     use crate::{GroupReport, Stage};
 
     const NODE: NodeId = NodeId(1);
 
     fn record(members: u64) -> ClusterRecord {
-        let roster = roster_of(1..=members);
+        let membership = membership_of(1..=members);
         ClusterRecord {
             cluster_id: ClusterId([1; 16]),
-            members: roster.members,
+            members: membership.members,
             shard_count: 1,
-            founder: NODE,
+            bootstrap_node: NODE,
             stage: Stage::Started,
-            roster_version: 1,
+            membership_version: 1,
             feature_level: 2,
         }
     }
@@ -155,9 +155,9 @@ mod tests {
             feature_level: 2,
             stored_feature_level: 2,
             hears: hears.into_iter().collect(),
-            room_bytes: None,
+            usable_bytes: None,
             state_failure: None,
-            refused: Vec::new(),
+            rejected: Vec::new(),
             master_keys: Vec::new(),
             encrypts: false,
             encryption: Default::default(),
@@ -233,8 +233,8 @@ mod tests {
 
     #[test]
     fn the_newest_record_that_names_the_node_counts() {
-        let newer = |members, roster_version| ClusterRecord {
-            roster_version,
+        let newer = |members, membership_version| ClusterRecord {
+            membership_version,
             ..record(members)
         };
         let mut foreign = newer(3, 9);

@@ -16,7 +16,7 @@ use squorum_proto::cluster as proto;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
 use self::decide::{MemberReply, newest, serve_without};
-use super::founding::introduction_of;
+use super::bootstrap::introduction_of;
 use super::gossip::{GossipError, report_of};
 use super::{ClusterRecord, Seeds, Stage};
 
@@ -71,7 +71,7 @@ impl OtherMembers {
             let address = introduction.address.unwrap_or_else(|| seed.clone());
             self.peers.set_address(introduction.node, address);
             let record = introduction.record;
-            match record.filter(|record| record.stage >= Stage::Founded) {
+            match record.filter(|record| record.stage >= Stage::Bootstrapped) {
                 Some(record) => records.push(record),
                 None => reasons.push(format!("{seed} is in no cluster")),
             }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 use squorum_types::NodeId;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use super::{Reception, Refusal, Told};
+use super::{Admission, IdentityConflict, Told};
 
 /// A claimant that has not called for this long has given up.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -20,7 +20,7 @@ const COUNT_MAX: usize = 16;
 
 /// Somebody who is not taken for a member.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Refused {
+pub struct RejectedPeer {
     pub node: NodeId,
     /// Where it says that it is reached.
     pub address: String,
@@ -28,7 +28,7 @@ pub struct Refused {
 }
 
 #[derive(Debug)]
-struct Claim {
+struct IdentityClaim {
     address: String,
     /// The claimant's boot counter.
     count: u64,
@@ -37,28 +37,28 @@ struct Claim {
     /// When a later start of the member was first seen.
     superseded_at: Option<Instant>,
     /// Absent until somebody has looked.
-    verdict: Option<Result<(), Refusal>>,
+    verdict: Option<Result<(), IdentityConflict>>,
 }
 
 /// Those that have called lately. A cheap handle.
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
-    claims: Arc<Mutex<BTreeMap<(NodeId, u64), Claim>>>,
+    claims: Arc<Mutex<BTreeMap<(NodeId, u64), IdentityClaim>>>,
     woken: Arc<Notify>,
 }
 
 impl Claims {
     /// Somebody calls as `node`. Answers what is known of the caller; if that is nothing, has the
     /// members asked at once.
-    pub(super) fn hear(&self, node: NodeId, told: Told, address: String) -> Reception {
+    pub(super) fn hear(&self, node: NodeId, told: Told, address: String) -> Admission {
         let now = Instant::now();
         let mut claims = self.claims.lock();
         claims.retain(|_, claim| now.saturating_duration_since(claim.heard_at) < PATIENCE);
         let key = (node, told.start.number);
         if claims.len() >= COUNT_MAX && !claims.contains_key(&key) {
-            return Reception::Undecided;
+            return Admission::Undecided;
         }
-        let claim = claims.entry(key).or_insert_with(|| Claim {
+        let claim = claims.entry(key).or_insert_with(|| IdentityClaim {
             address: String::new(),
             count: told.start.count,
             since: now,
@@ -71,15 +71,15 @@ impl Claims {
         match &claim.verdict {
             None => {
                 self.wake();
-                Reception::Undecided
+                Admission::Undecided
             }
             Some(Ok(())) => {
                 if told.takes_part {
                     self.wake();
                 }
-                Reception::Fine
+                Admission::Fine
             }
-            Some(Err(reason)) => Reception::Refused(reason.to_string()),
+            Some(Err(reason)) => Admission::Rejected(reason.to_string()),
         }
     }
 
@@ -101,7 +101,12 @@ impl Claims {
     }
 
     /// Somebody has looked.
-    pub(super) fn decide(&self, node: NodeId, start: Start, verdict: &Result<(), Refusal>) {
+    pub(super) fn decide(
+        &self,
+        node: NodeId,
+        start: Incarnation,
+        verdict: &Result<(), IdentityConflict>,
+    ) {
         if let Some(claim) = self.claims.lock().get_mut(&(node, start.number)) {
             claim.decide(node, verdict.clone());
         }
@@ -112,7 +117,7 @@ impl Claims {
     ///
     /// A claimant with a lower boot counter may be the member's previous process. It is a copy only if it
     /// calls again after its successor has responded.
-    pub fn runs(&self, node: NodeId, start: Start, address: &str, asked_at: Instant) {
+    pub fn runs(&self, node: NodeId, start: Incarnation, address: &str, asked_at: Instant) {
         let mut claims = self.claims.lock();
         for ((of, number), claim) in claims.iter_mut() {
             if *of == node && *number != start.number && claim.since < asked_at {
@@ -120,50 +125,50 @@ impl Claims {
                     continue;
                 }
                 let address = address.to_owned();
-                claim.decide(node, Err(Refusal::Runs { address }));
+                claim.decide(node, Err(IdentityConflict::Runs { address }));
             }
         }
     }
 
     /// In the order of their ids.
-    pub fn refused(&self) -> Vec<Refused> {
+    pub fn rejected(&self) -> Vec<RejectedPeer> {
         let (claims, now) = (self.claims.lock(), Instant::now());
         let recent = claims
             .iter()
             .filter(|(_, claim)| now.saturating_duration_since(claim.heard_at) < PATIENCE);
-        let refused = recent.filter_map(|((node, _), claim)| {
+        let rejected = recent.filter_map(|((node, _), claim)| {
             let reason = claim.verdict.as_ref()?.as_ref().err()?;
-            Some(Refused {
+            Some(RejectedPeer {
                 node: *node,
                 address: claim.address.clone(),
                 reason: reason.to_string(),
             })
         });
-        refused.collect()
+        rejected.collect()
     }
 }
 
-impl From<Refused> for proto::RefusedNode {
-    fn from(refused: Refused) -> Self {
-        proto::RefusedNode {
-            node: refused.node.0,
-            address: refused.address,
-            reason: refused.reason,
+impl From<RejectedPeer> for proto::RejectedNode {
+    fn from(rejected: RejectedPeer) -> Self {
+        proto::RejectedNode {
+            node: rejected.node.0,
+            address: rejected.address,
+            reason: rejected.reason,
         }
     }
 }
 
-impl From<proto::RefusedNode> for Refused {
-    fn from(refused: proto::RefusedNode) -> Self {
-        Refused {
-            node: NodeId(refused.node),
-            address: refused.address,
-            reason: refused.reason,
+impl From<proto::RejectedNode> for RejectedPeer {
+    fn from(rejected: proto::RejectedNode) -> Self {
+        RejectedPeer {
+            node: NodeId(rejected.node),
+            address: rejected.address,
+            reason: rejected.reason,
         }
     }
 }
 
-impl Claim {
+impl IdentityClaim {
     /// Records that a later start of the member is running. Returns whether the claimant has called since
     /// that was first seen.
     fn outlives_successor(&mut self) -> bool {
@@ -175,8 +180,8 @@ impl Claim {
     }
 
     /// Whoever was there beside the member stays a copy, whatever else is found out of it.
-    fn decide(&mut self, node: NodeId, verdict: Result<(), Refusal>) {
-        if matches!(self.verdict, Some(Err(Refusal::Runs { .. }))) {
+    fn decide(&mut self, node: NodeId, verdict: Result<(), IdentityConflict>) {
+        if matches!(self.verdict, Some(Err(IdentityConflict::Runs { .. }))) {
             return;
         }
         let address = &self.address;
@@ -197,7 +202,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_previous_process_is_a_copy_only_if_it_is_still_running() {
         let (claims, node) = (Claims::default(), NodeId(3));
-        let start = |count| Start {
+        let start = |count| Incarnation {
             count,
             number: count,
         };
@@ -213,10 +218,10 @@ mod tests {
         claims.decide(node, previous.start, &Ok(()));
         successor_responds().await;
         successor_responds().await;
-        assert_eq!(claims.refused(), []);
-        let reception = claims.hear(node, previous, "copy:9326".to_owned());
-        assert_eq!(reception, Reception::Undecided);
+        assert_eq!(claims.rejected(), []);
+        let admission = claims.hear(node, previous, "copy:9326".to_owned());
+        assert_eq!(admission, Admission::Undecided);
         successor_responds().await;
-        assert_eq!(claims.refused()[0].address, "copy:9326");
+        assert_eq!(claims.rejected()[0].address, "copy:9326");
     }
 }

@@ -4,7 +4,7 @@ use squorum_consensus::ApplyOn;
 use squorum_store::{Store, StoreError};
 use tokio::sync::watch;
 
-use super::Starts;
+use super::Incarnations;
 use super::notes::write_notes;
 use crate::stopped;
 
@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Writes what is noted of the members. A new start is on disk at once, the rest with the next checkpoint.
 #[derive(Debug)]
 pub struct NotesKeeper<S> {
-    pub starts: Starts,
+    pub starts: Incarnations,
     pub store: S,
     pub apply_on: ApplyOn,
 }

@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_log::LogId;
-use squorum_peer::{Peers, Start};
+use squorum_peer::{Incarnation, Peers};
 use squorum_proto::cluster as proto;
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
@@ -13,22 +13,22 @@ use crate::report::{GroupReport, NodeReport};
 
 /// What is known of the other members. Which start of each counts, [`Peers`] know. A cheap handle.
 #[derive(Clone)]
-pub(super) struct Members {
+pub(super) struct PeerIncarnations {
     peers: Peers,
     /// The last committed entries that each has acknowledged.
     acknowledged: Arc<Mutex<BTreeMap<NodeId, BTreeMap<GroupId, LogId>>>>,
     admissions: watch::Sender<u64>,
 }
 
-impl Members {
+impl PeerIncarnations {
     /// `notes`: what was known before this node started.
-    pub(super) fn new(peers: Peers, notes: Notes) -> Members {
+    pub(super) fn new(peers: Peers, notes: Notes) -> PeerIncarnations {
         let acknowledged = notes.into_iter().map(|(node, note)| {
             peers.admit(node, note.start);
             (node, note.acknowledged)
         });
         let acknowledged = Arc::new(Mutex::new(acknowledged.collect()));
-        Members {
+        PeerIncarnations {
             peers,
             acknowledged,
             admissions: watch::Sender::default(),
@@ -36,7 +36,7 @@ impl Members {
     }
 
     /// From now on the member is this start of it. `is_restored`: what it acknowledged before is forgotten.
-    pub(super) fn admit(&self, node: NodeId, start: Start, is_restored: bool) {
+    pub(super) fn admit(&self, node: NodeId, start: Incarnation, is_restored: bool) {
         {
             let mut acknowledged = self.acknowledged.lock();
             let acknowledged = acknowledged.entry(node).or_default();

@@ -13,17 +13,17 @@
 //! 2. A copy's first start counts as much as the member's next one. But a copy lacks what the member
 //!    acknowledged since; and while the member answers where it is known to be, nobody else is it.
 //! 3. Who is not known neither votes here nor acknowledges anything: see [`Peers`].
-//! 4. A node takes part only once nobody refuses it ([`Receptions`]).
+//! 4. A node takes part only once nobody refuses it ([`Admissions`]).
 //! 5. Members whose cluster has committed nothing since they started refuse nobody for what they have noted.
 //!    They have nobody to protect, and all of them may have been restored, each from a backup of another moment.
 
+mod admission;
 mod claims;
 mod keeper;
 mod members;
 mod notes;
 mod own_log;
-mod reception;
-mod refusal;
+mod rejection;
 #[cfg(test)]
 mod testing;
 mod told;
@@ -39,15 +39,15 @@ use squorum_store::{Store, StoreError};
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 
+pub(crate) use self::admission::{Admission, Admissions};
 pub(crate) use self::claims::Claims;
-pub use self::claims::Refused;
+pub use self::claims::RejectedPeer;
 pub use self::keeper::NotesKeeper;
-use self::members::Members;
+use self::members::PeerIncarnations;
 use self::notes::{Notes, read_notes};
 use self::own_log::OwnLog;
-pub(crate) use self::reception::{Reception, Receptions};
-pub(crate) use self::refusal::Refusal;
-use self::refusal::judge;
+pub(crate) use self::rejection::IdentityConflict;
+use self::rejection::judge;
 #[cfg(test)]
 pub(crate) use self::testing::Past;
 pub(crate) use self::told::Told;
@@ -55,37 +55,37 @@ use super::report::NodeReport;
 
 /// What this node knows of the starts of all members, its own among them. A cheap handle.
 #[derive(Clone)]
-pub struct Starts {
+pub struct Incarnations {
     peers: Peers,
-    members: Members,
+    members: PeerIncarnations,
     own_log: OwnLog,
     /// Who says that it is a member and is not known by its start.
     pub claims: Claims,
     /// How this node is received by the others.
-    pub receptions: Receptions,
+    pub admissions: Admissions,
 }
 
-impl Starts {
+impl Incarnations {
     /// Reads what the node has noted, and tells [`Peers`] who counts.
     pub fn open<S: Store>(
         store: &S,
         log: &Log,
         peers: &Peers,
         apply_on: ApplyOn,
-    ) -> Result<Starts, StoreError> {
-        Ok(Starts {
+    ) -> Result<Incarnations, StoreError> {
+        Ok(Incarnations {
             peers: peers.clone(),
-            members: Members::new(peers.clone(), read_notes(store)?),
+            members: PeerIncarnations::new(peers.clone(), read_notes(store)?),
             own_log: OwnLog::open(log, store, apply_on),
             claims: Claims::default(),
-            receptions: Receptions::default(),
+            admissions: Admissions::default(),
         })
     }
 
     /// What this node says of itself.
     pub fn told(&self) -> Option<Told> {
         let start = self.peers.start()?;
-        let takes_part = self.receptions.takes_part();
+        let takes_part = self.admissions.takes_part();
         Some(Told { start, takes_part })
     }
 
@@ -96,19 +96,19 @@ impl Starts {
         progress: &watch::Sender<Option<String>>,
     ) {
         if self.peers.start().is_some() {
-            self.receptions.settle(others, progress).await;
+            self.admissions.settle(others, progress).await;
             self.claims.wake();
         }
     }
 
     /// Somebody calls and says that it is `node`, to be reached at `address`.
-    pub fn receive(&self, node: NodeId, told: Option<Told>, address: &str) -> Reception {
+    pub fn receive(&self, node: NodeId, told: Option<Told>, address: &str) -> Admission {
         if self.peers.counts(node, told.map(|told| told.start)) {
-            return Reception::Fine;
+            return Admission::Fine;
         }
         match told {
             Some(told) => self.claims.hear(node, told, address.to_owned()),
-            None => Reception::Refused("it runs an older version than the cluster".to_owned()),
+            None => Admission::Rejected("it runs an older version than the cluster".to_owned()),
         }
     }
 
@@ -134,12 +134,12 @@ impl Starts {
 
     /// Who answers as `node` has told its start, and what it lacks of what the member acknowledged. Admits it
     /// if it is the member and takes part.
-    pub fn judge(
+    pub fn check_peer(
         &self,
         node: NodeId,
         told: Told,
         lacks: Option<proto::EntryId>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), IdentityConflict> {
         let lacks = lacks.map(|entry| (GroupId(entry.group), entry.index));
         let known = self.peers.admitted(node);
         let verdict = known.map_or(Ok(()), |known| judge(known, told.start, lacks));
@@ -168,7 +168,7 @@ impl Starts {
     }
 }
 
-impl fmt::Debug for Starts {
+impl fmt::Debug for Incarnations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Starts")
             .field("own", &self.peers.start())

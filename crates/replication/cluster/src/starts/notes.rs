@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use bytes::{BufMut, BytesMut};
 use prost::Message;
 use squorum_log::LogId;
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 use squorum_store::{Store, StoreError, View, WriteBatch};
 use squorum_types::{GroupId, NodeId};
@@ -24,7 +24,7 @@ pub(super) type Notes = BTreeMap<NodeId, Note>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     /// The start that counts.
-    pub start: Start,
+    pub start: Incarnation,
     /// The last committed entry that it has acknowledged, of each group.
     pub acknowledged: BTreeMap<GroupId, LogId>,
 }
@@ -66,7 +66,7 @@ pub(super) fn write_notes<S: Store>(store: &S, notes: &Notes) -> Result<(), Stor
 impl From<proto::MemberNote> for Note {
     fn from(note: proto::MemberNote) -> Note {
         Note {
-            start: Start {
+            start: Incarnation {
                 count: note.start_count,
                 number: note.start_number,
             },
@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn golden() {
         let note = Note {
-            start: Start {
+            start: Incarnation {
                 count: 3,
                 number: 5,
             },

@@ -1,12 +1,12 @@
 use std::sync::Arc;
 
 use squorum_consensus::ApplyOn;
-use squorum_peer::{Peers, Start};
+use squorum_peer::{Incarnation, Peers};
 use squorum_types::GroupId;
 
 use super::notes::Notes;
 use super::own_log::OwnLog;
-use super::{Claims, Members, Receptions, Starts};
+use super::{Admissions, Claims, Incarnations, PeerIncarnations};
 
 /// More than any test has.
 const GROUPS: u32 = 8;
@@ -14,7 +14,7 @@ const GROUPS: u32 = 8;
 /// What a node finds on its disk when it starts.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
-    pub start: Option<Start>,
+    pub start: Option<Incarnation>,
     pub notes: Notes,
     /// Of each group.
     pub log_end: u64,
@@ -22,20 +22,20 @@ pub struct Past {
     pub is_old: bool,
 }
 
-impl Starts {
-    pub fn after(past: Past, peers: &Peers) -> Starts {
+impl Incarnations {
+    pub fn after(past: Past, peers: &Peers) -> Incarnations {
         if let Some(start) = past.start {
             peers.set_start(start);
         }
         let ends = (0..GROUPS).map(|group| (GroupId(group), past.log_end));
         let ends = ends.collect();
         let holds = Arc::new(move |_, _| !past.is_old);
-        Starts {
+        Incarnations {
             peers: peers.clone(),
-            members: Members::new(peers.clone(), past.notes),
+            members: PeerIncarnations::new(peers.clone(), past.notes),
             own_log: OwnLog::new(holds, ApplyOn::Caller, ends),
             claims: Claims::default(),
-            receptions: Receptions::default(),
+            admissions: Admissions::default(),
         }
     }
 }

@@ -1,18 +1,18 @@
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 
 /// What a node says of its start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Told {
-    pub start: Start,
+    pub start: Incarnation,
     /// False while it waits to hear that nobody refuses it.
     pub takes_part: bool,
 }
 
-impl From<proto::Start> for Told {
-    fn from(start: proto::Start) -> Told {
+impl From<proto::Incarnation> for Told {
+    fn from(start: proto::Incarnation) -> Told {
         Told {
-            start: Start {
+            start: Incarnation {
                 count: start.count,
                 number: start.number,
             },
@@ -21,9 +21,9 @@ impl From<proto::Start> for Told {
     }
 }
 
-impl From<Told> for proto::Start {
-    fn from(told: Told) -> proto::Start {
-        proto::Start {
+impl From<Told> for proto::Incarnation {
+    fn from(told: Told) -> proto::Incarnation {
+        proto::Incarnation {
             count: told.start.count,
             number: told.start.number,
             takes_part: told.takes_part,

@@ -1,24 +1,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use squorum_meta::{MemberState, Roster};
+use squorum_meta::{ClusterMembership, MemberState};
 use squorum_types::{GroupId, NodeId};
 
 use super::findings::findings;
 use super::topology;
 use super::{
-    ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    ReplicaStatus, Severity, Verdict, WaitingNode,
+    ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeState,
+    NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
 use crate::view::majority;
-use crate::{Applicant, ClusterRecord, GroupReport, ObservedMember, Seed};
+use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
 /// What a status is made of.
 #[derive(Debug)]
 pub struct StatusInput<'a> {
     pub record: &'a ClusterRecord,
-    pub roster: &'a Roster,
-    pub waiting: &'a [Applicant],
+    pub membership: &'a ClusterMembership,
+    pub waiting: &'a [JoiningNode],
     pub this_node: NodeId,
     /// This node's seeds, without its own address.
     pub other_seeds: &'a [Seed],
@@ -51,7 +51,7 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
 
 /// Whether the cluster is healthy, apart from warnings about its size and seeds, which can be permanent.
 pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
-    operational_status(input).verdict == Verdict::Well
+    operational_status(input).health == ClusterHealth::Healthy
 }
 
 fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
@@ -60,11 +60,11 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
     let findings = findings(input, &groups);
     let served = groups.iter().any(|group| group.leader.is_some());
     let verdict = if !has_majority(input) || !served {
-        Verdict::NoQuorum
+        ClusterHealth::NoQuorum
     } else if findings.iter().any(|f| f.severity > Severity::Info) {
-        Verdict::Degraded
+        ClusterHealth::Degraded
     } else {
-        Verdict::Well
+        ClusterHealth::Healthy
     };
     let members = input.members.iter();
     ClusterStatus {
@@ -72,7 +72,7 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
         this_node: Some(input.this_node.to_string()),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         feature_level: Some(input.feature_levels.lowest),
-        verdict,
+        health: verdict,
         nodes: members
             .map(|member| node_status(input, member, &groups))
             .collect(),
@@ -153,7 +153,7 @@ fn node_status(
     let disk = report.and_then(|report| report.disk);
     let clock_offset = member.clock_offset.filter(|_| member.is_alive);
     let replaces = input
-        .roster
+        .membership
         .member(member.node)
         .and_then(|one| one.replaces);
     let own_offset = (member.node == input.this_node).then_some(0);
@@ -166,7 +166,7 @@ fn node_status(
         } else {
             NodeState::Unreachable
         },
-        membership: membership(input.roster, member.node),
+        membership: membership_status(input.membership, member.node),
         replaces: replaces.map(|node| node.to_string()),
         last_heard_ms: member.last_heard.map(as_ms),
         version: report.map(|report| report.version.clone()),
@@ -180,20 +180,23 @@ fn node_status(
 /// The name that the member reports, or else the stored one.
 fn name(input: &StatusInput<'_>, member: &ObservedMember) -> Option<String> {
     let reported = member.report.as_ref().map(|report| &report.name);
-    let stored = input.roster.member(member.node).map(|stored| &stored.name);
+    let stored = input
+        .membership
+        .member(member.node)
+        .map(|stored| &stored.name);
     let mut names = reported.into_iter().chain(stored);
     names.find(|name| !name.is_empty()).cloned()
 }
 
-fn membership(roster: &Roster, node: NodeId) -> MembershipStatus {
-    match roster.member(node).map(|member| member.state) {
+fn membership_status(membership: &ClusterMembership, node: NodeId) -> MembershipStatus {
+    match membership.member(node).map(|member| member.state) {
         Some(MemberState::Admitted | MemberState::Joining) => MembershipStatus::Joining,
         Some(MemberState::Leaving) => MembershipStatus::Leaving,
         Some(MemberState::Active) | None => MembershipStatus::Active,
     }
 }
 
-fn waiting(candidate: &Applicant) -> WaitingNode {
+fn waiting(candidate: &JoiningNode) -> WaitingNode {
     WaitingNode {
         id: candidate.node.to_string(),
         address: candidate.address.clone(),

@@ -10,7 +10,7 @@ use super::build::{
 use super::upgrade::upgrade;
 use super::{Finding, Severity};
 use crate::view::majority;
-use crate::{Applicant, DiskSpace, ObservedMember, Refused};
+use crate::{DiskSpace, JoiningNode, ObservedMember, RejectedPeer};
 
 /// A replica that keeps up never seems to lack more: reports are a moment old.
 const LAG_ENTRIES_MAX: u64 = 5_000;
@@ -132,10 +132,15 @@ fn comings_and_goings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) ->
             next_step: "wait; it goes on by itself as long as a majority is up".to_owned(),
         })
     };
-    input.roster.members.iter().filter_map(finding).collect()
+    input
+        .membership
+        .members
+        .iter()
+        .filter_map(finding)
+        .collect()
 }
 
-fn waiting(input: &StatusInput<'_>, candidate: &Applicant) -> Finding {
+fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
     let node = candidate.node;
     let mut members = input.members.iter();
     // It came to a member's place, or there is one that is missed.
@@ -177,22 +182,22 @@ fn waiting(input: &StatusInput<'_>, candidate: &Applicant) -> Finding {
 fn refused_nodes(input: &StatusInput<'_>) -> impl Iterator<Item = Finding> {
     let alive = input.members.iter().filter(|member| member.is_alive);
     let reports = alive.filter_map(|member| member.report.as_deref());
-    let refused = reports.flat_map(|report| &report.refused);
-    let refused: BTreeMap<_, _> = refused
-        .map(|refused| ((refused.node, &refused.address), refused))
+    let rejected = reports.flat_map(|report| &report.rejected);
+    let rejected: BTreeMap<_, _> = rejected
+        .map(|rejected| ((rejected.node, &rejected.address), rejected))
         .collect();
     let has_majority = has_majority(input);
-    refused
+    rejected
         .into_values()
-        .map(move |refused| refused_node(refused, has_majority))
+        .map(move |rejected| refused_node(rejected, has_majority))
 }
 
-fn refused_node(refused: &Refused, has_majority: bool) -> Finding {
-    let (node, address) = (refused.node, &refused.address);
+fn refused_node(rejected: &RejectedPeer, has_majority: bool) -> Finding {
+    let (node, address) = (rejected.node, &rejected.address);
     Finding {
         severity: Severity::Info,
         what: format!("the node at {address} says that it is node {node} and is refused"),
-        why: refused.reason.clone(),
+        why: rejected.reason.clone(),
         next_step: if has_majority {
             format!(
                 "end the node at {address}; with an empty data directory it can join as a new one"

@@ -27,7 +27,8 @@ pub struct ClusterStatus {
     /// Feature level that meta and all shards use, as the answering node knows. Rises after an update.
     #[serde(default)]
     pub feature_level: Option<u32>,
-    pub verdict: Verdict,
+    #[serde(rename = "verdict")]
+    pub health: ClusterHealth,
     /// The members, in the order of their ids.
     pub nodes: Vec<NodeStatus>,
     /// Nodes that would like to be members, in the order of their ids.
@@ -41,8 +42,9 @@ pub struct ClusterStatus {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Verdict {
-    Well,
+pub enum ClusterHealth {
+    #[serde(rename = "well")]
+    Healthy,
     /// All is served, but there is something to do.
     Degraded,
     /// The node that answers reaches no majority, or no group has a leader: nothing is served.
@@ -156,7 +158,7 @@ impl ClusterStatus {
             this_node: None,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             feature_level: None,
-            verdict: Verdict::NoQuorum,
+            health: ClusterHealth::NoQuorum,
             nodes: Vec::new(),
             waiting: Vec::new(),
             groups: Vec::new(),
@@ -166,8 +168,8 @@ impl ClusterStatus {
 
     /// Adds what only a node's own parts know, with its effect on the verdict.
     pub fn add(&mut self, finding: Finding) {
-        if self.verdict == Verdict::Well && finding.severity > Severity::Info {
-            self.verdict = Verdict::Degraded;
+        if self.health == ClusterHealth::Healthy && finding.severity > Severity::Info {
+            self.health = ClusterHealth::Degraded;
         }
         self.findings.push(finding);
         self.findings

@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_meta::{ClusterId, MemberState, Roster};
+use squorum_meta::{ClusterId, ClusterMembership, MemberState};
 use squorum_types::{GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::*;
 use crate::report::NodeReport;
-use crate::testing::roster_of;
+use crate::testing::membership_of;
 use crate::view::ClockOffset;
 use crate::{
-    Applicant, ClusterRecord, DigestAt, DiskSpace, GroupReport, ObservedMember, Refused, Seed,
-    SeedState, Stage,
+    ClusterRecord, DigestAt, DiskSpace, GroupReport, JoiningNode, ObservedMember, RejectedPeer,
+    Seed, SeedState, Stage,
 };
 
 const GIB: u64 = 1 << 30;
@@ -21,8 +21,8 @@ const GIB: u64 = 1 << 30;
 /// Three nodes of two groups, all well: node 1 leads meta, node 2 the shard.
 struct Scene {
     record: ClusterRecord,
-    roster: Roster,
-    waiting: Vec<Applicant>,
+    membership: ClusterMembership,
+    waiting: Vec<JoiningNode>,
     members: Vec<ObservedMember>,
     other_seeds: Vec<Seed>,
     meta_level: u32,
@@ -30,14 +30,14 @@ struct Scene {
 
 impl Scene {
     fn new() -> Scene {
-        let roster = roster_of(1..=3);
+        let membership = membership_of(1..=3);
         let record = ClusterRecord {
             cluster_id: ClusterId([1; 16]),
-            members: roster.members.clone(),
+            members: membership.members.clone(),
             shard_count: 1,
-            founder: NodeId(1),
+            bootstrap_node: NodeId(1),
             stage: Stage::Started,
-            roster_version: roster.version,
+            membership_version: membership.version,
             feature_level: 1,
         };
         let members = [1, 2, 3].map(|node| ObservedMember {
@@ -53,7 +53,7 @@ impl Scene {
         });
         Scene {
             record,
-            roster,
+            membership,
             waiting: Vec::new(),
             members: members.to_vec(),
             other_seeds: ["b:1", "c:1"]
@@ -88,7 +88,7 @@ impl Scene {
     fn evaluate<T>(&self, function: fn(&StatusInput<'_>) -> T) -> T {
         function(&StatusInput {
             record: &self.record,
-            roster: &self.roster,
+            membership: &self.membership,
             waiting: &self.waiting,
             this_node: NodeId(1),
             other_seeds: &self.other_seeds,
@@ -104,9 +104,9 @@ impl Scene {
 
     /// The one finding that there is.
     #[track_caller]
-    fn finding(&self, verdict: Verdict) -> Finding {
+    fn finding(&self, verdict: ClusterHealth) -> Finding {
         let status = self.status();
-        assert_eq!(status.verdict, verdict, "{status:?}");
+        assert_eq!(status.health, verdict, "{status:?}");
         assert_eq!(status.findings.len(), 1, "{:?}", status.findings);
         status.findings[0].clone()
     }
@@ -148,9 +148,9 @@ fn report(node: u64) -> NodeReport {
         feature_level: 2,
         stored_feature_level: 2,
         hears: [NodeId(node)].into(),
-        room_bytes: None,
+        usable_bytes: None,
         state_failure: None,
-        refused: Vec::new(),
+        rejected: Vec::new(),
         master_keys: Vec::new(),
         encrypts: false,
         encryption: Default::default(),
@@ -162,8 +162,8 @@ fn report(node: u64) -> NodeReport {
 fn a_cluster_that_is_well_has_no_findings() {
     let status = Scene::new().status();
     assert_eq!(
-        (status.verdict, &status.findings[..]),
-        (Verdict::Well, &[][..])
+        (status.health, &status.findings[..]),
+        (ClusterHealth::Healthy, &[][..])
     );
     let leads: Vec<_> = status.nodes.iter().map(|node| node.leads).collect();
     assert_eq!(leads, [1, 1, 0]);
@@ -196,7 +196,11 @@ fn the_words_in_json_stay_as_they_are() {
     );
     assert_eq!(json["groups"][1]["replicas"][0]["digest_index"], 2001);
     assert_eq!(json["findings"][0]["severity"], "warning");
-    for verdict in [Verdict::Well, Verdict::Degraded, Verdict::NoQuorum] {
+    for verdict in [
+        ClusterHealth::Healthy,
+        ClusterHealth::Degraded,
+        ClusterHealth::NoQuorum,
+    ] {
         let text = serde_json::to_string(&verdict).unwrap();
         assert!(["\"well\"", "\"degraded\"", "\"no-quorum\""].contains(&text.as_str()));
     }
@@ -206,7 +210,7 @@ fn the_words_in_json_stay_as_they_are() {
 fn one_node_of_three_may_be_missing() {
     let mut scene = Scene::new();
     scene.silence(3);
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Warning);
     assert!(finding.what.contains("0000000000000003 at moved:1"));
     assert!(finding.why.contains("12 s") && finding.why.contains("cannot lose another"));
@@ -217,7 +221,7 @@ fn a_leader_that_is_gone_leads_no_more() {
     let mut scene = Scene::new();
     scene.silence(2);
     let status = scene.status();
-    assert_eq!(status.verdict, Verdict::Degraded);
+    assert_eq!(status.health, ClusterHealth::Degraded);
     assert_eq!(status.groups[1].leader, None);
     assert!(
         status.findings[0]
@@ -242,7 +246,7 @@ fn without_a_majority_nothing_is_well() {
     scene.silence(3);
     scene.member(3).last_heard = None;
     let status = scene.status();
-    assert_eq!(status.verdict, Verdict::NoQuorum);
+    assert_eq!(status.health, ClusterHealth::NoQuorum);
     let all = status.findings.iter();
     assert!(
         all.clone()
@@ -269,7 +273,7 @@ fn no_leader_anywhere_is_no_quorum() {
             report.groups.iter_mut().for_each(|g| g.leader = None)
         });
     }
-    let finding = scene.finding(Verdict::NoQuorum);
+    let finding = scene.finding(ClusterHealth::NoQuorum);
     assert_eq!(finding.what, "no leader is known of meta, shard-0");
 }
 
@@ -277,13 +281,13 @@ fn no_leader_anywhere_is_no_quorum() {
 fn a_replica_far_behind_is_a_finding() {
     let mut scene = Scene::new();
     scene.change(2, |report| report.groups[1].last_log_index = 7_001);
-    assert_eq!(scene.status().verdict, Verdict::Well);
+    assert_eq!(scene.status().health, ClusterHealth::Healthy);
     scene.change(2, |report| {
         report.groups[1].applied_index = 7_002;
         report.groups[1].last_log_index = 7_004;
     });
     scene.change(1, |report| report.groups[1].applied_index = 7_000);
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert!(
         finding
             .what
@@ -295,7 +299,7 @@ fn a_replica_far_behind_is_a_finding() {
     scene.silence(3);
     assert!(
         scene
-            .finding(Verdict::Degraded)
+            .finding(ClusterHealth::Degraded)
             .what
             .contains("unreachable")
     );
@@ -311,9 +315,9 @@ fn whose_clock_is_wrong_is_judged_by_the_median() {
         })
     };
     scene.member(3).clock_offset = offset(-1_400, 500);
-    assert_eq!(scene.status().verdict, Verdict::Well);
+    assert_eq!(scene.status().health, ClusterHealth::Healthy);
     scene.member(3).clock_offset = offset(-1_400, 5);
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert!(
         finding.what.contains("0000000000000003 is 1400 ms behind"),
         "{}",
@@ -322,7 +326,7 @@ fn whose_clock_is_wrong_is_judged_by_the_median() {
     // This node is the odd one out.
     scene.member(2).clock_offset = offset(60_000, 5);
     scene.member(3).clock_offset = offset(60_010, 5);
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert!(
         finding.what.contains("0000000000000001 is 60000 ms behind"),
         "{}",
@@ -336,7 +340,7 @@ fn a_state_that_cannot_be_written_is_told_by_every_member() {
     scene.change(2, |report| {
         report.state_failure = Some("it is broken".to_owned())
     });
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     let what = "node 0000000000000002 cannot write its state to its disk";
     assert_eq!((&*finding.what, &*finding.why), (what, "it is broken"));
 }
@@ -372,7 +376,7 @@ fn a_disk_is_full_by_share_and_by_size() {
 fn replicas_that_differ_are_critical() {
     let mut scene = Scene::new();
     scene.change(3, |report| report.groups[1].fixed_digests[0].digest = 0xce);
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Critical);
     assert!(
         finding
@@ -381,14 +385,14 @@ fn replicas_that_differ_are_critical() {
     );
     // At another index it says nothing.
     scene.change(3, |report| report.groups[1].fixed_digests[0].index = 2048);
-    assert_eq!(scene.status().verdict, Verdict::Well);
+    assert_eq!(scene.status().health, ClusterHealth::Healthy);
 }
 
 #[test]
 fn an_upgrade_under_way_is_no_fault() {
     let mut scene = Scene::new();
     scene.change(3, |report| report.version = "99.0.0".to_owned());
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert_eq!(finding.severity, Severity::Info);
     assert!(finding.why.contains("99.0.0 on 0000000000000003"));
 }
@@ -397,10 +401,10 @@ fn an_upgrade_under_way_is_no_fault() {
 fn an_update_can_be_finished_when_all_nodes_have_the_new_version() {
     let mut scene = Scene::new();
     scene.meta_level = 1;
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert!(finding.next_step.contains("squorum upgrade finish"));
     scene.change(3, |report| report.feature_level = 1);
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert_eq!(finding.what, "node 0000000000000003 runs an older version");
     scene.meta_level = 2;
     assert_eq!(scene.status().findings, []);
@@ -409,13 +413,13 @@ fn an_update_can_be_finished_when_all_nodes_have_the_new_version() {
 #[test]
 fn a_node_with_an_older_version_is_not_taken_in() {
     let mut scene = Scene::new();
-    scene.waiting = vec![Applicant {
+    scene.waiting = vec![JoiningNode {
         node: NodeId(9),
         address: "node9:9326".to_owned(),
         replaces: None,
         feature_level: 1,
     }];
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert!(
         finding
             .next_step
@@ -426,7 +430,7 @@ fn a_node_with_an_older_version_is_not_taken_in() {
 #[test]
 fn who_comes_to_a_members_place_is_to_replace_it() {
     let mut scene = Scene::new();
-    let candidate = |address: &str| Applicant {
+    let candidate = |address: &str| JoiningNode {
         node: NodeId(9),
         address: address.to_owned(),
         replaces: None,
@@ -434,10 +438,10 @@ fn who_comes_to_a_members_place_is_to_replace_it() {
     };
     scene.waiting = vec![candidate("node2:9326")];
     let replace = "squorum node replace 0000000000000002";
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert!(finding.next_step.contains(replace), "{finding:?}");
     scene.waiting = vec![candidate("elsewhere:9326")];
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert!(!finding.next_step.contains("replace"), "{finding:?}");
     scene.silence(3);
     let findings = scene.status().findings;
@@ -451,14 +455,14 @@ fn a_copy_that_is_refused_is_named() {
     let mut scene = Scene::new();
     for node in [1, 3] {
         scene.change(node, |report| {
-            report.refused = vec![Refused {
+            report.rejected = vec![RejectedPeer {
                 node: NodeId(2),
                 address: "copy:9326".to_owned(),
                 reason: "it is a copy".to_owned(),
             }];
         });
     }
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert!(
         finding
             .what
@@ -470,10 +474,10 @@ fn a_copy_that_is_refused_is_named() {
 #[test]
 fn members_on_their_way_are_no_fault_and_do_not_count() {
     let mut scene = Scene::new();
-    scene.roster.members[2].state = MemberState::Joining;
-    scene.roster.members[2].replaces = Some(NodeId(7));
+    scene.membership.members[2].state = MemberState::Joining;
+    scene.membership.members[2].replaces = Some(NodeId(7));
     scene.member(3).counts = false;
-    let finding = scene.finding(Verdict::Well);
+    let finding = scene.finding(ClusterHealth::Healthy);
     assert!(
         finding
             .what
@@ -484,13 +488,13 @@ fn members_on_their_way_are_no_fault_and_do_not_count() {
     assert_eq!(joins.membership, MembershipStatus::Joining);
     // Of the two that count one is not enough.
     scene.silence(2);
-    assert_eq!(scene.status().verdict, Verdict::NoQuorum);
+    assert_eq!(scene.status().health, ClusterHealth::NoQuorum);
 }
 
 #[test]
 fn a_node_that_waits_says_for_what() {
     let status = ClusterStatus::waiting(Some("waiting for seed c:9326: refused".to_owned()));
-    assert_eq!(status.verdict, Verdict::NoQuorum);
+    assert_eq!(status.health, ClusterHealth::NoQuorum);
     assert!(status.findings[0].why.contains("c:9326"));
 }
 
@@ -503,14 +507,14 @@ fn a_node_that_is_alone_although_it_has_seeds() {
             group.leader = Some(NodeId(1));
         }
     });
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert!(
         finding.what.contains("the only one of its cluster"),
         "{finding:?}"
     );
     assert!(finding.next_step.contains("b:1, c:1"), "{finding:?}");
     scene.other_seeds[1].state = SeedState::OtherCluster(ClusterId([2; 16]));
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Critical);
     assert!(
         finding.why.starts_with("c:1 is in cluster 0202"),
@@ -518,15 +522,15 @@ fn a_node_that_is_alone_although_it_has_seeds() {
     );
     scene.other_seeds.truncate(1);
     scene.other_seeds[0].state = SeedState::ThisNode;
-    assert_eq!(scene.status().verdict, Verdict::Well);
+    assert_eq!(scene.status().health, ClusterHealth::Healthy);
 }
 
 #[test]
 fn two_members_are_a_warning_that_does_not_delay_an_upgrade() {
     let mut scene = Scene::new();
-    scene.roster.members.pop();
+    scene.membership.members.pop();
     scene.members.pop();
-    let finding = scene.finding(Verdict::Degraded);
+    let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(
         finding.what,
         "a cluster of two members tolerates no failure"
@@ -538,7 +542,7 @@ fn two_members_are_a_warning_that_does_not_delay_an_upgrade() {
 fn without_a_majority_no_advice_needs_one_or_discards_data() {
     let mut scene = Scene::new();
     scene.meta_level = 1;
-    scene.waiting = vec![Applicant {
+    scene.waiting = vec![JoiningNode {
         node: NodeId(9),
         address: "node2:9326".to_owned(),
         replaces: None,
@@ -550,7 +554,7 @@ fn without_a_majority_no_advice_needs_one_or_discards_data() {
             free_bytes: 0,
             total_bytes: GIB,
         });
-        report.refused = vec![Refused {
+        report.rejected = vec![RejectedPeer {
             node: NodeId(3),
             address: "copy:9326".to_owned(),
             reason: "it is a copy".to_owned(),
@@ -572,6 +576,6 @@ fn a_member_that_was_never_heard_has_its_stored_name() {
     let mut scene = Scene::new();
     scene.silence(3);
     scene.member(3).report = None;
-    scene.roster.members[2].name = "node3".to_owned();
+    scene.membership.members[2].name = "node3".to_owned();
     assert_eq!(scene.status().nodes[2].name.as_deref(), Some("node3"));
 }

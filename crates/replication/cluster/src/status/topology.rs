@@ -67,9 +67,9 @@ fn alone(input: &StatusInput<'_>) -> Option<Finding> {
 
 /// Omitted without a majority, because no member can be added then.
 fn two_members(input: &StatusInput<'_>) -> Option<Finding> {
-    let roster = input.roster;
-    let staying = roster.members.iter().filter(|member| {
-        member.state != MemberState::Leaving && roster.replacement_of(member.node).is_none()
+    let membership = input.membership;
+    let staying = membership.members.iter().filter(|member| {
+        member.state != MemberState::Leaving && membership.replacement_of(member.node).is_none()
     });
     (staying.count() == 2 && has_majority(input)).then(|| Finding {
         severity: Severity::Warning,

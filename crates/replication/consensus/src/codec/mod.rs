@@ -13,7 +13,7 @@ mod tests;
 
 use thiserror::Error;
 
-pub(crate) use self::applied::Applied;
+pub(crate) use self::applied::AppliedState;
 pub(crate) use self::versioned::{decode_applied, decode_vote, encode_applied, encode_vote};
 
 /// Bytes that this version cannot read: damaged, or written by a newer one.

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use openraft::EntryPayload;
 
-use super::Applied;
+use super::AppliedState;
 use super::{CodecError, decode_applied, decode_vote, encode_applied, encode_vote, entry};
 use crate::raft_types::{Command, Membership, RaftEntry, RaftVote, StoredMembership, log_id};
 
@@ -56,12 +56,12 @@ fn votes() {
 
 #[test]
 fn applied_rows() {
-    let applied = Applied {
+    let applied = AppliedState {
         log_id: Some(log_id(0, 0)),
         membership: StoredMembership::new(Some(log_id(3, 4)), joint()),
     };
     let golden = "010a00121a0a040803100412120a050a030102030a060a040203ac02120109";
-    for (applied, golden) in [(applied, golden), (Applied::default(), "0112021200")] {
+    for (applied, golden) in [(applied, golden), (AppliedState::default(), "0112021200")] {
         assert_golden(&encode_applied(&applied), golden);
         assert_eq!(decode_applied(&encode_applied(&applied)).unwrap(), applied);
     }

@@ -1,7 +1,7 @@
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 
-use super::Applied;
+use super::AppliedState;
 use super::CodecError;
 use super::message::{AppliedMessage, LogIdMessage, VoteMessage};
 use crate::raft_types::{LogId, RaftVote};
@@ -41,16 +41,16 @@ pub(crate) fn decode_vote(bytes: &[u8]) -> Result<RaftVote, CodecError> {
     Ok(vote)
 }
 
-pub(crate) fn encode_applied(applied: &Applied) -> Bytes {
+pub(crate) fn encode_applied(applied: &AppliedState) -> Bytes {
     encode_message(&AppliedMessage::from(applied))
 }
 
-pub(crate) fn decode_applied(bytes: &[u8]) -> Result<Applied, CodecError> {
-    decode_message::<AppliedMessage>("applied row", bytes).map(Applied::from)
+pub(crate) fn decode_applied(bytes: &[u8]) -> Result<AppliedState, CodecError> {
+    decode_message::<AppliedMessage>("applied row", bytes).map(AppliedState::from)
 }
 
-impl From<&Applied> for AppliedMessage {
-    fn from(applied: &Applied) -> Self {
+impl From<&AppliedState> for AppliedMessage {
+    fn from(applied: &AppliedState) -> Self {
         Self {
             log_id: applied.log_id.as_ref().map(LogIdMessage::from),
             membership: Some((&applied.membership).into()),
@@ -58,7 +58,7 @@ impl From<&Applied> for AppliedMessage {
     }
 }
 
-impl From<AppliedMessage> for Applied {
+impl From<AppliedMessage> for AppliedState {
     fn from(message: AppliedMessage) -> Self {
         Self {
             log_id: message.log_id.map(LogId::from),

@@ -146,8 +146,8 @@ mod tests {
     fn nothing_is_synced_after_a_failure() {
         let progress = SyncProgress::new();
         let pending = progress.submit(0);
-        let refused = progress.submit(1);
-        progress.complete(refused, &Err(LogError::Closed));
+        let rejected = progress.submit(1);
+        progress.complete(rejected, &Err(LogError::Closed));
         progress.complete(pending, &Ok(()));
         progress.submit(2);
         assert!(progress.synced(2).now_or_never().unwrap().is_err());

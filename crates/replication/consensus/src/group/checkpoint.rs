@@ -3,14 +3,14 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::Group;
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::error::CheckpointError;
 use crate::raft_types::LogId;
 
 /// How far a group's rows had come when [`Group::begin_checkpoint`] was called.
 #[derive(Debug, Clone)]
 pub struct CheckpointMark {
-    applied: Applied,
+    applied: AppliedState,
     given_up: Option<u64>,
 }
 

@@ -32,7 +32,7 @@ const LAG_MAX: u64 = 4096;
 pub(super) struct Handover {
     /// All terms up to this one are barred.
     barred: watch::Sender<u64>,
-    under_way: Mutex<()>,
+    pending: Mutex<()>,
 }
 
 /// Tells when terms are barred.
@@ -43,7 +43,7 @@ impl Handover {
     pub(super) fn new() -> Handover {
         Handover {
             barred: watch::Sender::new(0),
-            under_way: Mutex::new(()),
+            pending: Mutex::new(()),
         }
     }
 
@@ -79,8 +79,8 @@ impl<O: Send + 'static> Group<O> {
 
     async fn transfer(&self, to: NodeId) -> Result<(), TransferError> {
         let handover = &self.inner.handover;
-        let Ok(_only) = handover.under_way.try_lock() else {
-            return Err(TransferError::UnderWay);
+        let Ok(_only) = handover.pending.try_lock() else {
+            return Err(TransferError::Pending);
         };
         self.check_successor(to)?;
         let before = handover.barred.send_replace(u64::MAX);

@@ -56,7 +56,7 @@ impl<O: Send + 'static> Group<O> {
         let changed = self.inner.raft.change_membership(change, false);
         match tokio::time::timeout(TIMEOUT, changed).await {
             Ok(Ok(_)) => Ok(()),
-            Ok(Err(error)) => Err(refused(error)),
+            Ok(Err(error)) => Err(rejected(error)),
             Err(_) => Err(MembershipError::TimedOut),
         }
     }
@@ -70,14 +70,14 @@ fn group_membership(membership: &Membership) -> GroupMembership {
     }
 }
 
-fn refused(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> MembershipError {
+fn rejected(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> MembershipError {
     match error {
         RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
             MembershipError::NotLeader {
                 leader: forward.leader_id.map(NodeId),
             }
         }
-        RaftError::APIError(error) => MembershipError::Refused {
+        RaftError::APIError(error) => MembershipError::Rejected {
             reason: error.to_string(),
         },
         RaftError::Fatal(_) => MembershipError::Stopped,

@@ -34,7 +34,7 @@ pub use self::holds_entry::holds_entry;
 pub use self::leadership::Leadership;
 pub use self::observe::ReplicaProgress;
 pub use self::purge_stored::purge_stored;
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::entry_log::{EntryLog, LogView};
 use crate::error::InitializeError;
 use crate::raft_types::{TypeConfig, term_index};
@@ -61,7 +61,7 @@ struct Inner {
     entries: Arc<dyn EntryLog>,
     log: Arc<LogView>,
     /// A checkpoint on its way to openraft.
-    flushed: Arc<Mutex<Option<Applied>>>,
+    flushed: Arc<Mutex<Option<AppliedState>>>,
     proposals: Arc<Semaphore>,
     entry_bytes_max: usize,
     log_bytes_kept: u64,

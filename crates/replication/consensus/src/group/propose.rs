@@ -128,11 +128,11 @@ mod tests {
     #[test]
     fn only_what_was_never_appended_may_go_to_another_leader() {
         let not_leader = |leader| ProposeError::NotLeader { leader };
-        let refused = |forward| from_write_error(ClientWriteError::ForwardToLeader(forward));
-        let refusal = refused(forward(Some(5), ForwardReason::NotLeader));
-        assert_eq!(refusal, not_leader(Some(NodeId(5))));
-        let refusal = refused(forward(None, ForwardReason::LeaseExpired));
-        assert_eq!(refusal, not_leader(None));
+        let rejected = |forward| from_write_error(ClientWriteError::ForwardToLeader(forward));
+        let rejection = rejected(forward(Some(5), ForwardReason::NotLeader));
+        assert_eq!(rejection, not_leader(Some(NodeId(5))));
+        let rejection = rejected(forward(None, ForwardReason::LeaseExpired));
+        assert_eq!(rejection, not_leader(None));
         // It carries the same hint, and means something else.
         let discarded = forward(Some(5), ForwardReason::NotLeader);
         let error = from_write_error(ClientWriteError::LogEntryDiscarded(discarded));

@@ -269,7 +269,7 @@ mod tests {
     use squorum_log::{Entry, LogId};
 
     use super::*;
-    use crate::codec::Applied;
+    use crate::codec::AppliedState;
     use crate::raft_types::log_id;
     use crate::testing::small_log;
 
@@ -285,9 +285,9 @@ mod tests {
             });
             log.append(GROUP, entries.collect(), Box::new(|_| ()))
                 .unwrap();
-            let installed = Applied {
+            let installed = AppliedState {
                 log_id: Some(log_id(term, index)),
-                ..Applied::default()
+                ..AppliedState::default()
             };
             let stored = StoredState {
                 applied: installed.clone(),

@@ -8,7 +8,7 @@ use openraft::type_config::alias::SnapshotOf;
 use parking_lot::Mutex;
 
 use super::{SnapshotData, SnapshotStore};
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::entry_log::LogView;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
@@ -19,18 +19,18 @@ const SPACE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// a peer asks for them.
 pub(crate) struct SnapshotBuilder {
     /// How far the rows had come when the builder was made.
-    pub(crate) applied: Applied,
+    pub(crate) applied: AppliedState,
     /// A checkpoint that is on disk already.
-    pub(crate) flushed: Option<Applied>,
+    pub(crate) flushed: Option<AppliedState>,
     pub(crate) apply_on: ApplyOn,
     pub(crate) log: Arc<LogView>,
     pub(crate) store: Arc<dyn SnapshotStore>,
-    pub(crate) current: Arc<Mutex<Option<Applied>>>,
+    pub(crate) current: Arc<Mutex<Option<AppliedState>>>,
 }
 
 impl SnapshotBuilder {
     /// A checkpoint that is on disk: the one at hand, or one of its own.
-    async fn checkpoint(&mut self) -> io::Result<Applied> {
+    async fn checkpoint(&mut self) -> io::Result<AppliedState> {
         if let Some(flushed) = self.flushed.take() {
             return Ok(flushed);
         }

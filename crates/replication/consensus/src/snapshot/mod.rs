@@ -27,13 +27,13 @@ pub(crate) use self::store::{GroupStore, SnapshotStore};
 use bytes::Bytes;
 use squorum_types::GroupId;
 
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 
 /// Where the rows of a snapshot stand.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SnapshotHeader {
     pub(crate) group: GroupId,
-    pub(crate) applied: Applied,
+    pub(crate) applied: AppliedState,
 }
 
 /// The chunks of a snapshot, one after the other; `None` after the last. Blocks: not for an

@@ -11,7 +11,7 @@ use super::data::Content;
 use super::decoder::Rows;
 use super::{ChunkSource, GroupStore, SnapshotData, SnapshotError, SnapshotStore};
 use crate::codec;
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::raft_types::log_id;
 use crate::rows::{applied_key, first_state_key, group_key_range, installed_key};
 
@@ -26,10 +26,10 @@ impl ChunkSource for Received {
     }
 }
 
-fn applied() -> Applied {
-    Applied {
+fn applied() -> AppliedState {
+    AppliedState {
         log_id: Some(log_id(4, 99)),
-        ..Applied::default()
+        ..AppliedState::default()
     }
 }
 
@@ -69,7 +69,7 @@ fn chunks(store: &MemoryStore) -> Vec<Bytes> {
     std::iter::from_fn(|| source.next_chunk().unwrap()).collect()
 }
 
-fn read(chunks: Vec<Bytes>) -> Result<(Applied, Vec<(Bytes, Bytes)>), SnapshotError> {
+fn read(chunks: Vec<Bytes>) -> Result<(AppliedState, Vec<(Bytes, Bytes)>), SnapshotError> {
     let snapshot = SnapshotData::new(Box::new(Received(chunks.into_iter())))?;
     let (
         header,
@@ -94,7 +94,7 @@ fn a_snapshot_brings_the_rows_of_its_group_as_they_were() {
     let mut batch = WriteBatch::new();
     batch.put(
         applied_key(GROUP),
-        codec::encode_applied(&Applied::default()),
+        codec::encode_applied(&AppliedState::default()),
     );
     batch.delete(rows[3].0.clone());
     store.commit(batch).unwrap();
@@ -107,7 +107,7 @@ fn a_snapshot_brings_the_rows_of_its_group_as_they_were() {
 fn an_empty_group_has_a_snapshot() {
     let chunks = chunks(&MemoryStore::new());
     assert_eq!(chunks.len(), 2);
-    assert_eq!(read(chunks).unwrap(), (Applied::default(), Vec::new()));
+    assert_eq!(read(chunks).unwrap(), (AppliedState::default(), Vec::new()));
 }
 
 #[test]

@@ -17,7 +17,7 @@ use squorum_types::GroupId;
 
 use super::{Committed, Job, Publication, ReplicatedState, Worker};
 use crate::codec;
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::raft_types::{Reply, StoredMembership, TypeConfig};
 use crate::rows::applied_key;
 use crate::snapshot::{SnapshotData, SnapshotError, SnapshotStore};
@@ -56,7 +56,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
             return Ok(());
         };
         let last = last.log_id;
-        let mut applied = Applied {
+        let mut applied = AppliedState {
             log_id: Some(last),
             ..self.publication.applied()
         };

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use super::{Committed, Job, Jobs, Publication};
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::entry_log::{LogView, READ_BYTES_MAX};
 use crate::options::ApplyOn;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
@@ -20,7 +20,7 @@ use crate::snapshot::{SnapshotBuilder, SnapshotData, SnapshotStore};
 const BATCH_ENTRIES_MAX: usize = 1024;
 
 /// A checkpoint that the store has on disk and openraft not yet as its snapshot.
-pub(crate) type Flushed = Arc<Mutex<Option<Applied>>>;
+pub(crate) type Flushed = Arc<Mutex<Option<AppliedState>>>;
 
 /// openraft's view of a group's state.
 ///
@@ -35,7 +35,7 @@ pub(crate) struct StateMachine {
     pub(crate) log: Arc<LogView>,
     pub(crate) store: Arc<dyn SnapshotStore>,
     pub(crate) flushed: Flushed,
-    pub(crate) current: Arc<Mutex<Option<Applied>>>,
+    pub(crate) current: Arc<Mutex<Option<AppliedState>>>,
 }
 
 impl StateMachine {
@@ -119,7 +119,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             .await
             .map_err(|_| stopped())?
             .map_err(io::Error::other)?;
-        let applied = Applied {
+        let applied = AppliedState {
             log_id: meta.last_log_id,
             membership: meta.last_membership.clone(),
         };

@@ -1,20 +1,20 @@
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::raft_types::term_index;
 
 /// What the apply thread tells everybody else: how far the rows in the store have come.
 #[derive(Debug)]
 pub(crate) struct Publication {
-    applied: Mutex<Applied>,
+    applied: Mutex<AppliedState>,
     /// Term of the last applied entry. A leader whose own term this is has applied everything that
     /// was committed before it.
     term: watch::Sender<u64>,
 }
 
 impl Publication {
-    pub(crate) fn new(applied: Applied) -> Publication {
+    pub(crate) fn new(applied: AppliedState) -> Publication {
         let term = watch::Sender::new(term_of(&applied));
         Publication {
             applied: Mutex::new(applied),
@@ -22,7 +22,7 @@ impl Publication {
         }
     }
 
-    pub(crate) fn applied(&self) -> Applied {
+    pub(crate) fn applied(&self) -> AppliedState {
         self.applied.lock().clone()
     }
 
@@ -39,7 +39,7 @@ impl Publication {
     }
 
     /// The store holds this, visible to readers.
-    pub(crate) fn publish(&self, applied: Applied) {
+    pub(crate) fn publish(&self, applied: AppliedState) {
         let term = term_of(&applied);
         *self.applied.lock() = applied;
         self.term
@@ -47,6 +47,6 @@ impl Publication {
     }
 }
 
-fn term_of(applied: &Applied) -> u64 {
+fn term_of(applied: &AppliedState) -> u64 {
     applied.log_id.as_ref().map_or(0, |id| term_index(id).0)
 }

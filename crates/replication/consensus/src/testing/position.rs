@@ -1,7 +1,7 @@
 use squorum_store::{StoreError, View};
 use squorum_types::GroupId;
 
-use crate::codec::Applied;
+use crate::codec::AppliedState;
 use crate::raft_types::term_index;
 use crate::rows::StoredState;
 
@@ -24,6 +24,6 @@ impl Position {
     }
 }
 
-fn entry(applied: &Applied) -> Option<(u64, u64)> {
+fn entry(applied: &AppliedState) -> Option<(u64, u64)> {
     applied.log_id.as_ref().map(term_index)
 }

@@ -273,11 +273,11 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let last = snapshot.meta.last_log_id.map_or(0, |id| id.index());
         let hold = self.holds.begin(self.node, last);
         let data = snapshot.snapshot;
-        let figures = &self.transport.registry.snapshots;
-        let counted = figures.begin();
+        let metrics = &self.transport.registry.snapshots;
+        let counted = metrics.begin();
         let meter = snapshot::Meter {
             pace,
-            sent_bytes: &figures.sent_bytes,
+            sent_bytes: &metrics.sent_bytes,
             hold: &hold,
         };
         let sending = snapshot::send(&connection, self.group, &vote, data, self.apply_on, meter);

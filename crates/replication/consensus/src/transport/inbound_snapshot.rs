@@ -98,7 +98,7 @@ async fn receive(
             .await
             .map_err(|_| Status::deadline_exceeded("the snapshot does not go on"))??;
         let Some(Part::Chunk(chunk)) = request.and_then(|request| request.part) else {
-            return Err(refused(&SnapshotError::Truncated));
+            return Err(rejected(&SnapshotError::Truncated));
         };
         if !group.is_newest_snapshot(number) {
             return Err(Status::aborted("a newer snapshot is coming"));
@@ -107,11 +107,11 @@ async fn receive(
         bytes += chunk.len() as u64;
         incoming.push(chunk).await;
     }
-    let snapshot = incoming.finish().await.map_err(|error| refused(&error))?;
+    let snapshot = incoming.finish().await.map_err(|error| rejected(&error))?;
     Ok((snapshot, bytes))
 }
 
-fn refused(error: &SnapshotError) -> Status {
+fn rejected(error: &SnapshotError) -> Status {
     tracing::warn!(%error, "a snapshot was refused");
     Status::data_loss(error.to_string())
 }

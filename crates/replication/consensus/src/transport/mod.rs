@@ -38,7 +38,7 @@ mod pulse;
 mod registry;
 mod service;
 mod snapshot;
-mod snapshot_figures;
+mod snapshot_metrics;
 mod snapshot_pace;
 mod vetoes;
 
@@ -55,7 +55,7 @@ use self::heartbeat::Heartbeats;
 pub(crate) use self::promises::Promises;
 pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
-pub use self::snapshot_figures::SnapshotCounts;
+pub use self::snapshot_metrics::SnapshotCounts;
 use self::snapshot_pace::SnapshotPace;
 
 /// Carries the messages of all groups of a node. One per node.

@@ -12,7 +12,7 @@ use tonic::Status;
 use super::ballots::Ballots;
 use super::contacts::Contacts;
 use super::pulse;
-use super::snapshot_figures::SnapshotFigures;
+use super::snapshot_metrics::SnapshotMetrics;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
 use crate::snapshot::SnapshotStore;
@@ -23,7 +23,7 @@ use crate::state_machine::StateMachine;
 pub(crate) struct Registry {
     running: Mutex<Running>,
     pub(super) contacts: Contacts,
-    pub(super) snapshots: SnapshotFigures,
+    pub(super) snapshots: SnapshotMetrics,
     /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
     pub(super) are_shards_paused: AtomicBool,
 }

@@ -82,17 +82,17 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
         let group = cluster.group(from);
         group.transfer_leadership(NodeId(to)).await
     };
-    let refused = transfer(follower, other).await;
+    let rejected = transfer(follower, other).await;
     assert_eq!(
-        refused,
+        rejected,
         Err(TransferError::NotLeader {
             leader: Some(NodeId(leader))
         })
     );
-    let refused = transfer(leader, leader).await;
-    assert_eq!(refused, Err(TransferError::NotAVoter(NodeId(leader))));
-    let refused = transfer(leader, 77).await;
-    assert_eq!(refused, Err(TransferError::NotAVoter(NodeId(77))));
+    let rejected = transfer(leader, leader).await;
+    assert_eq!(rejected, Err(TransferError::NotAVoter(NodeId(leader))));
+    let rejected = transfer(leader, 77).await;
+    assert_eq!(rejected, Err(TransferError::NotAVoter(NodeId(77))));
     // Nothing of this took it its leadership.
     assert_eq!(cluster.leader().await, leader);
 
@@ -104,8 +104,8 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
         other.heard_ago.is_none_or(|ago| ago > PATIENT_LEASE)
     })
     .await;
-    let refused = group.transfer_leadership(NodeId(other)).await;
-    assert_eq!(refused, Err(TransferError::NotCaughtUp(NodeId(other))));
+    let rejected = group.transfer_leadership(NodeId(other)).await;
+    assert_eq!(rejected, Err(TransferError::NotCaughtUp(NodeId(other))));
     assert!(group.propose(entry(1)).await.is_ok());
     cluster.shutdown().await;
 }
@@ -129,11 +129,11 @@ async fn a_handover_that_fails_leaves_nobody_serving_twice() {
         cluster.links.cut(leader, to);
         let result = group.transfer_leadership(NodeId(to)).await;
         println!("{result:?}");
-        let refused = group.propose(entry(1)).await;
+        let rejected = group.propose(entry(1)).await;
         let now = group.leadership();
         assert!(
-            now.term > term || matches!(refused, Err(ProposeError::NotLeader { .. })),
-            "{refused:?}"
+            now.term > term || matches!(rejected, Err(ProposeError::NotLeader { .. })),
+            "{rejected:?}"
         );
         assert!(now.term > term || !(now.ready_to_serve || group.can_serve_locally()));
         cluster.links.heal();

@@ -68,7 +68,7 @@ async fn calls_of_one_caller_keep_their_order() {
 }
 
 #[tokio::test]
-async fn a_group_that_was_not_founded_says_so() {
+async fn a_group_that_was_not_bootstrapped_says_so() {
     let node = Node::new();
     let group = node.start().await;
     let outcome = group.propose(entry(0)).await;
@@ -129,8 +129,8 @@ async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
 
     log.hold();
     let proposals: Vec<_> = (0..4).map(|number| group.propose(entry(number))).collect();
-    let refused = group.propose(entry(4)).now_or_never();
-    assert_eq!(refused, Some(Err(ProposeError::Overloaded)));
+    let rejected = group.propose(entry(4)).now_or_never();
+    assert_eq!(rejected, Some(Err(ProposeError::Overloaded)));
     until("the append", || log.held() > 0).await;
     log.release();
     assert!(join_all(proposals).await.iter().all(Proposed::is_ok));
@@ -143,8 +143,8 @@ async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
             .map(|number| group.propose(entry(number)))
             .collect::<Vec<_>>(),
     );
-    let refused = group.propose(entry(4)).now_or_never();
-    assert_eq!(refused, Some(Err(ProposeError::Overloaded)));
+    let rejected = group.propose(entry(4)).now_or_never();
+    assert_eq!(rejected, Some(Err(ProposeError::Overloaded)));
     log.release();
     until("the entries", || {
         group.applied_index() >= applied.map(|index| index + 4)

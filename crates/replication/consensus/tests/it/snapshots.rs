@@ -171,9 +171,9 @@ async fn a_snapshot_that_is_interrupted_is_sent_again() {
     })
     .await;
     cluster.converge().await;
-    let figures = cluster.transport(cluster.leader().await).snapshots();
-    println!("{figures:?}");
-    assert!(figures.failed >= 2 || cluster.leader().await != leader);
+    let metrics = cluster.transport(cluster.leader().await).snapshots();
+    println!("{metrics:?}");
+    assert!(metrics.failed >= 2 || cluster.leader().await != leader);
     cluster.shutdown().await;
 }
 
@@ -293,8 +293,8 @@ async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
         let mut client = RaftClient::new(connection.clone());
         call(&connection, PATIENCE, client.pre_vote(request)).await
     };
-    let refusal = ask().await.unwrap_err().to_string();
-    assert!(refusal.contains("restarted a moment ago"), "{refusal}");
+    let rejection = ask().await.unwrap_err().to_string();
+    assert!(rejection.contains("restarted a moment ago"), "{rejection}");
     tokio::time::sleep(PATIENT_LEASE).await;
     assert!(ask().await.unwrap().granted);
     cluster.links.heal();

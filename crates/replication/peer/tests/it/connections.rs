@@ -158,7 +158,7 @@ async fn a_refusal_keeps_the_connection() {
     for _ in 0..3 {
         let error = ask(&connection, "refuse").await.unwrap_err();
         match error {
-            CallError::Refused { code, message } => {
+            CallError::Rejected { code, message } => {
                 assert_eq!(
                     (code, message.as_str()),
                     (Code::ResourceExhausted, "as asked for")

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use squorum_peer::{Dialer, Encryption, HANDSHAKES_MAX, TcpDialer, accept, accept_encrypted};
-use squorum_tls::{Authority, NodeIdentity};
+use squorum_tls::{CertificateAuthority, NodeIdentity};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 fn encryption(directory: &Path, name: &str) -> Encryption {
     let now = OffsetDateTime::now_utc();
-    let authority = Authority::open(directory, now).unwrap();
+    let authority = CertificateAuthority::open(directory, now).unwrap();
     let issued = authority.issue(name, &[], now).unwrap();
     Encryption::new(NodeIdentity::open(&issued.directory).unwrap())
 }

@@ -4,6 +4,6 @@
 mod connections;
 mod echo;
 mod encryption;
-mod greetings;
+mod handshakes;
 mod starts;
 mod strangers;

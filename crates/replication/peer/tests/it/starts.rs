@@ -1,13 +1,13 @@
 //! A member is one process: what another start of it says, or a copy, does not count.
 
-use squorum_peer::{CallError, Lane, Start};
+use squorum_peer::{CallError, Incarnation, Lane};
 use squorum_types::NodeId;
 use tonic::Code;
 
 use crate::echo::{CLUSTER, Node, ask, ask_as_anyone, peers};
 
-const fn start(number: u64) -> Start {
-    Start { count: 1, number }
+const fn start(number: u64) -> Incarnation {
+    Incarnation { count: 1, number }
 }
 
 #[tokio::test]
@@ -20,18 +20,18 @@ async fn a_caller_by_another_start_is_served_only_what_is_for_anyone() {
     // Nobody is known yet.
     assert_eq!(ask(&connection, "hello").await.unwrap(), "1:hello");
     node.peers.admit(NodeId(1), start(2));
-    let refused = ask(&connection, "hello").await.unwrap_err();
+    let rejected = ask(&connection, "hello").await.unwrap_err();
     let is_refused = |error: &CallError| {
         matches!(
             error,
-            CallError::Refused {
+            CallError::Rejected {
                 code: Code::Unavailable,
                 ..
             }
         )
     };
-    assert!(is_refused(&refused), "{refused:?}");
-    assert!(!refused.may_have_been_processed());
+    assert!(is_refused(&rejected), "{rejected:?}");
+    assert!(!rejected.may_have_been_processed());
     let answer = ask_as_anyone(&connection, "hello").await;
     assert_eq!(answer.unwrap(), "1:hello");
     node.peers.admit(NodeId(1), start(1));

@@ -1,16 +1,16 @@
 #![allow(clippy::unwrap_used)]
 
 use proptest::prelude::*;
-use squorum_policy::{PolicyType, Principal, Reason, Verdict};
+use squorum_policy::{PolicyDecision, PolicyType, Principal, Reason};
 
 use super::*;
 use crate::testing::{event, node, user};
-use crate::{Decision, EventError};
+use crate::{AuditedDecision, EventError};
 
 #[test]
 fn an_event_is_written_in_the_words_of_cloudtrail() {
     let user = user();
-    let verdict = Verdict::Denied(Reason {
+    let decision = PolicyDecision::Denied(Reason {
         policy_type: PolicyType::Resource,
         policy: None,
         is_managed: false,
@@ -28,7 +28,7 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
             code: "AccessDenied",
             message: "no",
         }),
-        decided_by: Decision::of(&verdict),
+        decided_by: AuditedDecision::of(&decision),
         resources: &[crate::Resource {
             arn: "arn:aws:sqs:us-east-1:123456789012:orders".to_owned(),
             account: "123456789012".to_owned(),

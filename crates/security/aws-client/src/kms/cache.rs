@@ -122,11 +122,11 @@ impl<K: Clone> State<K> {
 
 #[cfg(test)]
 mod tests {
-    use squorum_types::service::KeyRefusal;
+    use squorum_types::service::KeyDenial;
     use tokio::time::sleep;
 
     use super::*;
-    use crate::kms::{KmsRefusal, TIMEOUT};
+    use crate::kms::{KmsDenial, TIMEOUT};
 
     const PERIOD: Duration = Duration::from_secs(60);
 
@@ -136,8 +136,8 @@ mod tests {
     }
 
     async fn refuse() -> Result<u8, KmsError> {
-        let (kind, message) = (KeyRefusal::Disabled, String::new());
-        Err(KmsRefusal { kind, message }.into())
+        let (kind, message) = (KeyDenial::Disabled, String::new());
+        Err(KmsDenial { kind, message }.into())
     }
 
     #[tokio::test(start_paused = true)]

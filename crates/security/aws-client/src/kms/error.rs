@@ -7,7 +7,7 @@ use std::error::Error;
 
 use aws_sdk_kms::error::{ProvideErrorMetadata, SdkError};
 use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
-use squorum_types::service::KeyRefusal;
+use squorum_types::service::KeyDenial;
 use thiserror::Error;
 
 /// Text from the KMS appears in logs, status findings and responses.
@@ -21,14 +21,14 @@ pub enum KmsError {
     #[error("the KMS is unavailable: {0}")]
     Unavailable(String),
     #[error(transparent)]
-    Refused(#[from] KmsRefusal),
+    Rejected(#[from] KmsDenial),
 }
 
 /// An error that SQS passes on to its clients, with the message of the KMS.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{message}")]
-pub struct KmsRefusal {
-    pub kind: KeyRefusal,
+pub struct KmsDenial {
+    pub kind: KeyDenial,
     pub message: String,
 }
 
@@ -37,7 +37,7 @@ impl KmsError {
     pub fn is_transient(&self) -> bool {
         match self {
             KmsError::Unavailable(_) => true,
-            KmsError::Refused(refusal) => refusal.kind == KeyRefusal::Throttled,
+            KmsError::Rejected(rejection) => rejection.kind == KeyDenial::Throttled,
         }
     }
 
@@ -46,20 +46,20 @@ impl KmsError {
             "AccessDeniedException"
             | "AccessDenied"
             | "IncorrectKeyException"
-            | "InvalidCiphertextException" => KeyRefusal::AccessDenied,
-            "DisabledException" => KeyRefusal::Disabled,
-            "InvalidKeyUsageException" => KeyRefusal::InvalidKeyUsage,
-            "KMSInvalidStateException" => KeyRefusal::InvalidState,
-            "NotFoundException" | "InvalidArnException" => KeyRefusal::NotFound,
-            "OptInRequired" => KeyRefusal::OptInRequired,
-            "ThrottlingException" | "Throttling" => KeyRefusal::Throttled,
+            | "InvalidCiphertextException" => KeyDenial::AccessDenied,
+            "DisabledException" => KeyDenial::Disabled,
+            "InvalidKeyUsageException" => KeyDenial::InvalidKeyUsage,
+            "KMSInvalidStateException" => KeyDenial::InvalidState,
+            "NotFoundException" | "InvalidArnException" => KeyDenial::NotFound,
+            "OptInRequired" => KeyDenial::OptInRequired,
+            "ThrottlingException" | "Throttling" => KeyDenial::Throttled,
             _ => {
                 let response = format!("it returned {status} {code} {message}");
                 return KmsError::Unavailable(printable(response.trim_end()));
             }
         };
         let message = printable(if message.is_empty() { code } else { message });
-        KmsError::Refused(KmsRefusal { kind, message })
+        KmsError::Rejected(KmsDenial { kind, message })
     }
 }
 
@@ -94,7 +94,7 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E, HttpResponse>> 
         let error = KmsError::of_response(status, code.unwrap_or(""), message.unwrap_or(""));
         let suspects_credentials = match &error {
             KmsError::Unavailable(_) => status < 500,
-            KmsError::Refused(refusal) => refusal.kind == KeyRefusal::AccessDenied,
+            KmsError::Rejected(rejection) => rejection.kind == KeyDenial::AccessDenied,
         };
         Failure {
             error,

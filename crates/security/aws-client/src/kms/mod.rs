@@ -23,7 +23,7 @@ use tokio::time::{Instant, timeout};
 pub use self::cache::KeyCache;
 use self::connection::Connection;
 use self::error::Failure;
-pub use self::error::{KmsError, KmsRefusal};
+pub use self::error::{KmsDenial, KmsError};
 
 /// The deadline of one call, including its retries. It is shorter than the time clients wait for a send.
 const TIMEOUT: Duration = Duration::from_secs(3);

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use squorum_proto::identity::{Sealing, SessionToken};
+use squorum_proto::identity::{EncryptionRecord, SessionToken};
 use squorum_records::testing::InMemory;
 
 use super::*;
-use crate::{prepare, resolve, seal_token};
+use crate::{encrypt_token, prepare, resolve};
 
 const NOW: Timestamp = Timestamp(1_000);
 const HOUR_MS: u64 = 60 * 60 * 1000;
@@ -84,8 +84,9 @@ fn deduplication_keys_are_kept() {
 async fn the_first_deduplication_key_is_created_once_and_only_with_encryption() {
     let records = InMemory::default();
     assert_eq!(current_deduplication_key(&records).await, Ok(0));
-    let sealing = Change::default().overwrite(&RecordKey::sealing(), &Sealing::default());
-    records.commit(sealing).await.unwrap();
+    let encryption =
+        Change::default().overwrite(&RecordKey::encryption(), &EncryptionRecord::default());
+    records.commit(encryption).await.unwrap();
     let numbers = tokio::join!(
         current_deduplication_key(&records),
         current_deduplication_key(&records)
@@ -105,7 +106,7 @@ async fn a_session_does_not_outlive_its_key() {
         expires_at_ms: u64::MAX,
         ..SessionToken::default()
     };
-    let session = seal_token(&ring.value.keys[0].secret, &token);
+    let session = encrypt_token(&ring.value.keys[0].secret, &token);
     rotate(&mut ring.value, purpose, 2, false).unwrap();
     let change = Change::default().put(&purpose.record_key(), &ring);
     records.commit(change).await.unwrap();

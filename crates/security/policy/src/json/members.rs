@@ -3,11 +3,11 @@ use crate::error::Malformed;
 
 /// Those of an object, each with a name of its own.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Members<'a>(pub(super) &'a [(String, Json)]);
+pub(crate) struct ObjectFields<'a>(pub(super) &'a [(String, Json)]);
 
-impl<'a> Members<'a> {
+impl<'a> ObjectFields<'a> {
     /// The same ones, if no others are among them.
-    pub(crate) fn only(self, names: &[&str]) -> Result<Members<'a>, Malformed> {
+    pub(crate) fn only(self, names: &[&str]) -> Result<ObjectFields<'a>, Malformed> {
         let mut members = self.iter();
         match members.all(|(name, _)| names.contains(&name)) {
             true => Ok(self),

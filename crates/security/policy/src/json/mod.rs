@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::de::DeserializeSeed;
 
-pub(crate) use self::members::Members;
+pub(crate) use self::members::ObjectFields;
 use self::reader::Depth;
 use crate::error::Malformed;
 
@@ -44,13 +44,13 @@ impl Json {
 
     /// Those of an object. Two names that differ in upper and lower case only count as one that is there twice:
     /// nobody can say which one was meant.
-    pub(crate) fn members(&self) -> Result<Members<'_>, Malformed> {
+    pub(crate) fn members(&self) -> Result<ObjectFields<'_>, Malformed> {
         let Json::Object(members) = self else {
             return Err(Malformed::Syntax);
         };
         let names = members.iter().map(|(name, _)| name.to_lowercase());
         match names.collect::<BTreeSet<_>>().len() == members.len() {
-            true => Ok(Members(members)),
+            true => Ok(ObjectFields(members)),
             false => Err(Malformed::Syntax),
         }
     }

@@ -1,5 +1,5 @@
 use crate::error::Malformed;
-use crate::json::Members;
+use crate::json::ObjectFields;
 
 /// `Action` and `NotAction`, `Resource` and `NotResource`: one of these, or none of these.
 #[derive(Clone, Debug)]
@@ -17,7 +17,7 @@ impl<T> Listed<T> {
 impl<'a> Listed<&'a str> {
     /// An element or its negation; never both.
     pub(super) fn parse(
-        members: Members<'a>,
+        members: ObjectFields<'a>,
         plain: &str,
         negated: &str,
     ) -> Result<Option<Listed<&'a str>>, Malformed> {

@@ -18,7 +18,7 @@ pub(crate) use self::statement::{Effect, Statement};
 pub(crate) use self::who::{Who, is_owner};
 use crate::PolicyError;
 use crate::error::Malformed;
-use crate::json::{Json, Members};
+use crate::json::{Json, ObjectFields};
 
 const MEMBERS: [&str; 3] = ["Version", "Id", "Statement"];
 
@@ -90,7 +90,7 @@ impl Policy {
 }
 
 /// Whether `${…}` stands for something: since the second version.
-fn read_version(members: Members<'_>) -> Result<bool, Malformed> {
+fn read_version(members: ObjectFields<'_>) -> Result<bool, Malformed> {
     match members.get("Version").map(Json::text).transpose()? {
         None | Some("2008-10-17") => Ok(false),
         Some("2012-10-17") => Ok(true),

@@ -1,5 +1,5 @@
 use super::{MEMBERS, Policy, PolicyKind, Statement, read_version};
-use crate::json::{Json, Members};
+use crate::json::{Json, ObjectFields};
 
 impl Policy {
     /// Reads the policy of a queue that was stored before policies were enforced, when any JSON object was taken.
@@ -31,7 +31,7 @@ impl Policy {
     }
 }
 
-fn read_statements(members: Members<'_>) -> Vec<Statement> {
+fn read_statements(members: ObjectFields<'_>) -> Vec<Statement> {
     // With variables there is more that a Deny can say.
     let has_variables = read_version(members).unwrap_or(true);
     let statements = members.get("Statement").map(Json::one_or_more);

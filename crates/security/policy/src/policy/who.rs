@@ -1,7 +1,7 @@
 use super::PolicyKind;
 use super::principals::{NamedAs, Principals};
 use crate::error::Malformed;
-use crate::json::Members;
+use crate::json::ObjectFields;
 use crate::{Identity, Request};
 
 /// Whom a statement is about.
@@ -16,7 +16,7 @@ pub(crate) enum Who {
 }
 
 impl Who {
-    pub(super) fn parse(members: Members<'_>, kind: PolicyKind) -> Result<Who, Malformed> {
+    pub(super) fn parse(members: ObjectFields<'_>, kind: PolicyKind) -> Result<Who, Malformed> {
         let named = (members.get("Principal"), members.get("NotPrincipal"));
         match (kind, named) {
             (PolicyKind::Identity, (None, None)) => Ok(Who::Holder),

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 use squorum_policy::{
-    Budget, KeyValue, Keys, OverBudget, Policy, PolicyKind, Principal, Request, evaluate_within,
-    judge,
+    Budget, KeyValue, Keys, OverBudget, Policy, PolicyKind, Principal, Request, evaluate,
+    evaluate_within,
 };
 
 /// Gives every key the same value.
@@ -16,7 +16,7 @@ impl Keys for Every<'_> {
 }
 
 /// Returns whether a request gets past a Deny with this condition, and the steps that this took.
-fn evaluate(
+fn evaluate_counting(
     operator: &str,
     values: Value,
     value: KeyValue<'_>,
@@ -35,9 +35,9 @@ fn evaluate(
         keys: &Every(value),
     };
     let budget = Budget::default();
-    let verdict = evaluate_within(&request, &budget);
-    assert!(verdict.is_ok() || !judge(&request).is_allowed());
-    Ok((verdict?.is_allowed(), budget.spent()))
+    let decision = evaluate_within(&request, &budget);
+    assert!(decision.is_ok() || !evaluate(&request).is_allowed());
+    Ok((decision?.is_allowed(), budget.spent()))
 }
 
 fn one(text: &str) -> KeyValue<'_> {
@@ -49,7 +49,8 @@ fn a_pattern_with_one_star_reads_only_the_ends_of_a_value() {
     let pattern = format!("*{}x", "?".repeat(900));
     for (end, is_allowed) in [("x", false), ("y", true)] {
         let agent = "a".repeat(100_000) + end;
-        let result = evaluate("StringLike", json!([pattern, pattern]), one(&agent)).unwrap();
+        let result =
+            evaluate_counting("StringLike", json!([pattern, pattern]), one(&agent)).unwrap();
         assert!(result.0 == is_allowed && result.1 < 60_000, "{result:?}");
     }
 }
@@ -59,7 +60,11 @@ fn the_largest_queue_policy_is_decided_for_the_longest_header() {
     let agent = "a".repeat(128 * 1024);
     let long = json!([format!("*{}b*", "a?".repeat(3_900))]);
     for patterns in [long, json!(vec!["*a?b*"; 1_000])] {
-        assert!(evaluate("StringLike", patterns, one(&agent)).unwrap().0);
+        assert!(
+            evaluate_counting("StringLike", patterns, one(&agent))
+                .unwrap()
+                .0
+        );
     }
 }
 
@@ -69,7 +74,7 @@ fn a_match_is_found_in_any_batch() {
         let mut patterns = vec!["*a?b*"; 2_000];
         patterns[position] = "*a?c*";
         assert!(
-            !evaluate("StringLike", json!(patterns), one("xaacx"))
+            !evaluate_counting("StringLike", json!(patterns), one("xaacx"))
                 .unwrap()
                 .0
         );
@@ -80,7 +85,7 @@ fn a_match_is_found_in_any_batch() {
 fn variables_do_not_expand_beyond_the_value() {
     let (agent, pattern) = ("a".repeat(100_000), "${aws:UserAgent}".repeat(500));
     for operator in ["StringEquals", "StringLike", "StringEqualsIgnoreCase"] {
-        let result = evaluate(operator, json!(pattern), one(&agent)).unwrap();
+        let result = evaluate_counting(operator, json!(pattern), one(&agent)).unwrap();
         assert!(result.0 && result.1 < 1_000_000, "{operator}: {result:?}");
     }
 }
@@ -100,7 +105,7 @@ fn a_deny_that_cannot_be_evaluated_allows_nothing() {
         ("ForAnyValue:NumericEquals", json!(vec![0; 30_000]), many()),
     ] {
         assert_eq!(
-            evaluate(operator, values, value),
+            evaluate_counting(operator, values, value),
             Err(OverBudget),
             "{operator}"
         );

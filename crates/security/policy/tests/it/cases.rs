@@ -1,4 +1,4 @@
-use squorum_policy::Verdict;
+use squorum_policy::PolicyDecision;
 
 use crate::notation::Policies;
 
@@ -83,9 +83,9 @@ i: Deny * on !pay                                    | U Send pay: no
 ";
 
 #[test]
-fn verdicts() {
+fn decisions() {
     let mut policies = "";
-    let mut judged = 0;
+    let mut evaluated = 0;
     for row in CASES.lines().filter(|row| !row.is_empty()) {
         let (own, requests) = row.split_once(" | ").unwrap();
         if own.trim() != "same" {
@@ -94,16 +94,16 @@ fn verdicts() {
         let parsed = Policies::parse(policies);
         for request in requests.split("; ") {
             let (request, expected) = request.rsplit_once(": ").unwrap();
-            let verdict = match parsed.judge(request) {
-                Verdict::Allowed(_) => "yes",
-                Verdict::Denied(_) => "deny",
-                Verdict::NotAllowed(_) => "no",
+            let decision = match parsed.evaluate(request) {
+                PolicyDecision::Allowed(_) => "yes",
+                PolicyDecision::Denied(_) => "deny",
+                PolicyDecision::NotAllowed(_) => "no",
             };
-            assert_eq!(verdict, expected, "{request} with {policies}");
-            judged += 1;
+            assert_eq!(decision, expected, "{request} with {policies}");
+            evaluated += 1;
         }
     }
-    assert_eq!(judged, 94);
+    assert_eq!(evaluated, 94);
 }
 
 /// The colon in a name ends no part of an ARN.
@@ -111,7 +111,7 @@ fn verdicts() {
 fn variables_stand_anywhere_in_the_arns_of_conditions() {
     let own = "arn:aws:iam::${aws:PrincipalAccount}:user/${aws:username}";
     let policies = Policies::parse(&format!("i: Allow * if ArnLike PrincipalArn {own}"));
-    assert!(policies.judge("U Send").is_allowed() && !policies.judge("S Send").is_allowed());
+    assert!(policies.evaluate("U Send").is_allowed() && !policies.evaluate("S Send").is_allowed());
 }
 
 /// Whatever a value is made of, it stands for itself.
@@ -124,12 +124,12 @@ fn values_are_no_patterns() {
     ] {
         let policies = Policies::parse(policy);
         for sign in ["*", "?", ".", ")", "${*}", "\\w", "[a-z]"] {
-            let judge = |name: &str| {
+            let evaluate = |name: &str| {
                 let request = format!("U Send {name} PrincipalTag/t={sign} RequestTag/t={name}");
-                policies.judge(&request).is_allowed()
+                policies.evaluate(&request).is_allowed()
             };
             assert!(
-                judge(&format!("q{sign}")) && !judge("qa"),
+                evaluate(&format!("q{sign}")) && !evaluate("qa"),
                 "{sign} in {policy}"
             );
         }
@@ -148,7 +148,11 @@ fn a_locked_queue_is_opened_by_its_owner() {
         ("X/root SetQueueAttributes", false),
         ("U SetQueueAttributes", false),
     ] {
-        assert_eq!(policies.judge(request).is_allowed(), expected, "{request}");
+        assert_eq!(
+            policies.evaluate(request).is_allowed(),
+            expected,
+            "{request}"
+        );
     }
 }
 
@@ -170,7 +174,7 @@ fn roles_are_assumed_by_those_they_trust() {
         ("t: Allow * sts:AssumeRole", "anon", false, false),
     ] {
         let request = format!("{caller} sts:AssumeRole");
-        let is_allowed = |policies: &str| Policies::parse(policies).judge(&request).is_allowed();
+        let is_allowed = |policies: &str| Policies::parse(policies).evaluate(&request).is_allowed();
         let found = (is_allowed(trust), is_allowed(&format!("{trust}{own}")));
         assert_eq!(found, (alone, with_own), "{caller} with {trust}");
     }
@@ -232,6 +236,6 @@ fn refusals_are_in_the_words_of_aws() {
             format!("{user}sts:AssumeRole{queue}"),
         ),
     ] {
-        assert_eq!(Policies::parse(policies).refusal(request), expected);
+        assert_eq!(Policies::parse(policies).rejection(request), expected);
     }
 }

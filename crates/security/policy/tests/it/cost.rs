@@ -3,7 +3,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use serde_json::json;
-use squorum_policy::{AttachedPolicy, Identity, Policy, PolicyKind, Principal, Request, judge};
+use squorum_policy::{AttachedPolicy, Identity, Policy, PolicyKind, Principal, Request, evaluate};
 
 const ROUNDS: u32 = 1_000_000;
 const QUEUE: &str = "arn:aws:sqs:us-east-1:111122223333:orders-eu";
@@ -56,7 +56,7 @@ fn cost() {
             resource_policy: Some(&queue),
             keys: &(),
         };
-        assert!(black_box(judge(&request)).is_allowed());
+        assert!(black_box(evaluate(&request)).is_allowed());
     }
     println!(
         "{} ns a request",

@@ -22,7 +22,7 @@ fn document(kind: PolicyKind, changes: Value) -> String {
     json!({"Version": "2012-10-17", "Statement": statement}).to_string()
 }
 
-fn refusal(text: &str, kind: PolicyKind) -> String {
+fn rejection(text: &str, kind: PolicyKind) -> String {
     let parsed = Policy::parse(text, kind);
     parsed.map_or_else(|error| error.to_string(), |_| String::new())
 }
@@ -74,7 +74,7 @@ fn statements_are_refused_in_the_words_of_aws() {
             let mut changes = serde_json::Deserializer::from_str(row).into_iter();
             let document = document(kind, changes.next().unwrap().unwrap());
             let expected = row[changes.byte_offset()..].trim();
-            assert_eq!(refusal(&document, kind), expected, "{kind:?} {row}");
+            assert_eq!(rejection(&document, kind), expected, "{kind:?} {row}");
         }
     }
 }
@@ -107,10 +107,10 @@ fn nothing_stands_twice_or_too_deep() {
         ("[".repeat(1_000), "Syntax errors in policy."),
         (long, "1 validation error detected"),
     ] {
-        let refusal = refusal(&text, PolicyKind::Identity);
+        let rejection = rejection(&text, PolicyKind::Identity);
         assert!(
-            refusal.starts_with(expected) && refusal.is_empty() == expected.is_empty(),
-            "{refusal}"
+            rejection.starts_with(expected) && rejection.is_empty() == expected.is_empty(),
+            "{rejection}"
         );
     }
 }
@@ -154,7 +154,7 @@ fn stored_policies_stay_usable_and_never_open_more() {
     let mut callers = Policies::parse("i: Allow * on *");
     for (text, expected) in STORED {
         callers.queue = Some(Policy::parse_stored(&text.replace("ALLOW", allow)));
-        let is_allowed = |caller: &str| callers.judge(&format!("{caller} Send")).is_allowed();
+        let is_allowed = |caller: &str| callers.evaluate(&format!("{caller} Send")).is_allowed();
         let allowed = [("root", "root"), ("user", "U"), ("stranger", "anon")];
         let allowed = allowed.into_iter().filter(|(_, caller)| is_allowed(caller));
         let allowed: Vec<&str> = allowed.map(|(name, _)| name).collect();
@@ -167,12 +167,12 @@ fn stored_policies_stay_usable_and_never_open_more() {
 fn policies_count_where_they_belong() {
     let parse = |kind| Policy::parse(&document(kind, json!({})), kind).unwrap();
     let mut policies = Policies::parse("i: Allow * on *");
-    assert!(policies.judge("U Send").is_allowed());
+    assert!(policies.evaluate("U Send").is_allowed());
     policies.queue = Some(parse(PolicyKind::Identity));
-    assert!(!policies.judge("anon Send").is_allowed());
+    assert!(!policies.evaluate("anon Send").is_allowed());
     policies.queue = None;
     policies.identity[0].policy = parse(PolicyKind::Resource).into();
-    assert!(!policies.judge("U Send").is_allowed());
+    assert!(!policies.evaluate("U Send").is_allowed());
 }
 
 #[test]

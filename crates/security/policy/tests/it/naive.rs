@@ -29,7 +29,7 @@ pub(crate) struct Call {
 }
 
 /// `yes`, `no` or `deny`.
-pub(crate) fn verdict(documents: &Documents, call: &Call) -> &'static str {
+pub(crate) fn decision(documents: &Documents, call: &Call) -> &'static str {
     let own_account = call.caller.account == call.owner;
     let is_root = call.caller.identity == Identity::Root;
     let names_action = |names: &[&str]| names.contains(&&*call.action);

@@ -16,8 +16,8 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use squorum_policy::{
-    AttachedPolicy, Identity, KeyValue, Keys, Policy, PolicyKind, Principal, Request, Verdict,
-    judge,
+    AttachedPolicy, Identity, KeyValue, Keys, Policy, PolicyDecision, PolicyKind, Principal,
+    Request, evaluate,
 };
 
 /// Owns every queue.
@@ -71,13 +71,13 @@ impl Policies {
         policies
     }
 
-    pub(crate) fn judge(&self, request: &str) -> Verdict {
-        self.ask(request, judge)
+    pub(crate) fn evaluate(&self, request: &str) -> PolicyDecision {
+        self.ask(request, evaluate)
     }
 
     /// The error that the client gets.
-    pub(crate) fn refusal(&self, request: &str) -> String {
-        self.ask(request, |request| judge(request).refusal(request))
+    pub(crate) fn rejection(&self, request: &str) -> String {
+        self.ask(request, |request| evaluate(request).rejection(request))
     }
 
     fn ask<T>(&self, request: &str, answer: impl Fn(&Request<'_>) -> T) -> T {

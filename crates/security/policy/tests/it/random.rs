@@ -3,7 +3,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use serde_json::Value;
-use squorum_policy::{AttachedPolicy, KeyValue, Keys, Policy, PolicyKind, Request, Verdict, judge};
+use squorum_policy::{
+    AttachedPolicy, KeyValue, Keys, Policy, PolicyDecision, PolicyKind, Request, evaluate,
+};
 use squorum_types::Random;
 
 use crate::generator;
@@ -23,7 +25,7 @@ impl Keys for Given<'_> {
     }
 }
 
-fn judged(documents: &Documents, call: &Call) -> &'static str {
+fn evaluated(documents: &Documents, call: &Call) -> &'static str {
     let parse = |document: &Option<Value>, kind| {
         let document = document.as_ref()?;
         let policy = Policy::parse(&document.to_string(), kind);
@@ -41,7 +43,7 @@ fn judged(documents: &Documents, call: &Call) -> &'static str {
     caller.policies = attached(&documents.identity).into_iter().collect();
     caller.boundary = attached(&documents.boundary);
     caller.session_policies = attached(&documents.session).map(|policy| vec![policy]);
-    let verdict = judge(&Request {
+    let decision = evaluate(&Request {
         principal: &caller,
         action: &call.action,
         resource: &call.resource,
@@ -49,10 +51,10 @@ fn judged(documents: &Documents, call: &Call) -> &'static str {
         resource_policy: parse(&documents.resource, PolicyKind::Resource).as_ref(),
         keys: &Given(&call.keys),
     });
-    match verdict {
-        Verdict::Allowed(_) => "yes",
-        Verdict::Denied(_) => "deny",
-        Verdict::NotAllowed(_) => "no",
+    match decision {
+        PolicyDecision::Allowed(_) => "yes",
+        PolicyDecision::Denied(_) => "deny",
+        PolicyDecision::NotAllowed(_) => "no",
     }
 }
 
@@ -93,34 +95,34 @@ fn random_policies() {
         20_000
     };
     let seeds = seed.map_or(0..count, |seed: u64| seed..seed + 1);
-    let mut verdicts: HashMap<&str, u64> = HashMap::new();
+    let mut decisions: HashMap<&str, u64> = HashMap::new();
     for seed in seeds {
         let random = &mut Random::new(seed);
         let documents = generator::documents(random);
         let call = generator::call(random, &documents);
-        let verdict = judged(&documents, &call);
-        let expected = naive::verdict(&documents, &call);
+        let decision = evaluated(&documents, &call);
+        let expected = naive::decision(&documents, &call);
         assert_eq!(
-            verdict, expected,
+            decision, expected,
             "SQUORUM_SEED={seed}: {documents:#?} {call:#?}"
         );
-        let denied_more = judged(&with_one_more(&documents, random, "Deny"), &call);
-        let is_widened = verdict != "yes" && denied_more == "yes";
+        let denied_more = evaluated(&with_one_more(&documents, random, "Deny"), &call);
+        let is_widened = decision != "yes" && denied_more == "yes";
         assert!(!is_widened, "SQUORUM_SEED={seed}: a Deny widens");
-        let allowed_more = judged(&with_one_more(&documents, random, "Allow"), &call);
-        let is_narrowed = verdict == "yes" && allowed_more != "yes";
+        let allowed_more = evaluated(&with_one_more(&documents, random, "Allow"), &call);
+        let is_narrowed = decision == "yes" && allowed_more != "yes";
         assert!(!is_narrowed, "SQUORUM_SEED={seed}: an Allow narrows");
-        *verdicts.entry(verdict).or_default() += 1;
+        *decisions.entry(decision).or_default() += 1;
     }
-    println!("{verdicts:?}");
+    println!("{decisions:?}");
     // Policies that have nothing to do with the requests would find nothing.
-    let rare = |verdict| {
-        verdicts
-            .get(verdict)
+    let rare = |decision| {
+        decisions
+            .get(decision)
             .is_none_or(|found| *found < count / 20)
     };
     assert!(
         seed.is_some() || !["yes", "no", "deny"].into_iter().any(rare),
-        "{verdicts:?}"
+        "{decisions:?}"
     );
 }

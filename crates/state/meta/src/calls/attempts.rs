@@ -21,7 +21,7 @@ use squorum_types::{Attempt, Timestamp};
 use super::{kept, told_again};
 use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId};
 use crate::context::Context;
-use crate::{Outcome, Refusal, keys, rows};
+use crate::{MetaRejection, Outcome, keys, rows};
 
 /// How long a call is remembered after its last attempt, by the log's time, unless too many come
 /// after it. SDKs give up within a minute or two.
@@ -52,7 +52,7 @@ pub(super) fn outcome_of<V: View>(
     }
     match last.call.filter(|call| call.outcome.is_some()) {
         Some(call) => told_again(context, call, command).map(Some),
-        None => Ok(is_late.then_some(Outcome::Refused(Refusal::LateAttempt))),
+        None => Ok(is_late.then_some(Outcome::Rejected(MetaRejection::LateAttempt))),
     }
 }
 

@@ -39,8 +39,8 @@ pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
         Outcome::Identities(IdentitiesOutcome::Changed { revision }) => {
             Kept::IdentitiesChanged(*revision)
         }
-        // `Found` names its cluster and `WorkDone` its work, so a repetition changes nothing.
-        Outcome::Refused(_)
+        // `Bootstrap` names its cluster and `WorkDone` its work, so a repetition changes nothing.
+        Outcome::Rejected(_)
         | Outcome::RaiseFeatureLevel(_)
         | Outcome::CreateQueue(_)
         | Outcome::SetAttributes(_)
@@ -53,7 +53,7 @@ pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
         | Outcome::Permission(_)
         | Outcome::Tags(_)
         | Outcome::Identities(_)
-        | Outcome::Found(_)
+        | Outcome::Bootstrap(_)
         | Outcome::WorkDone(_) => return None,
     })
 }

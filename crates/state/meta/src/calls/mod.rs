@@ -24,7 +24,7 @@ pub use self::attempts::{ATTEMPT_MEMORY_MS, ATTEMPTS_MAX};
 pub(crate) use self::origin::Origin;
 use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId};
 use crate::context::Context;
-use crate::{Outcome, Refusal, keys, rows};
+use crate::{MetaRejection, Outcome, keys, rows};
 
 /// How long a call is remembered at least, by the log's time, unless too many come after it. A node
 /// proposes a call again for 5 s. What comes later than that has hung in a connection, or in a
@@ -71,7 +71,7 @@ fn told_again<V: View>(
         }
         // Ids are random: only a broken node uses one twice.
         (Kept::Created(_) | Kept::Dropping(_), _) => {
-            Outcome::Refused(Refusal::Malformed("call id"))
+            Outcome::Rejected(MetaRejection::Malformed("call id"))
         }
         (other, _) => kept::decode(other).map_err(corrupt)?,
     })

@@ -5,7 +5,7 @@ use squorum_types::{Attempt, Feature};
 use super::{attempts, kept};
 use crate::command::{Command, RequestId, attempt};
 use crate::context::Context;
-use crate::{MetaError, Outcome, Refusal};
+use crate::{MetaError, MetaRejection, Outcome};
 
 /// What a command is proposed for, if it says so.
 pub(crate) struct Origin {
@@ -48,7 +48,7 @@ impl Origin {
             None => None,
         };
         let outcome = match known {
-            Some(Outcome::Refused(Refusal::LateAttempt)) => {
+            Some(Outcome::Rejected(MetaRejection::LateAttempt)) => {
                 refusal_now(run(&mut context.apart(), command)?)
             }
             Some(outcome) => outcome,
@@ -69,6 +69,6 @@ impl Origin {
 fn refusal_now(outcome: Outcome) -> Outcome {
     match kept::encode(&outcome) {
         None => outcome,
-        Some(_) => Outcome::Refused(Refusal::LateAttempt),
+        Some(_) => Outcome::Rejected(MetaRejection::LateAttempt),
     }
 }

@@ -3,7 +3,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::{Feature, NodeId};
 
 use crate::context::Context;
-use crate::roster::{ACTIVE_MAX, Member, MemberState, Roster};
+use crate::membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 
 /// Takes a node in, alone or in the place of another.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct AdmitNode {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AdmitRefusal {
+pub enum AdmitRejection {
     #[error("node {0} was a member before and is never one again: empty its data directory")]
     WasRemoved(NodeId),
     #[error("node {0} is no member")]
@@ -63,15 +63,18 @@ impl From<&proto::AdmitNode> for AdmitNode {
 }
 
 /// Whom the new node is to replace in the end.
-fn replace(roster: &mut Roster, old: NodeId) -> Result<Option<NodeId>, AdmitRefusal> {
-    if let Some(other) = roster.replacement_of(old) {
-        return Err(AdmitRefusal::BeingReplaced(other.node));
+fn replace(
+    membership: &mut ClusterMembership,
+    old: NodeId,
+) -> Result<Option<NodeId>, AdmitRejection> {
+    if let Some(other) = membership.replacement_of(old) {
+        return Err(AdmitRejection::BeingReplaced(other.node));
     }
-    let member = roster.member_mut(old);
-    let member = member.ok_or(AdmitRefusal::NoSuchMember(old))?;
+    let member = membership.member_mut(old);
+    let member = member.ok_or(AdmitRejection::NoSuchMember(old))?;
     match member.state {
         MemberState::Active => return Ok(Some(old)),
-        MemberState::Leaving => return Err(AdmitRefusal::IsLeaving(old)),
+        MemberState::Leaving => return Err(AdmitRejection::IsLeaving(old)),
         MemberState::Admitted | MemberState::Joining => {}
     }
     // The old node is not active yet: the new one replaces whomever the old one was to replace.
@@ -79,13 +82,13 @@ fn replace(roster: &mut Roster, old: NodeId) -> Result<Option<NodeId>, AdmitRefu
     Ok(member.replaces.take())
 }
 
-fn check_room(roster: &Roster) -> Result<(), AdmitRefusal> {
-    let mut places = roster
+fn check_room(membership: &ClusterMembership) -> Result<(), AdmitRejection> {
+    let mut places = membership
         .members
         .iter()
         .filter(|member| member.state != MemberState::Leaving && member.replaces.is_none());
     match places.nth(ACTIVE_MAX - 1) {
-        Some(_) => Err(AdmitRefusal::TooMany),
+        Some(_) => Err(AdmitRejection::TooMany),
         None => Ok(()),
     }
 }
@@ -95,42 +98,42 @@ impl AdmitNode {
     pub(super) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,
-    ) -> Result<Result<(), AdmitRefusal>, StoreError> {
+    ) -> Result<Result<(), AdmitRejection>, StoreError> {
         let cluster = context.cluster.as_ref();
         let needed = cluster.map_or(1, |cluster| cluster.feature_level.minimum);
         if self.feature_level < needed {
             let node = self.node;
-            return Ok(Err(AdmitRefusal::IsOlder { node, needed }));
+            return Ok(Err(AdmitRejection::IsOlder { node, needed }));
         }
-        let mut roster = context.roster()?;
-        let before = roster.clone();
-        let result = self.change(&mut roster);
-        if roster != before {
-            context.put_roster(roster);
+        let mut membership = context.membership()?;
+        let before = membership.clone();
+        let result = self.change(&mut membership);
+        if membership != before {
+            context.put_membership(membership);
         }
         Ok(result)
     }
 
     /// A refusal changes nothing.
-    pub(crate) fn change(self, roster: &mut Roster) -> Result<(), AdmitRefusal> {
-        if roster.is_removed(self.node) {
-            return Err(AdmitRefusal::WasRemoved(self.node));
+    pub(crate) fn change(self, membership: &mut ClusterMembership) -> Result<(), AdmitRejection> {
+        if membership.is_removed(self.node) {
+            return Err(AdmitRejection::WasRemoved(self.node));
         }
-        if let Some(member) = roster.member(self.node) {
+        if let Some(member) = membership.member(self.node) {
             // A repetition: a node that waits is no member, and its id is its own.
             return match member.state {
-                MemberState::Leaving => Err(AdmitRefusal::IsLeaving(self.node)),
+                MemberState::Leaving => Err(AdmitRejection::IsLeaving(self.node)),
                 _ => Ok(()),
             };
         }
         let replaces = match self.replaces {
-            Some(old) => replace(roster, old)?,
+            Some(old) => replace(membership, old)?,
             None => {
-                check_room(roster)?;
+                check_room(membership)?;
                 None
             }
         };
-        roster.insert(Member {
+        membership.insert(Member {
             node: self.node,
             address: self.address,
             state: MemberState::Admitted,

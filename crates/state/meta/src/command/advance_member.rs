@@ -3,7 +3,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::NodeId;
 
 use crate::context::Context;
-use crate::roster::{self, MemberState, Roster};
+use crate::membership::{self, ClusterMembership, MemberState};
 
 /// A member has reached the end of the state that it is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,21 +26,21 @@ impl AdvanceMember {
     pub(super) fn decode(advance: &proto::AdvanceMember) -> Result<AdvanceMember, MalformedError> {
         Ok(AdvanceMember {
             node: NodeId(advance.node),
-            from: roster::decode_state(advance.from)?,
+            from: membership::decode_state(advance.from)?,
         })
     }
 
     pub(super) fn apply<V: View>(self, context: &mut Context<'_, V>) -> Result<(), StoreError> {
-        let mut roster = context.roster()?;
-        if self.change(&mut roster) {
-            context.put_roster(roster);
+        let mut membership = context.membership()?;
+        if self.change(&mut membership) {
+            context.put_membership(membership);
         }
         Ok(())
     }
 
     /// False if it changes nothing.
-    pub(crate) fn change(self, roster: &mut Roster) -> bool {
-        let member = roster.member_mut(self.node);
+    pub(crate) fn change(self, membership: &mut ClusterMembership) -> bool {
+        let member = membership.member_mut(self.node);
         let Some(member) = member.filter(|member| member.state == self.from) else {
             return false;
         };
@@ -49,10 +49,10 @@ impl AdvanceMember {
             MemberState::Joining => {
                 member.state = MemberState::Active;
                 if let Some(replaced) = member.replaces.take() {
-                    roster.remove(replaced);
+                    membership.remove(replaced);
                 }
             }
-            MemberState::Leaving => roster.remove(self.node),
+            MemberState::Leaving => membership.remove(self.node),
             MemberState::Active => return false,
         }
         true

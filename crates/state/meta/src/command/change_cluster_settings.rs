@@ -1,6 +1,6 @@
 use squorum_store::View;
 
-use super::found::put_cluster;
+use super::bootstrap::put_cluster;
 use crate::context::Context;
 use crate::{Cluster, ClusterSettings};
 

@@ -3,7 +3,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::service::QueueInfo;
 use squorum_types::{
     AccountId, AttributeChanges, DeduplicationScope, QueueAttributes, QueueId, QueueName,
-    QueueTags, RedriveRefusal, Region, Timestamp,
+    QueueTags, RedriveError, Region, Timestamp,
 };
 
 use super::attributes::{first_difference, first_fifo_only};
@@ -12,7 +12,7 @@ use super::request_id::RequestId;
 use super::tags::{decode_tags, encode_tags};
 use crate::context::Context;
 use crate::{
-    Cluster, Outcome, QueueKey, QueueRecord, Refusal, WorkKind, deleted_names, keys, rows,
+    Cluster, MetaRejection, Outcome, QueueKey, QueueRecord, WorkKind, deleted_names, keys, rows,
 };
 
 /// Creates a queue, or finds the one that has the name and the given attributes.
@@ -46,7 +46,7 @@ pub enum CreateQueueOutcome {
     /// A given tag has another value, or the queue does not have it.
     TagsDiffer,
     /// It cannot have the dead-letter queue that it was given.
-    RedriveRefused(RedriveRefusal),
+    RedriveRejected(RedriveError),
     /// The name is blocked for 60 s after its queue was deleted.
     DeletedRecently,
 }
@@ -108,7 +108,7 @@ impl CreateQueue {
         if !self.attributes.is_fifo()
             && let Some(attribute) = first_fifo_only(&self.given)
         {
-            return Ok(Outcome::Refused(Refusal::FifoOnly { attribute }));
+            return Ok(Outcome::Rejected(MetaRejection::FifoOnly { attribute }));
         }
         let outcome = match self.existing(context)? {
             Some(record) => self.compare(context, record)?,
@@ -169,8 +169,8 @@ impl CreateQueue {
                 return Ok(CreateQueueOutcome::DeletedRecently);
             }
         }
-        if let Some(refusal) = redrive::refusal(context, &self.key, &self.attributes)? {
-            return Ok(CreateQueueOutcome::RedriveRefused(refusal));
+        if let Some(rejection) = redrive::rejection(context, &self.key, &self.attributes)? {
+            return Ok(CreateQueueOutcome::RedriveRejected(rejection));
         }
         let key = &self.key;
         let record = self.create(context, cluster);

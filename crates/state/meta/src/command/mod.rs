@@ -4,11 +4,11 @@ mod admit_node;
 mod advance_member;
 pub(crate) mod attempt;
 mod attributes;
+mod bootstrap;
 mod change_cluster_settings;
 mod change_identities;
 mod create_queue;
 mod delete_queue;
-mod found;
 mod move_tasks;
 mod name_members;
 mod permissions;
@@ -21,21 +21,21 @@ mod set_attributes;
 mod tags;
 mod work_done;
 
-pub use admit_node::{AdmitNode, AdmitRefusal};
+pub use admit_node::{AdmitNode, AdmitRejection};
 pub use advance_member::AdvanceMember;
+pub use bootstrap::{Bootstrap, BootstrapOutcome};
 pub use change_identities::{
     ChangeIdentities, IDENTITY_KEY_BYTES_MAX, IDENTITY_ROWS_MAX, IDENTITY_VALUE_BYTES_MAX,
     IdentitiesOutcome,
 };
 pub use create_queue::{CreateQueue, CreateQueueOutcome};
 pub use delete_queue::{DeleteQueue, DeleteQueueOutcome};
-pub use found::{Found, FoundOutcome};
 pub use move_tasks::{CancelMove, CancelMoveOutcome, ReportMove, StartMove, StartMoveOutcome};
 pub use name_members::NameMembers;
 pub use permissions::{AddPermission, PermissionOutcome, RemovePermission};
 pub use purge::{Purge, PurgeOutcome};
 pub use raise_feature_level::RaiseFeatureLevelOutcome;
-pub use remove_node::RemoveRefusal;
+pub use remove_node::RemoveRejection;
 #[cfg(test)]
 pub(crate) use remove_node::remove_member;
 pub use request_id::RequestId;
@@ -57,7 +57,7 @@ use crate::{Cluster, ClusterSettings, FeatureLevel, MetaError, Outcome, cluster}
 pub enum Command {
     /// Lets time pass.
     Tick,
-    Found(Found),
+    Bootstrap(Bootstrap),
     RaiseFeatureLevel(FeatureLevel),
     ChangeClusterSettings(ClusterSettings),
     CreateQueue(Box<CreateQueue>),
@@ -84,7 +84,7 @@ impl From<&Command> for proto::Command {
     fn from(command: &Command) -> Self {
         let operation = match command {
             Command::Tick => Operation::Tick(proto::Tick {}),
-            Command::Found(found) => Operation::Found(found.into()),
+            Command::Bootstrap(bootstrap) => Operation::Bootstrap(bootstrap.into()),
             Command::RaiseFeatureLevel(level) => {
                 let feature_level = Some((*level).into());
                 Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel { feature_level })
@@ -149,7 +149,7 @@ impl Command {
         let operation = command.operation.as_ref();
         Ok(match operation.ok_or(unknown("a command"))? {
             Operation::Tick(_) => Ok(Command::Tick),
-            Operation::Found(found) => Found::decode(found).map(Command::Found),
+            Operation::Bootstrap(bootstrap) => Bootstrap::decode(bootstrap).map(Command::Bootstrap),
             Operation::RaiseFeatureLevel(raise) => {
                 cluster::decode_feature_level(raise.feature_level).map(Command::RaiseFeatureLevel)
             }
@@ -202,7 +202,7 @@ pub(crate) fn run<V: View>(
     command: Command,
 ) -> Result<Outcome, MetaError> {
     let outcome = match command {
-        Command::Tick | Command::Found(_) => unreachable!("needs no founded cluster"),
+        Command::Tick | Command::Bootstrap(_) => unreachable!("needs no founded cluster"),
         Command::RaiseFeatureLevel(level) => {
             raise_feature_level::apply(context, cluster, level).map(Outcome::RaiseFeatureLevel)?
         }

@@ -5,7 +5,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::{Feature, NodeId};
 
 use crate::context::Context;
-use crate::{Cluster, Roster};
+use crate::{Cluster, ClusterMembership};
 
 const NAME_BYTES_MAX: usize = 63;
 
@@ -28,12 +28,12 @@ impl From<&NameMembers> for proto::NameMembers {
 }
 
 impl NameMembers {
-    /// The command that brings `roster` up to date with the names that members report, if it is not.
+    /// The command that brings `membership` up to date with the names that members report, if it is not.
     pub fn for_changes(
-        roster: &Roster,
+        membership: &ClusterMembership,
         reported: impl Fn(NodeId) -> Option<String>,
     ) -> Option<NameMembers> {
-        let changed = roster.members.iter().filter_map(|member| {
+        let changed = membership.members.iter().filter_map(|member| {
             let name = reported(member.node)?;
             (is_storable(&name) && name != member.name).then_some((member.node, name))
         });
@@ -61,15 +61,15 @@ impl NameMembers {
         if !cluster.feature_level.has(Feature::MemberNames) {
             return Ok(());
         }
-        let mut roster = context.roster()?;
-        let before = roster.clone();
+        let mut membership = context.membership()?;
+        let before = membership.clone();
         for (node, name) in self.names {
-            if let Some(member) = roster.member_mut(node) {
+            if let Some(member) = membership.member_mut(node) {
                 member.name = name;
             }
         }
-        if roster != before {
-            context.put_roster(roster);
+        if membership != before {
+            context.put_membership(membership);
         }
         Ok(())
     }

@@ -6,7 +6,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::limits::{
     PERMISSION_ACCOUNTS_MAX, PERMISSION_ACTIONS_MAX, PERMISSION_LABEL_BYTES_MAX,
 };
-use squorum_types::{AccountId, Permission, PermissionRefusal, QueueId};
+use squorum_types::{AccountId, Permission, PermissionError, QueueId};
 
 use super::request_id::RequestId;
 use crate::context::Context;
@@ -32,7 +32,7 @@ pub struct RemovePermission {
 pub enum PermissionOutcome {
     /// By this command or an earlier one of the same call.
     Changed,
-    Refused(PermissionRefusal),
+    Rejected(PermissionError),
     /// It never was, or was deleted.
     NoSuchQueue,
 }
@@ -125,7 +125,7 @@ fn change<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,
     (queue, request_id): (QueueId, RequestId),
-    policy: impl FnOnce(&QueueRecord) -> Result<Option<String>, PermissionRefusal>,
+    policy: impl FnOnce(&QueueRecord) -> Result<Option<String>, PermissionError>,
 ) -> Result<PermissionOutcome, StoreError> {
     let Some(mut record) = context.live_queue(queue)? else {
         return Ok(PermissionOutcome::NoSuchQueue);
@@ -133,7 +133,7 @@ fn change<V: View>(
     if record.set_by != Some(request_id) {
         record.info.attributes.policy = match policy(&record) {
             Ok(policy) => policy,
-            Err(refusal) => return Ok(PermissionOutcome::Refused(refusal)),
+            Err(rejection) => return Ok(PermissionOutcome::Rejected(rejection)),
         };
         context.put_changed_attributes(cluster, &mut record, request_id);
     }

@@ -1,7 +1,7 @@
 use squorum_store::View;
 use squorum_types::Feature;
 
-use super::found::put_cluster;
+use super::bootstrap::put_cluster;
 use super::redrive::{self};
 use crate::context::Context;
 use crate::{Cluster, FEATURE_LEVEL, FeatureLevel, MetaError};

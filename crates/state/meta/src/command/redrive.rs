@@ -4,28 +4,28 @@ use std::ops::Range;
 
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, Txn, View};
-use squorum_types::{Feature, QueueArn, QueueAttributes, QueueId, RedrivePolicy, RedriveRefusal};
+use squorum_types::{Feature, QueueArn, QueueAttributes, QueueId, RedriveError, RedrivePolicy};
 
 use crate::context::Context;
 use crate::{Cluster, QueueKey, QueueRecord, WorkKind, keys, read, rows};
 
 /// Why a queue may not have its redrive policy; `None` if it may, or has none.
-pub(super) fn refusal<V: View>(
+pub(super) fn rejection<V: View>(
     context: &Context<'_, V>,
     key: &QueueKey,
     attributes: &QueueAttributes,
-) -> Result<Option<RedriveRefusal>, StoreError> {
+) -> Result<Option<RedriveError>, StoreError> {
     let Some(policy) = &attributes.redrive_policy else {
         return Ok(None);
     };
     let target = QueueKey::from(&policy.target);
     if target.region != key.region {
-        return Ok(Some(RedriveRefusal::OtherRegion));
+        return Ok(Some(RedriveError::OtherRegion));
     }
     if target.account != key.account {
-        return Ok(Some(RedriveRefusal::OtherAccount));
+        return Ok(Some(RedriveError::OtherAccount));
     }
-    let missing = Ok(Some(RedriveRefusal::TargetMissing));
+    let missing = Ok(Some(RedriveError::TargetMissing));
     let Some(target) = rows::get_name(&context.txn, &keys::name_of(&target))? else {
         return missing;
     };
@@ -34,10 +34,10 @@ pub(super) fn refusal<V: View>(
     };
     let theirs = &target.info.attributes;
     if theirs.is_fifo() != attributes.is_fifo() {
-        return Ok(Some(RedriveRefusal::OtherKind));
+        return Ok(Some(RedriveError::OtherKind));
     }
     let allowed = theirs.allows_redrive_from(&QueueArn::from(key));
-    Ok((!allowed).then_some(RedriveRefusal::NotAllowed))
+    Ok((!allowed).then_some(RedriveError::NotAllowed))
 }
 
 /// Notes where a queue's dead letters go from now on.

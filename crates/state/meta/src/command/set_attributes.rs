@@ -1,12 +1,12 @@
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
-use squorum_types::{AttributeChanges, AttributeConflict, QueueId, RedriveRefusal};
+use squorum_types::{AttributeChanges, AttributeConflict, QueueId, RedriveError};
 
 use super::attributes::first_fifo_only;
 use super::redrive;
 use super::request_id::RequestId;
 use crate::context::Context;
-use crate::{Cluster, Outcome, QueueKey, Refusal};
+use crate::{Cluster, MetaRejection, Outcome, QueueKey};
 
 /// Gives a queue new attributes and a new version, which its shards then have to apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub struct SetAttributes {
     pub request_id: RequestId,
     /// Nothing changes if the values cannot stand together. What another call has set meanwhile is
     /// known only where the command is applied.
-    pub refuses_conflicts: bool,
+    pub rejects_conflicts: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum SetAttributesOutcome {
     Set,
     Conflict(AttributeConflict),
     /// It cannot have the dead-letter queue that it was given.
-    RedriveRefused(RedriveRefusal),
+    RedriveRejected(RedriveError),
     /// It never was, or was deleted.
     NoSuchQueue,
 }
@@ -36,7 +36,7 @@ impl From<&SetAttributes> for proto::SetAttributes {
             queue: set.queue.0,
             changes: Some((&set.changes).into()),
             request_id: set.request_id.encode(),
-            refuses_conflicts: set.refuses_conflicts,
+            rejects_conflicts: set.rejects_conflicts,
         }
     }
 }
@@ -48,7 +48,7 @@ impl SetAttributes {
             queue: QueueId(set.queue),
             changes: changes.try_into()?,
             request_id: RequestId::decode(&set.request_id)?,
-            refuses_conflicts: set.refuses_conflicts,
+            rejects_conflicts: set.rejects_conflicts,
         })
     }
 
@@ -63,10 +63,10 @@ impl SetAttributes {
         if !record.info.attributes.is_fifo()
             && let Some(attribute) = first_fifo_only(&self.changes)
         {
-            return Ok(Outcome::Refused(Refusal::FifoOnly { attribute }));
+            return Ok(Outcome::Rejected(MetaRejection::FifoOnly { attribute }));
         }
         if record.set_by != Some(self.request_id) {
-            if self.refuses_conflicts
+            if self.rejects_conflicts
                 && let Some(conflict) = self.changes.conflict_with(&record.info.attributes)
             {
                 let conflict = SetAttributesOutcome::Conflict(conflict);
@@ -77,10 +77,10 @@ impl SetAttributes {
             self.changes.apply_to(&mut record.info.attributes);
             let (key, attributes) = (QueueKey::of(&record.info), &record.info.attributes);
             if matches!(self.changes.redrive_policy, Some(Some(_)))
-                && let Some(refusal) = redrive::refusal(context, &key, attributes)?
+                && let Some(rejection) = redrive::rejection(context, &key, attributes)?
             {
-                let refused = SetAttributesOutcome::RedriveRefused(refusal);
-                return Ok(Outcome::SetAttributes(refused));
+                let rejected = SetAttributesOutcome::RedriveRejected(rejection);
+                return Ok(Outcome::SetAttributes(rejected));
             }
             let after = attributes.redrive_policy.as_ref();
             let source = (&key, record.info.id);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use squorum_types::{GroupId, NodeId};
 
-use crate::Roster;
+use crate::ClusterMembership;
 
 /// A member that has been alive and caught up for less may be about to go again: every transfer is
 /// a short pause for clients.
@@ -36,13 +36,13 @@ pub struct Transfer {
 }
 
 /// The members that groups may be led by, in the order of their ids: those that stay.
-pub fn leaders(roster: &Roster) -> Vec<NodeId> {
-    let staying = roster.active();
+pub fn leaders(membership: &ClusterMembership) -> Vec<NodeId> {
+    let staying = membership.active();
     let staying: Vec<_> = staying
-        .filter(|node| roster.replacement_of(*node).is_none())
+        .filter(|node| membership.replacement_of(*node).is_none())
         .collect();
     if staying.is_empty() {
-        return roster.active().collect();
+        return membership.active().collect();
     }
     staying
 }

@@ -13,7 +13,7 @@ use std::fmt;
 use squorum_types::{GroupId, GroupMembership, NodeId};
 
 use crate::command::AdvanceMember;
-use crate::roster::{Member, MemberState, Roster};
+use crate::membership::{ClusterMembership, Member, MemberState};
 
 /// Entries that a node may lack when it is made a voter: some are always on their way.
 const LAG_ENTRIES_MAX: u64 = 1_000;
@@ -54,7 +54,7 @@ impl fmt::Display for MembershipChange {
 /// What the leader of a group should change next, if anything. `ready`: nodes that are alive and
 /// would survive a crash as members, the leader too.
 pub fn membership_change(
-    roster: &Roster,
+    membership: &ClusterMembership,
     group: &ObservedGroup,
     ready: &BTreeSet<NodeId>,
 ) -> Option<MembershipChange> {
@@ -64,9 +64,9 @@ pub fn membership_change(
     let GroupMembership {
         voters, learners, ..
     } = &group.membership;
-    let candidates = roster.members.iter().map(|member| member.node);
+    let candidates = membership.members.iter().map(|member| member.node);
     let target: BTreeSet<NodeId> = candidates
-        .filter(|node| should_vote(roster, group, ready, *node))
+        .filter(|node| should_vote(membership, group, ready, *node))
         .collect();
     let up = |nodes: &BTreeSet<NodeId>| nodes.intersection(ready).count();
     let has_quorum = |nodes: &BTreeSet<NodeId>| up(nodes) > nodes.len() / 2;
@@ -77,8 +77,8 @@ pub fn membership_change(
     if group.membership.is_joint {
         return None;
     }
-    let wanted = roster.members.iter().filter(|member| {
-        let replacement = replacement(roster, member.node);
+    let wanted = membership.members.iter().filter(|member| {
+        let replacement = replacement(membership, member.node);
         takes_part(member) && replacement.is_none_or(|node| !voters.contains(&node))
     });
     let wanted: BTreeSet<NodeId> = wanted.map(|member| member.node).collect();
@@ -99,14 +99,14 @@ fn takes_part(member: &Member) -> bool {
 }
 
 /// Who is brought up to date to take a member's place.
-fn replacement(roster: &Roster, node: NodeId) -> Option<NodeId> {
-    let replacement = roster.replacement_of(node);
+fn replacement(membership: &ClusterMembership, node: NodeId) -> Option<NodeId> {
+    let replacement = membership.replacement_of(node);
     let replacement = replacement.filter(|other| other.state == MemberState::Joining);
     replacement.map(|other| other.node)
 }
 
 fn should_vote(
-    roster: &Roster,
+    membership: &ClusterMembership,
     group: &ObservedGroup,
     ready: &BTreeSet<NodeId>,
     node: NodeId,
@@ -119,9 +119,9 @@ fn should_vote(
         group.membership.voters.contains(&node)
             || (ready.contains(&node) && is_caught_up(group, node))
     };
-    match roster.member(node) {
+    match membership.member(node) {
         Some(member) if takes_part(member) => {
-            may_vote(node) && !replacement(roster, node).is_some_and(may_vote)
+            may_vote(node) && !replacement(membership, node).is_some_and(may_vote)
         }
         _ => false,
     }
@@ -136,7 +136,7 @@ fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
 /// committed, of every group; those whose leader is not known are missing. `heard`: nodes that
 /// answer as members, which they do once they know that they are.
 pub fn next_step(
-    roster: &Roster,
+    membership: &ClusterMembership,
     groups: &BTreeMap<GroupId, GroupMembership>,
     group_count: usize,
     heard: &BTreeSet<NodeId>,
@@ -156,7 +156,7 @@ pub fn next_step(
         MemberState::Leaving => everywhere(&|group| is_out(group, member.node)),
         MemberState::Active => false,
     };
-    let member = roster.members.iter().find(is_at_its_end)?;
+    let member = membership.members.iter().find(is_at_its_end)?;
     Some(AdvanceMember {
         node: member.node,
         from: member.state,

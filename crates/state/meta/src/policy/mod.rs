@@ -6,7 +6,7 @@ mod document;
 mod tests;
 
 use squorum_types::limits::{POLICY_BYTES_MAX, POLICY_STATEMENTS_MAX};
-use squorum_types::{Permission, PermissionRefusal, QueueArn};
+use squorum_types::{Permission, PermissionError, QueueArn};
 
 use self::document::Document;
 
@@ -15,30 +15,30 @@ pub(crate) fn with_statement(
     policy: Option<&str>,
     queue: &QueueArn,
     permission: &Permission,
-) -> Result<String, PermissionRefusal> {
+) -> Result<String, PermissionError> {
     let statement = statement(queue, permission);
     let text = match policy {
         None => format!(
             r#"{{"Version":"2008-10-17","Id":"{queue}/SQSDefaultPolicy","Statement":[{statement}]}}"#
         ),
         Some(text) => {
-            let document = Document::parse(text).ok_or(PermissionRefusal::PolicyUnreadable)?;
+            let document = Document::parse(text).ok_or(PermissionError::PolicyUnreadable)?;
             let labels = document.statements.iter().map(|statement| &statement.label);
             if labels.flatten().any(|label| *label == permission.label) {
-                return Err(PermissionRefusal::LabelExists);
+                return Err(PermissionError::LabelExists);
             }
             let kept = document.statements.iter().map(|statement| statement.text);
             let statements: Vec<&str> = kept.chain([statement.as_str()]).collect();
             let found = statements.len();
             if found > POLICY_STATEMENTS_MAX {
-                return Err(PermissionRefusal::TooManyStatements { found });
+                return Err(PermissionError::TooManyStatements { found });
             }
             document.with_statements(&statements)
         }
     };
     match text.len() <= POLICY_BYTES_MAX {
         true => Ok(text),
-        false => Err(PermissionRefusal::PolicyTooLong),
+        false => Err(PermissionError::PolicyTooLong),
     }
 }
 
@@ -46,14 +46,14 @@ pub(crate) fn with_statement(
 pub(crate) fn without_statement(
     policy: Option<&str>,
     label: &str,
-) -> Result<Option<String>, PermissionRefusal> {
-    let text = policy.ok_or(PermissionRefusal::LabelMissing)?;
-    let document = Document::parse(text).ok_or(PermissionRefusal::PolicyUnreadable)?;
+) -> Result<Option<String>, PermissionError> {
+    let text = policy.ok_or(PermissionError::LabelMissing)?;
+    let document = Document::parse(text).ok_or(PermissionError::PolicyUnreadable)?;
     let others = document.statements.iter();
     let others = others.filter(|statement| statement.label.as_deref() != Some(label));
     let others: Vec<&str> = others.map(|statement| statement.text).collect();
     if others.len() == document.statements.len() {
-        return Err(PermissionRefusal::LabelMissing);
+        return Err(PermissionError::LabelMissing);
     }
     Ok((!others.is_empty()).then(|| document.with_statements(&others)))
 }

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use squorum_types::Random;
-use squorum_types::{AccountId, Permission, PermissionRefusal, QueueArn};
+use squorum_types::{AccountId, Permission, PermissionError, QueueArn};
 
 use super::{with_statement, without_statement};
 
@@ -22,7 +22,7 @@ fn receive(label: &str) -> Permission {
     permission(label, &["111122223333"], &["ReceiveMessage"])
 }
 
-fn add(policy: Option<&str>, label: &str) -> Result<String, PermissionRefusal> {
+fn add(policy: Option<&str>, label: &str) -> Result<String, PermissionError> {
     with_statement(policy, &queue(), &receive(label))
 }
 
@@ -42,10 +42,10 @@ fn the_first_statement_makes_a_policy() {
     let two = with_statement(Some(&one), &queue(), &several).unwrap();
     let statement = r#",{"Sid":"b","Effect":"Allow","Principal":{"AWS":["arn:aws:iam::111122223333:root","arn:aws:iam::444455556666:root"]},"Action":["SQS:SendMessage","SQS:*"],"Resource":"arn:aws:sqs:us-east-1:000000000000:orders"}]}"#;
     assert_eq!(two, one.replace("]}", statement));
-    assert_eq!(add(Some(&two), "b"), Err(PermissionRefusal::LabelExists));
+    assert_eq!(add(Some(&two), "b"), Err(PermissionError::LabelExists));
     assert_eq!(without_statement(Some(&two), "b"), Ok(Some(one.clone())));
     assert_eq!(without_statement(Some(&one), "a"), Ok(None));
-    let missing = Err(PermissionRefusal::LabelMissing);
+    let missing = Err(PermissionError::LabelMissing);
     assert_eq!(without_statement(Some(&one), "b"), missing);
     assert_eq!(without_statement(None, "b"), missing);
 }
@@ -77,7 +77,7 @@ fn a_policy_of_the_owner_is_extended() {
     for (text, expected) in cases {
         assert_eq!(add(Some(text), "n").as_deref(), Ok(&*expected), "{text}");
         let again = add(Some(&expected), "n");
-        assert_eq!(again, Err(PermissionRefusal::LabelExists), "{text}");
+        assert_eq!(again, Err(PermissionError::LabelExists), "{text}");
     }
     let escaped = r#"{"Statement":[{"Sid":"\u0061"},{}]}"#;
     let left = without_statement(Some(escaped), "a");
@@ -97,7 +97,7 @@ fn what_has_no_statements_cannot_be_extended() {
         r#"{"Statement":[1]}"#,
         r#"{"Statement":[{}"#,
     ] {
-        let unreadable = PermissionRefusal::PolicyUnreadable;
+        let unreadable = PermissionError::PolicyUnreadable;
         assert_eq!(add(Some(text), "a"), Err(unreadable), "{text}");
         assert_eq!(
             without_statement(Some(text), "a"),
@@ -113,8 +113,8 @@ fn a_policy_has_twenty_statements_and_8_kib_at_most() {
     for number in 1..20 {
         policy = add(Some(&policy), &number.to_string()).unwrap();
     }
-    let refused = PermissionRefusal::TooManyStatements { found: 21 };
-    assert_eq!(add(Some(&policy), "20"), Err(refused));
+    let rejected = PermissionError::TooManyStatements { found: 21 };
+    assert_eq!(add(Some(&policy), "20"), Err(rejected));
     let of_size = |bytes: usize| format!(r#"{{"Id":"{}"}}"#, "x".repeat(bytes - 9));
     let added = add(Some(&of_size(100)), "a").unwrap().len() - 100;
     assert_eq!(
@@ -122,7 +122,7 @@ fn a_policy_has_twenty_statements_and_8_kib_at_most() {
         Ok(8_192)
     );
     let too_long = add(Some(&of_size(8_193 - added)), "a");
-    assert_eq!(too_long, Err(PermissionRefusal::PolicyTooLong));
+    assert_eq!(too_long, Err(PermissionError::PolicyTooLong));
 }
 
 /// Damaged policies are read as a JSON reader reads them, or refused; what is added goes again.

@@ -1,16 +1,17 @@
 //! A client's call that is made again, through any node, takes effect once.
 
 use squorum_meta::command::{
-    AddPermission, DeleteQueue, DeleteQueueOutcome, Found, PermissionOutcome, Purge, PurgeOutcome,
-    RemovePermission, TagQueue, TagsOutcome, WorkDone,
+    AddPermission, Bootstrap, DeleteQueue, DeleteQueueOutcome, PermissionOutcome, Purge,
+    PurgeOutcome, RemovePermission, TagQueue, TagsOutcome, WorkDone,
 };
 use squorum_meta::{
-    ATTEMPT_MEMORY_MS, ATTEMPTS_MAX, Command, FeatureLevel, Meta, Outcome, Refusal, WorkKind, read,
+    ATTEMPT_MEMORY_MS, ATTEMPTS_MAX, Command, FeatureLevel, Meta, MetaRejection, Outcome, WorkKind,
+    read,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, View};
-use squorum_types::{AccountId, Attempt, AttributeChanges, Permission, PermissionRefusal, QueueId};
+use squorum_types::{AccountId, Attempt, AttributeChanges, Permission, PermissionError, QueueId};
 
 use crate::support::{apply, create_command, entry, found, request};
 
@@ -31,12 +32,12 @@ impl Run {
         let meta = Meta::open(&store).unwrap();
         let calls = 0;
         let mut run = Run { store, meta, calls };
-        let found = Found {
+        let found = Bootstrap {
             feature_level: FeatureLevel::at(level),
             ..found()
         };
         let create = create_command("a", AttributeChanges::default(), 1);
-        for command in [Command::Found(found), create] {
+        for command in [Command::Bootstrap(found), create] {
             run.apply(START_MS, (&command).into());
         }
         run
@@ -125,8 +126,8 @@ const CHANGED: Outcome = Outcome::Permission(PermissionOutcome::Changed);
 const TAGGED: Outcome = Outcome::Tags(TagsOutcome::Changed);
 const PURGED: Outcome = Outcome::Purge(PurgeOutcome::Purging { purge_id: 1 });
 
-fn permission_refused(refusal: PermissionRefusal) -> Outcome {
-    Outcome::Permission(PermissionOutcome::Refused(refusal))
+fn permission_refused(rejection: PermissionError) -> Outcome {
+    Outcome::Permission(PermissionOutcome::Rejected(rejection))
 }
 
 #[test]
@@ -141,7 +142,7 @@ fn a_later_attempt_has_the_first_ones_outcome() {
     assert_eq!(run.attempt(3, 1, &add(10)), CHANGED);
     assert_eq!(run.attempt(4, 1, &remove(11)), CHANGED);
     assert_eq!(run.attempt(3, 2, &add(12)), CHANGED);
-    let missing = permission_refused(PermissionRefusal::LabelMissing);
+    let missing = permission_refused(PermissionError::LabelMissing);
     assert_eq!(run.attempt(5, 1, &remove(13)), missing);
 }
 
@@ -174,11 +175,11 @@ fn an_attempt_that_comes_after_a_higher_one_does_nothing() {
     assert_eq!(run.attempt(1, 1, &tag("first")), TAGGED);
     assert_eq!(run.tag(), "other");
 
-    let missing = permission_refused(PermissionRefusal::LabelMissing);
+    let missing = permission_refused(PermissionError::LabelMissing);
     assert_eq!(run.attempt(3, 2, &remove(1)), missing);
     assert_eq!(run.attempt(3, 1, &remove(1)), missing);
     assert_eq!(run.attempt(4, 1, &add(2)), CHANGED);
-    let late = Outcome::Refused(Refusal::LateAttempt);
+    let late = Outcome::Rejected(MetaRejection::LateAttempt);
     assert_eq!(run.attempt(3, 1, &remove(3)), late);
     // What was refused is tried again.
     assert_eq!(run.attempt(3, 3, &remove(4)), CHANGED);
@@ -192,7 +193,7 @@ fn a_first_attempt_after_a_first_one_is_a_new_call() {
     assert_eq!(run.tag(), "second");
 
     assert_eq!(run.attempt(2, 1, &add(1)), CHANGED);
-    let twice = permission_refused(PermissionRefusal::LabelExists);
+    let twice = permission_refused(PermissionError::LabelExists);
     assert_eq!(run.attempt(2, 1, &add(2)), twice);
     assert_eq!(run.attempt(2, 2, &add(3)), twice, "of the second call");
 }
@@ -266,6 +267,6 @@ fn attempts_are_bounded_and_swept_by_budget() {
 #[test]
 fn an_attempt_that_is_none_is_refused() {
     let mut run = Run::new(2);
-    let refused = Outcome::Refused(Refusal::Malformed("attempt"));
-    assert_eq!(run.attempt(1, 0, &tag("v")), refused);
+    let rejected = Outcome::Rejected(MetaRejection::Malformed("attempt"));
+    assert_eq!(run.attempt(1, 0, &tag("v")), rejected);
 }

@@ -8,17 +8,17 @@ use squorum_meta::command::{
     SetAttributesOutcome, StartMove, StartMoveOutcome, TagQueue, TagsOutcome, WorkDone,
 };
 use squorum_meta::{
-    CALL_MEMORY_MS, CALLS_MAX, Command, Meta, Outcome, Refusal, WorkKind, key_range, read,
+    CALL_MEMORY_MS, CALLS_MAX, Command, Meta, MetaRejection, Outcome, WorkKind, key_range, read,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, Store, View};
 use squorum_types::service::MoveStatus;
 use squorum_types::{
-    AccountId, AttributeChanges, Permission, PermissionRefusal, QueueArn, QueueId, RedrivePolicy,
+    AccountId, AttributeChanges, Permission, PermissionError, QueueArn, QueueId, RedrivePolicy,
 };
 
-use crate::support::{apply, create_command, default_key, entry, founded, request};
+use crate::support::{apply, bootstrapped, create_command, default_key, entry, request};
 
 const QUEUE: QueueId = QueueId(1);
 
@@ -30,7 +30,7 @@ struct Run {
 impl Run {
     /// With a queue that the call 1 has made.
     fn new() -> Run {
-        let (store, meta) = founded();
+        let (store, meta) = bootstrapped();
         let mut run = Run { store, meta };
         run.call(1, &create("a"));
         run
@@ -101,7 +101,7 @@ fn set_delay(seconds: u32) -> Command {
             ..AttributeChanges::default()
         },
         request_id: request(u64::from(seconds)),
-        refuses_conflicts: true,
+        rejects_conflicts: true,
     }))
 }
 
@@ -192,7 +192,7 @@ fn permissions_are_added_and_removed_once() {
     run.call(3, &set_delay(1));
     run.call(4, &set_delay(2));
     assert_eq!(run.call(2, &add("l")), changed);
-    let twice = Outcome::Permission(PermissionOutcome::Refused(PermissionRefusal::LabelExists));
+    let twice = Outcome::Permission(PermissionOutcome::Rejected(PermissionError::LabelExists));
     assert_eq!(run.call(5, &add("l")), twice, "another call");
     assert_eq!(run.call(6, &remove("l")), changed);
     run.call(7, &set_delay(3));
@@ -262,7 +262,7 @@ fn a_refusal_is_not_kept() {
     let outcome = run.call(2, &remove("l"));
     assert!(matches!(
         outcome,
-        Outcome::Permission(PermissionOutcome::Refused(_))
+        Outcome::Permission(PermissionOutcome::Rejected(_))
     ));
     assert_eq!(run.rows(), rows);
     run.call(3, &add("l"));
@@ -346,9 +346,9 @@ fn an_id_that_is_none_is_refused() {
         ..entry(0, &[])
     };
     let applied = apply(&run.store, &mut run.meta, &entry).unwrap();
-    let refused = Outcome::Refused(Refusal::Malformed("request id"));
-    assert_eq!(applied.outcomes, [refused]);
+    let rejected = Outcome::Rejected(MetaRejection::Malformed("request id"));
+    assert_eq!(applied.outcomes, [rejected]);
     // Nor does one call do two things.
-    let twice = Outcome::Refused(Refusal::Malformed("call id"));
+    let twice = Outcome::Rejected(MetaRejection::Malformed("call id"));
     assert_eq!(run.call(1, &tag("v")), twice);
 }

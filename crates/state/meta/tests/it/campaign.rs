@@ -4,7 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
-use squorum_meta::{Applied, Command, Outcome, Refusal, WorkItem, WorkKind, key_range, read};
+use squorum_meta::{
+    Command, MetaApplyResult, MetaRejection, Outcome, WorkItem, WorkKind, key_range, read,
+};
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, Store, View, digest_range};
 use squorum_types::{QueueId, QueueName, Random};
@@ -126,14 +128,14 @@ impl Run {
         self.check_reads();
     }
 
-    fn apply(&mut self, entry: &proto::Entry) -> Applied {
+    fn apply(&mut self, entry: &proto::Entry) -> MetaApplyResult {
         self.log.entries.push(entry.encode_to_vec());
         let end = self.log.entries.len();
         self.leader.apply_to(&mut self.log, end).pop().unwrap()
     }
 
-    fn check_effects(&self, before: &Model, applied: &Applied) {
-        let same_members = before.members.roster(0) == self.model.members.roster(0);
+    fn check_effects(&self, before: &Model, applied: &MetaApplyResult) {
+        let same_members = before.members.membership(0) == self.model.members.membership(0);
         assert_eq!(applied.members_changed, !same_members);
         assert_eq!(applied.ended_work, self.model.ended);
         assert_eq!(applied.new_work, self.model.new_work);
@@ -179,8 +181,11 @@ impl Run {
         let tags = known.filter(|queue| queue.deleted_at.is_none());
         let tags = tags.map(|queue| queue.tags.clone());
         assert_eq!(read::tags(&view, id).unwrap(), tags);
-        let roster = read::roster(&view).unwrap();
-        assert_eq!(roster, self.model.members.roster(roster.version));
+        let membership = read::membership(&view).unwrap();
+        assert_eq!(
+            membership,
+            self.model.members.membership(membership.version)
+        );
         let identities = self.model.identities.values().copied();
         let found = read::identities(&view, b""..b"\xff", usize::MAX).unwrap();
         assert!(found.iter().map(|row| row.revision).eq(identities));
@@ -355,7 +360,7 @@ fn spoil(command: &Command) -> (proto::Command, Seen) {
             purge.request_id = vec![1; 17].into();
             "request id"
         }
-        Operation::Found(found) => {
+        Operation::Bootstrap(found) => {
             found.shard_count = 65_536;
             "shard count"
         }
@@ -373,6 +378,6 @@ fn spoil(command: &Command) -> (proto::Command, Seen) {
             "feature level"
         }
     };
-    let seen = Seen::from(&Outcome::Refused(Refusal::Malformed(what)));
+    let seen = Seen::from(&Outcome::Rejected(MetaRejection::Malformed(what)));
     (spoilt, seen)
 }

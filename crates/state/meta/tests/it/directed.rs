@@ -2,18 +2,18 @@
 
 use prost::Message;
 use squorum_meta::command::{
-    CreateQueueOutcome, DeleteQueue, FoundOutcome, Purge, PurgeOutcome, SetAttributes, WorkDone,
+    BootstrapOutcome, CreateQueueOutcome, DeleteQueue, Purge, PurgeOutcome, SetAttributes, WorkDone,
 };
 use squorum_meta::{
-    Command, FEATURE_LEVEL, FeatureLevel, FeatureLevelError, Meta, MetaError, Outcome, Refusal,
-    WorkKind, key_range, read,
+    Command, FEATURE_LEVEL, FeatureLevel, FeatureLevelError, Meta, MetaError, MetaRejection,
+    Outcome, WorkKind, key_range, read,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Store, View, WriteBatch, digest_range};
 use squorum_types::{AttributeChanges, QueueId};
 
-use crate::support::{apply, create_command, entry, found, founded, request};
+use crate::support::{apply, bootstrapped, create_command, entry, found, request};
 
 fn digest(view: &impl View) -> u64 {
     let range = key_range();
@@ -60,7 +60,7 @@ fn refuses_entries_that_it_does_not_know() {
         (raise, error),
     ];
     for (command, expected) in cases {
-        let (store, mut meta) = founded();
+        let (store, mut meta) = bootstrapped();
         let before = (meta.clone(), digest(&store));
         let mut entry = entry(
             2_000_000,
@@ -88,7 +88,7 @@ fn does_not_open_what_a_newer_version_left() {
     };
     assert_eq!(Meta::open(&store), Err(error));
 
-    let (store, meta) = founded();
+    let (store, meta) = bootstrapped();
     let mut row = proto::ClusterRow::from(meta.cluster().unwrap());
     row.feature_level = Some(proto::FeatureLevel {
         level: FEATURE_LEVEL + 2,
@@ -105,7 +105,7 @@ fn does_not_open_what_a_newer_version_left() {
 
 #[test]
 fn a_damaged_row_is_an_error() {
-    let (store, _) = founded();
+    let (store, _) = bootstrapped();
     let mut batch = WriteBatch::new();
     batch.put(vec![0, 0, 0, 0, 3], vec![0xff]);
     store.commit(batch).unwrap();
@@ -141,7 +141,7 @@ fn the_clock_goes_forward_by_steps() {
 /// AWS's two rules of sixty seconds, to the millisecond, and what retries find.
 #[test]
 fn the_life_of_a_queue() {
-    let (store, mut meta) = founded();
+    let (store, mut meta) = bootstrapped();
     let create = |number| create_command("a", AttributeChanges::default(), number);
     let purge = |number| {
         Command::Purge(Purge {
@@ -197,7 +197,7 @@ fn nothing_was_deleted_or_purged_at_the_beginning_of_time() {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
     let commands = [
-        Command::Found(found()),
+        Command::Bootstrap(found()),
         create_command("a", AttributeChanges::default(), 1),
         Command::Purge(Purge {
             queue: QueueId(1),
@@ -215,24 +215,24 @@ fn nothing_was_deleted_or_purged_at_the_beginning_of_time() {
 }
 
 #[test]
-fn founding_again_changes_nothing() {
-    let (store, mut meta) = founded();
+fn bootstrap_again_changes_nothing() {
+    let (store, mut meta) = bootstrapped();
     let mut again = found();
     again.shard_count = 3;
-    let outcome = one(&store, &mut meta, 2_000_000, Command::Found(again));
+    let outcome = one(&store, &mut meta, 2_000_000, Command::Bootstrap(again));
     let cluster = meta.cluster().unwrap().clone();
     assert_eq!(cluster.shard_count, found().shard_count);
     assert_eq!(
         outcome,
-        Outcome::Found(FoundOutcome::Founded(Box::new(cluster)))
+        Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(Box::new(cluster)))
     );
 }
 
 /// What would break a queue for ever is refused, not believed.
 #[test]
 fn refuses_queues_that_make_no_sense() {
-    let (store, mut meta) = founded();
-    let mut refusal = |name: &str, change: fn(&mut squorum_meta::command::CreateQueue)| {
+    let (store, mut meta) = bootstrapped();
+    let mut rejection = |name: &str, change: fn(&mut squorum_meta::command::CreateQueue)| {
         let Command::CreateQueue(mut create) = create_command(name, AttributeChanges::default(), 1)
         else {
             unreachable!()
@@ -240,23 +240,23 @@ fn refuses_queues_that_make_no_sense() {
         change(&mut create);
         one(&store, &mut meta, 0, Command::CreateQueue(create))
     };
-    let malformed = |what| Outcome::Refused(Refusal::Malformed(what));
+    let malformed = |what| Outcome::Rejected(MetaRejection::Malformed(what));
     assert_eq!(
-        refusal("a", |create| create.partition_count = 0),
+        rejection("a", |create| create.partition_count = 0),
         malformed("partition count")
     );
     assert_eq!(
-        refusal("a.fifo", |create| create.partition_count = 2),
+        rejection("a.fifo", |create| create.partition_count = 2),
         malformed("partition count")
     );
     assert_eq!(
-        refusal("a.fifo", |create| create.attributes.fifo = None),
+        rejection("a.fifo", |create| create.attributes.fifo = None),
         malformed("queue name for the kind of queue")
     );
     assert_eq!(
-        refusal("a", |create| create.given.content_based_deduplication =
+        rejection("a", |create| create.given.content_based_deduplication =
             Some(false)),
-        Outcome::Refused(Refusal::FifoOnly {
+        Outcome::Rejected(MetaRejection::FifoOnly {
             attribute: "ContentBasedDeduplication"
         })
     );
@@ -267,7 +267,7 @@ fn refuses_queues_that_make_no_sense() {
 /// one counted as a new call. Logs have such commands.
 #[test]
 fn only_the_last_change_of_attributes_is_remembered() {
-    let (store, mut meta) = founded();
+    let (store, mut meta) = bootstrapped();
     one(
         &store,
         &mut meta,
@@ -283,7 +283,7 @@ fn only_the_last_change_of_attributes_is_remembered() {
             queue: QueueId(1),
             changes,
             request_id: request(number),
-            refuses_conflicts: false,
+            rejects_conflicts: false,
         };
         one(&store, &mut meta, 0, Command::SetAttributes(Box::new(set)));
         let info = read::queue(&store, QueueId(1)).unwrap().unwrap().info;
@@ -298,7 +298,7 @@ fn only_the_last_change_of_attributes_is_remembered() {
 /// However many names are forgotten at one moment, no entry does much.
 #[test]
 fn deleted_names_are_swept_by_budget() {
-    let (store, mut meta) = founded();
+    let (store, mut meta) = bootstrapped();
     const QUEUES: u64 = 200;
     for number in 1..=QUEUES {
         let create = create_command(&format!("q{number}"), AttributeChanges::default(), number);

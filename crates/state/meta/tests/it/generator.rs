@@ -183,7 +183,7 @@ impl Generator {
         if self.random.once_in(2) {
             found.shard_count = 1 + self.random.below(u64::from(SHARD_COUNT)) as u16;
         }
-        Command::Found(found)
+        Command::Bootstrap(found)
     }
 
     pub(crate) fn key(&mut self) -> squorum_meta::QueueKey {
@@ -213,7 +213,7 @@ impl Generator {
             queue,
             changes,
             request_id: self.request(),
-            refuses_conflicts: self.random.once_in(2),
+            rejects_conflicts: self.random.once_in(2),
         }))
     }
 

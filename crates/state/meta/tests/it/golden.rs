@@ -6,8 +6,8 @@ use std::fmt::Write;
 
 use prost::Message;
 use squorum_meta::command::{
-    AddPermission, AdmitNode, AdvanceMember, CancelMove, CreateQueue, DeleteQueue, Found, Purge,
-    RemovePermission, ReportMove, SetAttributes, StartMove, TagQueue, UntagQueue, WorkDone,
+    AddPermission, AdmitNode, AdvanceMember, Bootstrap, CancelMove, CreateQueue, DeleteQueue,
+    Purge, RemovePermission, ReportMove, SetAttributes, StartMove, TagQueue, UntagQueue, WorkDone,
 };
 use squorum_meta::{
     ClusterSettings, Command, FeatureLevel, MemberState, Meta, WorkKind, key_range,
@@ -106,7 +106,7 @@ fn commands() -> Vec<Command> {
     };
     vec![
         Command::Tick,
-        Command::Found(Found {
+        Command::Bootstrap(Bootstrap {
             members: Vec::new(),
             identities: None,
             ..found()
@@ -124,7 +124,7 @@ fn commands() -> Vec<Command> {
             queue: id(1),
             changes: remove_texts,
             request_id: request(3),
-            refuses_conflicts: false,
+            rejects_conflicts: false,
         })),
         purge(1, 4),
         purge(2, 5),
@@ -160,7 +160,7 @@ fn commands() -> Vec<Command> {
             moved: 3,
             end: Some(MoveStatus::Failed(MoveFailure::NoSuchQueue)),
         }),
-        Command::Found(found()),
+        Command::Bootstrap(found()),
         admit(14, Some(13)),
         admit(15, None),
         advance(14, MemberState::Admitted),
@@ -216,13 +216,13 @@ fn later_commands() -> Vec<Command> {
         ..permission.clone()
     };
     vec![
-        Command::Found(found()),
+        Command::Bootstrap(found()),
         Command::CreateQueue(Box::new(with_tags)),
         Command::SetAttributes(Box::new(SetAttributes {
             queue,
             changes: AttributeChanges::default(),
             request_id: request(2),
-            refuses_conflicts: true,
+            rejects_conflicts: true,
         })),
         Command::Purge(Purge {
             queue,
@@ -259,7 +259,7 @@ fn commands_of_calls() -> Vec<proto::Command> {
 
 /// Of clients that may make a call again, which takes feature level 2.
 fn commands_of_attempts() -> Vec<proto::Command> {
-    let found = Command::Found(Found {
+    let found = Command::Bootstrap(Bootstrap {
         feature_level: FeatureLevel::at(2),
         ..found()
     });
@@ -298,7 +298,7 @@ fn commands_of_level_6() -> Vec<Command> {
         ..policy("AIDA1")
     };
     vec![
-        Command::Found(Found {
+        Command::Bootstrap(Bootstrap {
             feature_level: FeatureLevel::at(6),
             ..found()
         }),
@@ -308,7 +308,7 @@ fn commands_of_level_6() -> Vec<Command> {
             queue: QueueId(2),
             changes: policy("AIDA2"),
             request_id: request(3),
-            refuses_conflicts: true,
+            rejects_conflicts: true,
         })),
         Command::StartMove(Box::new(StartMove {
             queue: QueueId(1),
@@ -336,8 +336,8 @@ fn formats(commands: Vec<proto::Command>) -> String {
         assert_eq!(proto::Entry::decode(bytes.as_slice()).unwrap(), entry);
         writeln!(text, "entry {}", hex(&bytes)).unwrap();
         let applied = apply(&store, &mut meta, &entry).unwrap();
-        let refused = matches!(applied.outcomes[0], squorum_meta::Outcome::Refused(_));
-        assert!(!refused, "{:?}", applied.outcomes);
+        let rejected = matches!(applied.outcomes[0], squorum_meta::Outcome::Rejected(_));
+        assert!(!rejected, "{:?}", applied.outcomes);
     }
     let range = key_range();
     let mut cursor = store.scan(&range.start..&range.end).unwrap();

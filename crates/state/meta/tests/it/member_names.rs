@@ -2,14 +2,14 @@ use squorum_meta::command::NameMembers;
 use squorum_meta::{Command, FeatureLevel, read};
 use squorum_types::NodeId;
 
-use crate::support::{apply, entry, founded};
+use crate::support::{apply, bootstrapped, entry};
 
 #[test]
 fn names_are_stored_from_feature_level_5_on() {
-    let (store, mut meta) = founded();
+    let (store, mut meta) = bootstrapped();
     let mut run = |command| {
         apply(&store, &mut meta, &entry(1_000_001, &[command])).unwrap();
-        read::roster(&store).unwrap()
+        read::membership(&store).unwrap()
     };
     let names = [(NodeId(12), "two"), (NodeId(99), "stranger")];
     let names = names.map(|(node, name)| (node, name.to_owned())).into();
@@ -27,12 +27,12 @@ fn names_are_stored_from_feature_level_5_on() {
 
 #[test]
 fn only_new_and_valid_names_are_proposed() {
-    let (store, _) = founded();
-    let mut roster = read::roster(&store).unwrap();
-    roster.members[0].name = "one".to_owned();
+    let (store, _) = bootstrapped();
+    let mut membership = read::membership(&store).unwrap();
+    membership.members[0].name = "one".to_owned();
     let changes = |name: &str| {
         let reported = |node| (node == NodeId(11)).then(|| name.to_owned());
-        NameMembers::for_changes(&roster, reported).map(|command| command.names)
+        NameMembers::for_changes(&membership, reported).map(|command| command.names)
     };
     assert_eq!(
         changes("new"),

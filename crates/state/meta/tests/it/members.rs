@@ -1,7 +1,7 @@
 //! The reference of the roster: a list of what became of each node, in the order in which they came.
 
-use squorum_meta::command::{AdmitNode, AdmitRefusal, RemoveRefusal};
-use squorum_meta::{ACTIVE_MAX, Member, MemberState, Roster};
+use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
+use squorum_meta::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 use squorum_types::NodeId;
 
 use crate::model::Seen;
@@ -23,7 +23,7 @@ struct ModelNode {
 }
 
 impl ModelMembers {
-    pub(crate) fn founders(members: &[Member]) -> ModelMembers {
+    pub(crate) fn initial_members(members: &[Member]) -> ModelMembers {
         let nodes = members.iter().map(|member| ModelNode {
             node: member.node,
             address: member.address.clone(),
@@ -48,8 +48,8 @@ impl ModelMembers {
         let AdmitNode { node, replaces, .. } = *admit;
         if let Some(known) = self.find(node) {
             return match known.state {
-                None => Seen::NotAdmitted(AdmitRefusal::WasRemoved(node)),
-                Some(MemberState::Leaving) => Seen::NotAdmitted(AdmitRefusal::IsLeaving(node)),
+                None => Seen::NotAdmitted(AdmitRejection::WasRemoved(node)),
+                Some(MemberState::Leaving) => Seen::NotAdmitted(AdmitRejection::IsLeaving(node)),
                 Some(_) => Seen::Admitted,
             };
         }
@@ -57,14 +57,14 @@ impl ModelMembers {
         if let Some(old) = replaces {
             let mut others = self.nodes.iter();
             if let Some(other) = others.find(|known| known.replaces == Some(old)) {
-                return Seen::NotAdmitted(AdmitRefusal::BeingReplaced(other.node));
+                return Seen::NotAdmitted(AdmitRejection::BeingReplaced(other.node));
             }
             match self.find(old) {
                 None | Some(ModelNode { state: None, .. }) => {
-                    return Seen::NotAdmitted(AdmitRefusal::NoSuchMember(old));
+                    return Seen::NotAdmitted(AdmitRejection::NoSuchMember(old));
                 }
                 Some(known) if known.state == Some(MemberState::Leaving) => {
-                    return Seen::NotAdmitted(AdmitRefusal::IsLeaving(old));
+                    return Seen::NotAdmitted(AdmitRejection::IsLeaving(old));
                 }
                 Some(known) if known.state != Some(MemberState::Active) => {
                     place = known.replaces;
@@ -79,7 +79,7 @@ impl ModelMembers {
                     && !matches!(known.state, None | Some(MemberState::Leaving))
             };
             if self.nodes.iter().filter(takes_a_place).count() >= ACTIVE_MAX {
-                return Seen::NotAdmitted(AdmitRefusal::TooMany);
+                return Seen::NotAdmitted(AdmitRejection::TooMany);
             }
         }
         self.nodes.push(ModelNode {
@@ -96,9 +96,9 @@ impl ModelMembers {
         let active = active.filter(|known| known.state == Some(MemberState::Active));
         let others_stay = active.filter(|known| known.node != node).count() > 0;
         match self.find(node).map(|known| known.state) {
-            None => Seen::NotRemoved(RemoveRefusal::NoSuchMember(node)),
+            None => Seen::NotRemoved(RemoveRejection::NoSuchMember(node)),
             Some(None | Some(MemberState::Leaving)) => Seen::Removing,
-            Some(Some(_)) if !others_stay => Seen::NotRemoved(RemoveRefusal::LastMember(node)),
+            Some(Some(_)) if !others_stay => Seen::NotRemoved(RemoveRejection::LastMember(node)),
             Some(Some(_)) => {
                 for known in &mut self.nodes {
                     if known.node == node {
@@ -139,7 +139,7 @@ impl ModelMembers {
     }
 
     /// As the rows should have it, but for the version.
-    pub(crate) fn roster(&self, version: u64) -> Roster {
+    pub(crate) fn membership(&self, version: u64) -> ClusterMembership {
         let members = self.nodes.iter().filter_map(|known| {
             Some(Member {
                 node: known.node,
@@ -151,7 +151,7 @@ impl ModelMembers {
         });
         let mut members: Vec<_> = members.collect();
         members.sort_by_key(|member| member.node);
-        Roster {
+        ClusterMembership {
             version,
             members,
             removed: self.gone.clone(),

@@ -7,29 +7,29 @@ use bytes::Bytes;
 use crate::members::ModelMembers;
 use crate::policies;
 use squorum_meta::command::{
-    AddPermission, AdmitRefusal, CancelMove, CancelMoveOutcome, ChangeIdentities, CreateQueue,
-    CreateQueueOutcome, DeleteQueueOutcome, Found, FoundOutcome, IdentitiesOutcome,
+    AddPermission, AdmitRejection, Bootstrap, BootstrapOutcome, CancelMove, CancelMoveOutcome,
+    ChangeIdentities, CreateQueue, CreateQueueOutcome, DeleteQueueOutcome, IdentitiesOutcome,
     PermissionOutcome, Purge, PurgeOutcome, RaiseFeatureLevelOutcome, RemovePermission,
-    RemoveRefusal, ReportMove, SetAttributes, SetAttributesOutcome, StartMove, StartMoveOutcome,
+    RemoveRejection, ReportMove, SetAttributes, SetAttributesOutcome, StartMove, StartMoveOutcome,
     TagsOutcome, WorkDone, WorkDoneOutcome,
 };
 use squorum_meta::{
-    ClusterId, ClusterSettings, Command, FeatureLevel, Outcome, QueueKey, QueueRecord, Refusal,
-    RequestId, WorkKind,
+    ClusterId, ClusterSettings, Command, FeatureLevel, MetaRejection, Outcome, QueueKey,
+    QueueRecord, RequestId, WorkKind,
 };
 use squorum_types::service::{MoveStatus, MoveTask, QueueInfo};
 use squorum_types::{
     AttributeChanges, AttributeConflict, DeduplicationScope, Feature, FifoThroughputLimit,
-    PartitionId, PermissionRefusal, QueueAttributes, QueueId, QueueTags, RedriveAllowPolicy,
-    RedrivePermission, RedrivePolicy, RedriveRefusal, ShardId, Timestamp,
+    PartitionId, PermissionError, QueueAttributes, QueueId, QueueTags, RedriveAllowPolicy,
+    RedriveError, RedrivePermission, RedrivePolicy, ShardId, Timestamp,
 };
 
 /// What the outside can see of an outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Seen {
     Done,
-    Refused(Refusal),
-    Founded(ClusterId, u16, ClusterSettings, FeatureLevel),
+    Rejected(MetaRejection),
+    Bootstrapped(ClusterId, u16, ClusterSettings, FeatureLevel),
     OtherCluster(ClusterId),
     Raised(FeatureLevel),
     NotRaised(FeatureLevel),
@@ -38,7 +38,7 @@ pub(crate) enum Seen {
     NameExists(&'static str),
     TagsDiffer,
     Conflict(AttributeConflict),
-    RedriveRefused(RedriveRefusal),
+    RedriveRejected(RedriveError),
     DeletedRecently,
     Set,
     Dropping,
@@ -57,11 +57,11 @@ pub(crate) enum Seen {
     MoveNotRunning,
     NoSuchTask,
     Admitted,
-    NotAdmitted(AdmitRefusal),
+    NotAdmitted(AdmitRejection),
     Removing,
-    NotRemoved(RemoveRefusal),
+    NotRemoved(RemoveRejection),
     PermissionChanged,
-    PermissionRefused(PermissionRefusal),
+    PermissionRejected(PermissionError),
     Tagged,
     TooManyTags,
     IdentitiesChanged(u64),
@@ -115,14 +115,14 @@ impl From<&Outcome> for Seen {
     fn from(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Done => Seen::Done,
-            Outcome::Refused(refusal) => Seen::Refused(*refusal),
-            Outcome::Found(FoundOutcome::Founded(cluster)) => Seen::Founded(
+            Outcome::Rejected(rejection) => Seen::Rejected(*rejection),
+            Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(cluster)) => Seen::Bootstrapped(
                 cluster.id,
                 cluster.shard_count,
                 cluster.settings,
                 cluster.feature_level,
             ),
-            Outcome::Found(FoundOutcome::OtherCluster(id)) => Seen::OtherCluster(*id),
+            Outcome::Bootstrap(BootstrapOutcome::OtherCluster(id)) => Seen::OtherCluster(*id),
             Outcome::RaiseFeatureLevel(raise) => match raise {
                 RaiseFeatureLevelOutcome::Raised(level) => Seen::Raised(*level),
                 RaiseFeatureLevelOutcome::Unchanged(level) => Seen::NotRaised(*level),
@@ -132,13 +132,15 @@ impl From<&Outcome> for Seen {
                 CreateQueueOutcome::Exists(record) => Seen::Exists(record.as_ref().into()),
                 CreateQueueOutcome::NameExists { attribute } => Seen::NameExists(attribute),
                 CreateQueueOutcome::TagsDiffer => Seen::TagsDiffer,
-                CreateQueueOutcome::RedriveRefused(refusal) => Seen::RedriveRefused(*refusal),
+                CreateQueueOutcome::RedriveRejected(rejection) => Seen::RedriveRejected(*rejection),
                 CreateQueueOutcome::DeletedRecently => Seen::DeletedRecently,
             },
             Outcome::SetAttributes(set) => match set {
                 SetAttributesOutcome::Set => Seen::Set,
                 SetAttributesOutcome::Conflict(conflict) => Seen::Conflict(*conflict),
-                SetAttributesOutcome::RedriveRefused(refusal) => Seen::RedriveRefused(*refusal),
+                SetAttributesOutcome::RedriveRejected(rejection) => {
+                    Seen::RedriveRejected(*rejection)
+                }
                 SetAttributesOutcome::NoSuchQueue => Seen::NoSuchQueue,
             },
             Outcome::DeleteQueue(delete) => match delete {
@@ -169,12 +171,12 @@ impl From<&Outcome> for Seen {
                 CancelMoveOutcome::NoSuchTask => Seen::NoSuchTask,
             },
             Outcome::AdmitNode(Ok(())) => Seen::Admitted,
-            Outcome::AdmitNode(Err(refusal)) => Seen::NotAdmitted(*refusal),
+            Outcome::AdmitNode(Err(rejection)) => Seen::NotAdmitted(*rejection),
             Outcome::RemoveNode(Ok(())) => Seen::Removing,
-            Outcome::RemoveNode(Err(refusal)) => Seen::NotRemoved(*refusal),
+            Outcome::RemoveNode(Err(rejection)) => Seen::NotRemoved(*rejection),
             Outcome::Permission(permission) => match permission {
                 PermissionOutcome::Changed => Seen::PermissionChanged,
-                PermissionOutcome::Refused(refusal) => Seen::PermissionRefused(*refusal),
+                PermissionOutcome::Rejected(rejection) => Seen::PermissionRejected(*rejection),
                 PermissionOutcome::NoSuchQueue => Seen::NoSuchQueue,
             },
             Outcome::Tags(tags) => match tags {
@@ -242,7 +244,7 @@ struct ModelCall {
 impl Model {
     /// Applies a command of a call, whether it is its first or not.
     pub(crate) fn apply_call(&mut self, command: &Command, id: RequestId) -> Seen {
-        if matches!(command, Command::Tick | Command::Found(_)) || self.cluster.is_none() {
+        if matches!(command, Command::Tick | Command::Bootstrap(_)) || self.cluster.is_none() {
             return self.apply(command);
         }
         if let Some(known) = self.calls.iter().find(|known| known.id == id) {
@@ -291,13 +293,13 @@ impl Model {
     pub(crate) fn apply(&mut self, command: &Command) -> Seen {
         match command {
             Command::Tick => return Seen::Done,
-            Command::Found(found) => return self.found(found),
-            _ if self.cluster.is_none() => return Seen::Refused(Refusal::NotFounded),
+            Command::Bootstrap(found) => return self.found(found),
+            _ if self.cluster.is_none() => return Seen::Rejected(MetaRejection::NotBootstrapped),
             _ => {}
         }
         let cluster = self.cluster.as_mut().unwrap();
         match command {
-            Command::Tick | Command::Found(_) => unreachable!(),
+            Command::Tick | Command::Bootstrap(_) => unreachable!(),
             Command::RaiseFeatureLevel(level) => {
                 let before = cluster.level;
                 cluster.level.level = before.level.max(level.level);
@@ -327,7 +329,7 @@ impl Model {
             Command::CancelMove(cancel) => self.cancel_move(cancel),
             Command::ReportMove(report) => self.report_move(report),
             Command::AdmitNode(admit) if admit.feature_level < cluster.level.minimum => {
-                Seen::NotAdmitted(AdmitRefusal::IsOlder {
+                Seen::NotAdmitted(AdmitRejection::IsOlder {
                     node: admit.node,
                     needed: cluster.level.minimum,
                 })
@@ -364,7 +366,7 @@ impl Model {
         Seen::IdentitiesChanged(revision)
     }
 
-    fn found(&mut self, found: &Found) -> Seen {
+    fn found(&mut self, found: &Bootstrap) -> Seen {
         let cluster = self.cluster.get_or_insert(ModelCluster {
             id: found.cluster_id,
             shard_count: found.shard_count,
@@ -373,9 +375,9 @@ impl Model {
         });
         if cluster.id == found.cluster_id {
             if self.members.is_empty() {
-                self.members = ModelMembers::founders(&found.members);
+                self.members = ModelMembers::initial_members(&found.members);
             }
-            Seen::Founded(
+            Seen::Bootstrapped(
                 cluster.id,
                 cluster.shard_count,
                 cluster.settings,
@@ -399,7 +401,7 @@ impl Model {
     fn create(&mut self, create: &CreateQueue) -> Seen {
         let fifo = create.key.name.is_fifo();
         if let Some(attribute) = fifo_only(&create.given).filter(|_| !fifo) {
-            return Seen::Refused(Refusal::FifoOnly { attribute });
+            return Seen::Rejected(MetaRejection::FifoOnly { attribute });
         }
         if let Some(queue) = self.live(&create.key) {
             if queue.created_by == create.request_id {
@@ -430,8 +432,8 @@ impl Model {
                 return Seen::DeletedRecently;
             }
         }
-        if let Some(refusal) = self.redrive_refusal(&create.key, &create.attributes) {
-            return Seen::RedriveRefused(refusal);
+        if let Some(rejection) = self.redrive_refusal(&create.key, &create.attributes) {
+            return Seen::RedriveRejected(rejection);
         }
         let seen = self.insert(create);
         self.reconfigure_sources(&self.dead_letter_sources(&create.key));
@@ -451,8 +453,8 @@ impl Model {
     fn denied_sources(&self) -> Vec<QueueId> {
         let live = self.queues.iter().filter(|it| it.deleted_at.is_none());
         let denied = live.filter(|queue| {
-            let refusal = self.redrive_refusal(&queue.key, &queue.seen.info.attributes);
-            refusal == Some(RedriveRefusal::NotAllowed)
+            let rejection = self.redrive_refusal(&queue.key, &queue.seen.info.attributes);
+            rejection == Some(RedriveError::NotAllowed)
         });
         denied.map(|queue| queue.seen.info.id).collect()
     }
@@ -475,18 +477,18 @@ impl Model {
         &self,
         key: &QueueKey,
         attributes: &QueueAttributes,
-    ) -> Option<RedriveRefusal> {
+    ) -> Option<RedriveError> {
         let target = QueueKey::from(&attributes.redrive_policy.as_ref()?.target);
         if target.region != key.region {
-            return Some(RedriveRefusal::OtherRegion);
+            return Some(RedriveError::OtherRegion);
         } else if target.account != key.account {
-            return Some(RedriveRefusal::OtherAccount);
+            return Some(RedriveError::OtherAccount);
         }
         let Some(target) = self.live(&target) else {
-            return Some(RedriveRefusal::TargetMissing);
+            return Some(RedriveError::TargetMissing);
         };
         if target.key.name.is_fifo() != key.name.is_fifo() {
-            return Some(RedriveRefusal::OtherKind);
+            return Some(RedriveError::OtherKind);
         }
         let allow = target.seen.info.attributes.redrive_allow_policy.as_ref()?;
         let denied = match &allow.permission {
@@ -494,7 +496,7 @@ impl Model {
             RedrivePermission::DenyAll => true,
             RedrivePermission::ByQueue(arns) => !arns.iter().any(|arn| QueueKey::from(arn) == *key),
         };
-        denied.then_some(RedriveRefusal::NotAllowed)
+        denied.then_some(RedriveError::NotAllowed)
     }
 
     fn insert(&mut self, create: &CreateQueue) -> Seen {
@@ -539,30 +541,30 @@ impl Model {
             *policy = policies::normal(policy);
         }
         let changes = &changes;
-        let refusal = self.get(id).map(|queue| {
+        let rejection = self.get(id).map(|queue| {
             let mut attributes = queue.seen.info.attributes.clone();
             changes.apply_to(&mut attributes);
             (queue.key.clone(), attributes)
         });
-        let refusal = refusal.and_then(|(key, after)| self.redrive_refusal(&key, &after));
+        let rejection = rejection.and_then(|(key, after)| self.redrive_refusal(&key, &after));
         let Some(queue) = self.get(id) else {
             return Seen::NoSuchQueue;
         };
         if let Some(attribute) = fifo_only(changes).filter(|_| !queue.key.name.is_fifo()) {
-            return Seen::Refused(Refusal::FifoOnly { attribute });
+            return Seen::Rejected(MetaRejection::FifoOnly { attribute });
         }
         if queue.set_by == Some(request) {
             return Seen::Set;
         }
-        if set.refuses_conflicts
+        if set.rejects_conflicts
             && let Some(conflict) = conflict(changes, &queue.seen.info.attributes)
         {
             return Seen::Conflict(conflict);
         }
-        if let Some(refusal) = refusal
+        if let Some(rejection) = rejection
             && matches!(changes.redrive_policy, Some(Some(_)))
         {
-            return Seen::RedriveRefused(refusal);
+            return Seen::RedriveRejected(rejection);
         }
         let before = queue.seen.info.attributes.clone();
         changes.apply_to(&mut queue.seen.info.attributes);
@@ -610,7 +612,7 @@ impl Model {
         &mut self,
         id: QueueId,
         request: RequestId,
-        change: impl Fn(Option<&str>, String) -> Result<Option<String>, PermissionRefusal>,
+        change: impl Fn(Option<&str>, String) -> Result<Option<String>, PermissionError>,
     ) -> Seen {
         let Some(queue) = self.get(id) else {
             return Seen::NoSuchQueue;
@@ -621,7 +623,7 @@ impl Model {
         let info = &mut queue.seen.info;
         match change(info.attributes.policy.as_deref(), info.arn().to_string()) {
             Ok(policy) => info.attributes.policy = policy,
-            Err(refusal) => return Seen::PermissionRefused(refusal),
+            Err(rejection) => return Seen::PermissionRejected(rejection),
         }
         self.set_by(id, request);
         Seen::PermissionChanged

@@ -4,14 +4,14 @@ use squorum_meta::command::{
     AddPermission, CreateQueueOutcome, DeleteQueue, PermissionOutcome, Purge, PurgeOutcome,
     RemovePermission, SetAttributes, SetAttributesOutcome, TagQueue, TagsOutcome, UntagQueue,
 };
-use squorum_meta::{Command, Meta, Outcome, QueueRecord, Refusal, WorkKind, read};
+use squorum_meta::{Command, Meta, MetaRejection, Outcome, QueueRecord, WorkKind, read};
 use squorum_store::memory::MemoryStore;
 use squorum_types::{
     AccountId, AttributeChanges, AttributeConflict, DeduplicationScope, FifoThroughputLimit,
-    Permission, PermissionRefusal, QueueId, QueueTags,
+    Permission, PermissionError, QueueId, QueueTags,
 };
 
-use crate::support::{apply, create, create_command, default_key, entry, founded, request};
+use crate::support::{apply, bootstrapped, create, create_command, default_key, entry, request};
 
 const QUEUE: QueueId = QueueId(1);
 
@@ -23,7 +23,7 @@ struct Run {
 impl Run {
     /// With a queue of this name.
     fn new(name: &str) -> Run {
-        let (store, meta) = founded();
+        let (store, meta) = bootstrapped();
         let mut run = Run { store, meta };
         run.one(create_command(name, AttributeChanges::default(), 1));
         run
@@ -52,7 +52,7 @@ impl Run {
             queue: QUEUE,
             changes,
             request_id: request(number),
-            refuses_conflicts: true,
+            rejects_conflicts: true,
         };
         match self.one(Command::SetAttributes(Box::new(set))) {
             Outcome::SetAttributes(outcome) => outcome,
@@ -96,13 +96,10 @@ fn a_permission_is_added_and_removed_once() {
     let mut run = Run::new("a");
     let changed =
         |outcome: &Outcome| matches!(outcome, Outcome::Permission(PermissionOutcome::Changed));
-    let refused = |refusal| Outcome::Permission(PermissionOutcome::Refused(refusal));
+    let rejected = |rejection| Outcome::Permission(PermissionOutcome::Rejected(rejection));
     assert!(changed(&run.one(add("l", 2))));
     assert!(changed(&run.one(add("l", 2))), "a retry");
-    assert_eq!(
-        run.one(add("l", 3)),
-        refused(PermissionRefusal::LabelExists)
-    );
+    assert_eq!(run.one(add("l", 3)), rejected(PermissionError::LabelExists));
     assert_eq!(run.record().info.version, 2);
     let work = read::work_of(&run.store, QUEUE, WorkKind::Configure).unwrap();
     assert_eq!(work.map(|item| item.number), Some(2), "shards hear of it");
@@ -112,7 +109,7 @@ fn a_permission_is_added_and_removed_once() {
     assert_eq!(run.record().info.attributes.policy, None);
     assert_eq!(
         run.one(remove("l", 5)),
-        refused(PermissionRefusal::LabelMissing)
+        rejected(PermissionError::LabelMissing)
     );
     assert_eq!(run.record().info.version, 3);
 
@@ -125,24 +122,24 @@ fn a_permission_is_added_and_removed_once() {
 #[test]
 fn what_cannot_become_a_statement_is_refused() {
     let mut run = Run::new("a");
-    let mut refusal = |change: fn(&mut AddPermission)| {
+    let mut rejection = |change: fn(&mut AddPermission)| {
         let Command::AddPermission(mut add) = add("l", 2) else {
             unreachable!()
         };
         change(&mut add);
         run.one(Command::AddPermission(add))
     };
-    let malformed = |what| Outcome::Refused(Refusal::Malformed(what));
+    let malformed = |what| Outcome::Rejected(MetaRejection::Malformed(what));
     for label in ["", "a b", "\"", &"l".repeat(81)] {
         assert_eq!(run_label(label), malformed("label"), "{label}");
     }
-    let no_accounts = refusal(|add| add.permission.accounts.clear());
+    let no_accounts = rejection(|add| add.permission.accounts.clear());
     assert_eq!(no_accounts, malformed("accounts"));
-    let no_actions = refusal(|add| add.permission.actions.clear());
+    let no_actions = rejection(|add| add.permission.actions.clear());
     assert_eq!(no_actions, malformed("actions"));
-    let quote = refusal(|add| add.permission.actions.push("\"".to_owned()));
+    let quote = rejection(|add| add.permission.actions.push("\"".to_owned()));
     assert_eq!(quote, malformed("actions"));
-    let many = refusal(|add| add.permission.actions = vec!["SendMessage".to_owned(); 8]);
+    let many = rejection(|add| add.permission.actions = vec!["SendMessage".to_owned(); 8]);
     assert_eq!(many, malformed("actions"));
 }
 
@@ -171,7 +168,7 @@ fn a_queue_has_fifty_tags_at_most() {
     assert_eq!(run.one(untag), outcome(TagsOutcome::Changed));
     assert_eq!(run.one(more), outcome(TagsOutcome::Changed));
     assert_eq!(run.tags().len(), 50);
-    let malformed = Outcome::Refused(Refusal::Malformed("tags"));
+    let malformed = Outcome::Rejected(MetaRejection::Malformed("tags"));
     assert_eq!(run.one(tag(51, "")), malformed);
     assert_eq!(run.record().info.version, 1, "shards need not hear of tags");
 }

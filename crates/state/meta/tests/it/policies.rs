@@ -1,7 +1,7 @@
 //! The naive reference of policies: read into a tree, changed there, written anew.
 
 use serde_json::{Value, json};
-use squorum_types::{Permission, PermissionRefusal, QueueAttributes};
+use squorum_types::{Permission, PermissionError, QueueAttributes};
 
 /// What a policy says, in one way to say it. What is no JSON stays as it is.
 pub(crate) fn normal(policy: &str) -> String {
@@ -17,7 +17,7 @@ pub(crate) fn add(
     policy: Option<&str>,
     arn: String,
     permission: &Permission,
-) -> Result<String, PermissionRefusal> {
+) -> Result<String, PermissionError> {
     let single_or_list = |values: Vec<String>| match &values[..] {
         [one] => json!(one),
         _ => json!(values),
@@ -42,34 +42,31 @@ pub(crate) fn add(
         .iter()
         .any(|it| it["Sid"] == permission.label.as_str())
     {
-        return Err(PermissionRefusal::LabelExists);
+        return Err(PermissionError::LabelExists);
     }
     statements.push(statement);
     policy["Statement"] = json!(statements);
     Ok(policy.to_string())
 }
 
-pub(crate) fn remove(
-    policy: Option<&str>,
-    label: &str,
-) -> Result<Option<String>, PermissionRefusal> {
-    let mut policy = read(policy.ok_or(PermissionRefusal::LabelMissing)?)?;
+pub(crate) fn remove(policy: Option<&str>, label: &str) -> Result<Option<String>, PermissionError> {
+    let mut policy = read(policy.ok_or(PermissionError::LabelMissing)?)?;
     let mut left = statements(&policy)?;
     let before = left.len();
     left.retain(|statement| statement["Sid"] != label);
     if left.len() == before {
-        return Err(PermissionRefusal::LabelMissing);
+        return Err(PermissionError::LabelMissing);
     }
     let last = left.is_empty();
     policy["Statement"] = json!(left);
     Ok((!last).then(|| policy.to_string()))
 }
 
-fn read(text: &str) -> Result<Value, PermissionRefusal> {
-    serde_json::from_str(text).map_err(|_| PermissionRefusal::PolicyUnreadable)
+fn read(text: &str) -> Result<Value, PermissionError> {
+    serde_json::from_str(text).map_err(|_| PermissionError::PolicyUnreadable)
 }
 
-fn statements(policy: &Value) -> Result<Vec<Value>, PermissionRefusal> {
+fn statements(policy: &Value) -> Result<Vec<Value>, PermissionError> {
     let statements = match policy.get("Statement") {
         None => Vec::new(),
         Some(Value::Array(statements)) => statements.clone(),
@@ -77,6 +74,6 @@ fn statements(policy: &Value) -> Result<Vec<Value>, PermissionRefusal> {
     };
     match statements.iter().all(Value::is_object) {
         true => Ok(statements),
-        false => Err(PermissionRefusal::PolicyUnreadable),
+        false => Err(PermissionError::PolicyUnreadable),
     }
 }

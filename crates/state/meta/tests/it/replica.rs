@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use prost::Message;
-use squorum_meta::{Applied, Meta, key_range};
+use squorum_meta::{Meta, MetaApplyResult, key_range};
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, Overlay, Store, Txn, View};
@@ -38,7 +38,7 @@ impl Replica {
 
     /// Applies entries up to `end` in one batch; their digests must be the ones of the first
     /// replica that applied them.
-    pub(crate) fn apply_to(&mut self, log: &mut Log, end: usize) -> Vec<Applied> {
+    pub(crate) fn apply_to(&mut self, log: &mut Log, end: usize) -> Vec<MetaApplyResult> {
         let mut txn = Overlay::new(&self.store);
         let mut applied = Vec::new();
         for index in self.applied..end {

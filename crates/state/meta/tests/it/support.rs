@@ -1,7 +1,7 @@
-use squorum_meta::command::{CreateQueue, Found};
+use squorum_meta::command::{Bootstrap, CreateQueue};
 use squorum_meta::{
-    Applied, ClusterId, ClusterSettings, Command, FeatureLevel, Member, Meta, MetaError, QueueKey,
-    RequestId, plan,
+    ClusterId, ClusterSettings, Command, FeatureLevel, Member, Meta, MetaApplyResult, MetaError,
+    QueueKey, RequestId, plan,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
@@ -13,8 +13,8 @@ use squorum_types::{
 
 pub(crate) const SHARD_COUNT: u16 = 8;
 
-pub(crate) fn found() -> Found {
-    Found {
+pub(crate) fn found() -> Bootstrap {
+    Bootstrap {
         cluster_id: ClusterId([7; 16]),
         shard_count: SHARD_COUNT,
         receipt_handle_key: ReceiptHandleKey([9; 32]),
@@ -86,7 +86,7 @@ pub(crate) fn apply(
     store: &MemoryStore,
     meta: &mut Meta,
     entry: &proto::Entry,
-) -> Result<Applied, MetaError> {
+) -> Result<MetaApplyResult, MetaError> {
     let mut txn = Overlay::new(store);
     let applied = meta.apply(&mut txn, entry)?;
     store.commit(txn.into_batch())?;
@@ -94,10 +94,10 @@ pub(crate) fn apply(
 }
 
 /// A founded cluster at 1,000,000 ms.
-pub(crate) fn founded() -> (MemoryStore, Meta) {
+pub(crate) fn bootstrapped() -> (MemoryStore, Meta) {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
-    let entry = entry(1_000_000, &[Command::Found(found())]);
+    let entry = entry(1_000_000, &[Command::Bootstrap(found())]);
     apply(&store, &mut meta, &entry).unwrap();
     (store, meta)
 }

@@ -1,13 +1,13 @@
 use prost::Message;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{
-    AcceptTransfers, Addressee, MessageEnvelope, NewMessage, Outcome, Parcel, Recipient, Refusal,
-    Transfer, Transferred,
+    AcceptTransfers, Addressee, FanOutBatch, MessageEnvelope, NewMessage, Outcome, Recipient,
+    RejectionReason, Transfer, Transferred,
 };
 use squorum_store::{StoreError, Txn};
 use squorum_types::{PartitionId, QueueId, ShardId};
 
-use super::{TRANSFERS_MAX, done, refused, send};
+use super::{TRANSFERS_MAX, done, rejected, send};
 use crate::inbox::Inbox;
 use crate::outbox::targets_of;
 use crate::shard::Shard;
@@ -19,20 +19,20 @@ pub(super) fn run<T: Txn>(
     accept: &AcceptTransfers,
 ) -> Result<Outcome, StoreError> {
     let Ok(source) = u16::try_from(accept.source_shard).map(ShardId) else {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     };
     let mut inbox = Inbox::load(txn, shard.keys, source)?;
     let Some(new) = new_transfers(&accept.transfers, inbox.next_number()) else {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     };
     for transfer in new {
-        if transfer.parcel.is_none() && target_of(transfer).is_none() {
-            return Ok(refused(Refusal::Malformed));
+        if transfer.fan_out_batch.is_none() && target_of(transfer).is_none() {
+            return Ok(rejected(RejectionReason::Malformed));
         }
         for target in targets_of(transfer) {
             // All or nothing: whoever asks makes the queue known and asks again.
             if !is_decided(shard, txn, QueueId(target.queue))? {
-                return Ok(refused(Refusal::VersionUnknown));
+                return Ok(rejected(RejectionReason::VersionUnknown));
             }
         }
     }
@@ -74,9 +74,9 @@ fn is_decided<T: Txn>(shard: &mut Shard, txn: &mut T, queue: QueueId) -> Result<
 
 /// Stores a message or the copies of a parcel; false if the message has to go back.
 fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<bool, StoreError> {
-    if let Some(parcel) = &transfer.parcel {
-        for recipient in &parcel.recipients {
-            deliver(shard, txn, parcel, recipient)?;
+    if let Some(fan_out_batch) = &transfer.fan_out_batch {
+        for recipient in &fan_out_batch.recipients {
+            deliver(shard, txn, fan_out_batch, recipient)?;
         }
         return Ok(true);
     }
@@ -101,7 +101,7 @@ fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<b
 pub(super) fn deliver<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
-    parcel: &Parcel,
+    fan_out_batch: &FanOutBatch,
     recipient: &Recipient,
 ) -> Result<(), StoreError> {
     let Some(Ok(target)) = recipient.partition.as_ref().map(PartitionId::try_from) else {
@@ -116,19 +116,19 @@ pub(super) fn deliver<T: Txn>(
         addressee: Some(Addressee {
             subscription: recipient.subscription.clone(),
             is_raw: recipient.is_raw,
-            seq: parcel.seq,
+            seq: fan_out_batch.seq,
         }),
         ..MessageEnvelope::default()
     };
     let copy = NewMessage {
-        envelope: [&parcel.envelope[..], &label.encode_to_vec()]
+        envelope: [&fan_out_batch.envelope[..], &label.encode_to_vec()]
             .concat()
             .into(),
         id: recipient.id.clone(),
         delay_ms: queue.settings().delay_ms,
-        group_id: parcel.group_id.clone(),
+        group_id: fan_out_batch.group_id.clone(),
         deduplication_hash: recipient.deduplication_hash.clone(),
-        tenant: parcel.tenant,
+        tenant: fan_out_batch.tenant,
         deliver_at_ms: 0,
     };
     shard.in_partition(txn, target, &queue, false, |partition, step| {

@@ -1,8 +1,8 @@
-use squorum_proto::queue::{Configure, DeadLetters, Outcome, QueueRow, Refusal};
+use squorum_proto::queue::{Configure, DeadLetters, Outcome, QueueRow, RejectionReason};
 use squorum_store::{StoreError, Txn};
 use squorum_types::QueueId;
 
-use super::{done, refused};
+use super::{done, rejected};
 use crate::partition::is_well_formed;
 use crate::shard::Shard;
 
@@ -13,7 +13,7 @@ pub(super) fn run<T: Txn>(
     configure: &Configure,
 ) -> Result<Outcome, StoreError> {
     let Some(settings) = &configure.settings else {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     };
     let dead_letters = settings.dead_letters.as_ref();
     let well_formed = |dead_letters: &DeadLetters| {
@@ -21,12 +21,12 @@ pub(super) fn run<T: Txn>(
         dead_letters.receives_max > 0 && target.is_some_and(is_well_formed)
     };
     if !dead_letters.is_none_or(well_formed) {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
     let queue = QueueId(configure.queue);
     let row = shard.queues.get(txn, shard.keys, queue)?;
     match &row {
-        Some(row) if row.dropped => return Ok(refused(Refusal::QueueDropped)),
+        Some(row) if row.dropped => return Ok(rejected(RejectionReason::QueueDropped)),
         // The kind of a queue is fixed: what its partitions hold depends on it.
         Some(row)
             if row
@@ -34,7 +34,7 @@ pub(super) fn run<T: Txn>(
                 .as_ref()
                 .is_some_and(|known| known.fifo != settings.fifo) =>
         {
-            return Ok(refused(Refusal::Malformed));
+            return Ok(rejected(RejectionReason::Malformed));
         }
         Some(row) if row.version >= configure.version => return Ok(done()),
         _ => {}

@@ -1,8 +1,8 @@
-use squorum_proto::queue::{Defer, Outcome, Refusal};
+use squorum_proto::queue::{Defer, Outcome, RejectionReason};
 use squorum_store::{StoreError, Txn};
 use squorum_types::limits::RECEIVE_MESSAGES;
 
-use super::{done, refused};
+use super::{done, rejected};
 use crate::partition::Partition;
 use crate::step::Step;
 
@@ -14,7 +14,7 @@ pub(super) fn run<T: Txn>(
 ) -> Result<Outcome, StoreError> {
     let count = i64::try_from(defer.deliveries.len()).unwrap_or(i64::MAX);
     if !RECEIVE_MESSAGES.contains(&count) || defer.delay_ms == 0 {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
     partition.advance(step)?;
     let until = step.now.plus_ms(defer.delay_ms);

@@ -19,7 +19,8 @@ mod truncate_outbox;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{
-    Command, Done, EntryResult, EntryResults, Outcome, Partition as PartitionName, Refusal, Refused,
+    Command, Done, EntryResult, EntryResults, Outcome, Partition as PartitionName, Rejected,
+    RejectionReason,
 };
 use squorum_store::{StoreError, Txn};
 use squorum_types::{Feature, PartitionId};
@@ -118,7 +119,7 @@ pub(crate) fn run<T: Txn>(
             move_messages::run(shard, txn, command, wants_bodies)
         }
         Some(Operation::Publish(publish)) => publish::run(shard, txn, publish).map(Ran::from),
-        Some(Operation::Defer(_)) | None => Ok(refused(Refusal::Malformed).into()),
+        Some(Operation::Defer(_)) | None => Ok(rejected(RejectionReason::Malformed).into()),
     }
 }
 
@@ -133,23 +134,23 @@ fn with_partition<T: Txn>(
     operation: impl FnOnce(&mut Partition, &mut Step<'_, T>) -> Result<Outcome, StoreError>,
 ) -> Result<Ran, StoreError> {
     let Some(Ok(id)) = name.as_ref().map(PartitionId::try_from) else {
-        return Ok(refused(Refusal::Malformed).into());
+        return Ok(rejected(RejectionReason::Malformed).into());
     };
     let queue = shard.queues.get(txn, shard.keys, id.queue)?;
     if queue.as_ref().is_some_and(|queue| queue.dropped) {
-        return Ok(refused(Refusal::QueueDropped).into());
+        return Ok(rejected(RejectionReason::QueueDropped).into());
     }
     let Some(queue) = queue.and_then(LiveQueue::new) else {
-        return Ok(refused(Refusal::VersionUnknown).into());
+        return Ok(rejected(RejectionReason::VersionUnknown).into());
     };
     if queue.version() != version {
         let old = queue.version() > version;
-        let refusal = if old {
-            Refusal::VersionOld
+        let rejection = if old {
+            RejectionReason::VersionOld
         } else {
-            Refusal::VersionUnknown
+            RejectionReason::VersionUnknown
         };
-        return Ok(refused_at(refusal, queue.version()).into());
+        return Ok(refused_at(rejection, queue.version()).into());
     }
     shard.in_partition(txn, id, &queue, wants_bodies, operation)
 }
@@ -166,14 +167,14 @@ pub(crate) fn released() -> Outcome {
     }
 }
 
-pub(crate) fn refused(refusal: Refusal) -> Outcome {
-    refused_at(refusal, 0)
+pub(crate) fn rejected(rejection: RejectionReason) -> Outcome {
+    refused_at(rejection, 0)
 }
 
-fn refused_at(refusal: Refusal, version: u64) -> Outcome {
+fn refused_at(rejection: RejectionReason, version: u64) -> Outcome {
     Outcome {
-        kind: Some(Kind::Refused(Refused {
-            refusal: refusal.into(),
+        kind: Some(Kind::Rejected(Rejected {
+            rejection: rejection.into(),
             version,
         })),
     }

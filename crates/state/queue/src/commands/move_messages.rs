@@ -1,9 +1,9 @@
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{MoveMessages, Outcome, Refusal};
+use squorum_proto::queue::{MoveMessages, Outcome, RejectionReason};
 use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
-use super::{Ran, TRANSFERS_MAX, refused};
+use super::{Ran, TRANSFERS_MAX, rejected};
 use crate::partition::is_well_formed;
 use crate::shard::Shard;
 
@@ -15,19 +15,19 @@ pub(super) fn run<T: Txn>(
     wants_bodies: bool,
 ) -> Result<Ran, StoreError> {
     let Some(Ok(id)) = command.partition.as_ref().map(PartitionId::try_from) else {
-        return Ok(refused(Refusal::Malformed).into());
+        return Ok(rejected(RejectionReason::Malformed).into());
     };
     let mut targets = command.routes.iter().map(|route| route.target.as_ref());
     let routes_well_formed = targets.all(|target| target.is_some_and(is_well_formed));
     if command.task == 0 || command.count as usize > TRANSFERS_MAX || !routes_well_formed {
-        return Ok(refused(Refusal::Malformed).into());
+        return Ok(rejected(RejectionReason::Malformed).into());
     }
     let known = shard.queues.get(txn, shard.keys, id.queue)?;
     if known.is_some_and(|row| row.dropped) {
-        return Ok(refused(Refusal::QueueDropped).into());
+        return Ok(rejected(RejectionReason::QueueDropped).into());
     }
     let Some(queue) = shard.queues.live(txn, shard.keys, id.queue)? else {
-        return Ok(refused(Refusal::VersionUnknown).into());
+        return Ok(rejected(RejectionReason::VersionUnknown).into());
     };
     shard.in_partition(txn, id, &queue, wants_bodies, |partition, step| {
         step.may_be_expired = !partition.advance(step)?;

@@ -2,14 +2,14 @@ use std::collections::BTreeMap;
 
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{
-    Outcome, Parcel, Publication, Publish, Published, Recipient, Refusal, SentMessage,
+    FanOutBatch, Outcome, Publication, Publish, Published, Recipient, RejectionReason, SentMessage,
     TransferReference,
 };
 use squorum_store::{StoreError, Txn};
 use squorum_types::{PartitionId, QueueId, ShardId};
 
 use super::accept_transfers::deliver;
-use super::refused;
+use super::rejected;
 use crate::publications;
 use crate::shard::Shard;
 
@@ -23,12 +23,13 @@ pub(super) fn run<T: Txn>(
     publish: &Publish,
 ) -> Result<Outcome, StoreError> {
     if shard.feature_level() < LEVEL || !publish.publications.iter().all(is_well_formed) {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
-    let is_full = |target| shard.outbox.parcels_for(target) >= shard.limits.parcels_max;
+    let is_full =
+        |target| shard.outbox.fan_out_batches_for(target) >= shard.limits.fan_out_batches_max;
     let recipients = publish.publications.iter().flat_map(recipients_of);
     if recipients.map(shard_of).any(is_full) {
-        return Ok(refused(Refusal::OutboxFull));
+        return Ok(rejected(RejectionReason::OutboxFull));
     }
     let (keys, now) = (shard.keys, shard.clock());
     let (mut messages, mut last_numbers) = (Vec::new(), BTreeMap::new());
@@ -41,10 +42,15 @@ pub(super) fn run<T: Txn>(
         shard.discards.duplicate += u64::from(!sent.duplicate_of.is_empty());
         if sent.duplicate_of.is_empty() {
             let bytes_max = shard.limits.moved_bytes_max;
-            let parcels = publication.parcels.iter();
-            for (target, parcel) in parcels.flat_map(|parcel| split(parcel, sent.seq, bytes_max)) {
-                if target != shard.id || !deliver_here(shard, txn, &parcel)? {
-                    last_numbers.insert(target, shard.outbox.push_parcel(txn, target, parcel));
+            let fan_out_batches = publication.fan_out_batches.iter();
+            for (target, fan_out_batch) in
+                fan_out_batches.flat_map(|fan_out_batch| split(fan_out_batch, sent.seq, bytes_max))
+            {
+                if target != shard.id || !deliver_here(shard, txn, &fan_out_batch)? {
+                    last_numbers.insert(
+                        target,
+                        shard.outbox.push_fan_out_batch(txn, target, fan_out_batch),
+                    );
                 }
             }
         }
@@ -70,13 +76,17 @@ pub(super) fn run<T: Txn>(
 fn deliver_here<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
-    parcel: &Parcel,
+    fan_out_batch: &FanOutBatch,
 ) -> Result<bool, StoreError> {
-    let overtakes = parcel.seq > 0 && shard.outbox.parcels_for(shard.id) > 0;
+    let overtakes = fan_out_batch.seq > 0 && shard.outbox.fan_out_batches_for(shard.id) > 0;
     if overtakes || shard.moved_bytes >= shard.limits.moved_bytes_max {
         return Ok(false);
     }
-    for partition in parcel.recipients.iter().filter_map(|it| it.partition) {
+    for partition in fan_out_batch
+        .recipients
+        .iter()
+        .filter_map(|it| it.partition)
+    {
         if shard
             .queues
             .live(txn, shard.keys, QueueId(partition.queue))?
@@ -85,26 +95,26 @@ fn deliver_here<T: Txn>(
             return Ok(false);
         }
     }
-    for recipient in &parcel.recipients {
-        deliver(shard, txn, parcel, recipient)?;
-        shard.moved_bytes += parcel.envelope.len();
+    for recipient in &fan_out_batch.recipients {
+        deliver(shard, txn, fan_out_batch, recipient)?;
+        shard.moved_bytes += fan_out_batch.envelope.len();
     }
     Ok(true)
 }
 
 /// One parcel for each shard; more where a shard's copies would be more than `bytes_max`.
-fn split(parcel: &Parcel, seq: u64, bytes_max: usize) -> Vec<(ShardId, Parcel)> {
-    let mut recipients = parcel.recipients.clone();
+fn split(fan_out_batch: &FanOutBatch, seq: u64, bytes_max: usize) -> Vec<(ShardId, FanOutBatch)> {
+    let mut recipients = fan_out_batch.recipients.clone();
     recipients.sort_by_key(shard_of);
-    let copies_max = (bytes_max / parcel.envelope.len()).max(1);
+    let copies_max = (bytes_max / fan_out_batch.envelope.len()).max(1);
     let by_shard = recipients.chunk_by(|one, other| one.shard == other.shard);
     let parts = by_shard.flat_map(|recipients| recipients.chunks(copies_max));
     let parts = parts.map(|recipients| {
-        let part = Parcel {
-            envelope: parcel.envelope.clone(),
+        let part = FanOutBatch {
+            envelope: fan_out_batch.envelope.clone(),
             recipients: recipients.to_vec(),
-            group_id: parcel.group_id.clone(),
-            tenant: parcel.tenant,
+            group_id: fan_out_batch.group_id.clone(),
+            tenant: fan_out_batch.tenant,
             seq,
         };
         (shard_of(&recipients[0]), part)
@@ -114,9 +124,9 @@ fn split(parcel: &Parcel, seq: u64, bytes_max: usize) -> Vec<(ShardId, Parcel)> 
 
 fn recipients_of(publication: &Publication) -> impl Iterator<Item = &Recipient> {
     publication
-        .parcels
+        .fan_out_batches
         .iter()
-        .flat_map(|parcel| &parcel.recipients)
+        .flat_map(|fan_out_batch| &fan_out_batch.recipients)
 }
 
 fn shard_of(recipient: &Recipient) -> ShardId {
@@ -131,8 +141,8 @@ fn is_well_formed(publication: &Publication) -> bool {
     publication.id.len() == 16
         && matches!(publication.deduplication_hash.len(), 0 | 16)
         && publication
-            .parcels
+            .fan_out_batches
             .iter()
-            .all(|parcel| !parcel.envelope.is_empty())
+            .all(|fan_out_batch| !fan_out_batch.envelope.is_empty())
         && recipients_of(publication).all(has_place)
 }

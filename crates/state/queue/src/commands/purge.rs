@@ -1,8 +1,8 @@
-use squorum_proto::queue::{Outcome, Purge, QueueRow, Refusal};
+use squorum_proto::queue::{Outcome, Purge, QueueRow, RejectionReason};
 use squorum_store::{StoreError, Txn};
 use squorum_types::QueueId;
 
-use super::{done, refused};
+use super::{done, rejected};
 use crate::shard::Shard;
 
 /// Begins a new generation of every partition that the queue has here: the old one is out of sight
@@ -16,7 +16,7 @@ pub(super) fn run<T: Txn>(
     let row = shard.queues.get(txn, shard.keys, queue)?;
     let row = row.map_or_else(QueueRow::default, |row| (*row).clone());
     if row.dropped {
-        return Ok(refused(Refusal::QueueDropped));
+        return Ok(rejected(RejectionReason::QueueDropped));
     }
     if row.purge_id >= purge.purge_id {
         return Ok(done());

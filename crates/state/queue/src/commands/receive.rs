@@ -1,9 +1,9 @@
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{DeliveredMessage, Outcome, Receive, Received, Refusal};
+use squorum_proto::queue::{DeliveredMessage, Outcome, Receive, Received, RejectionReason};
 use squorum_store::{StoreError, Txn};
 use squorum_types::limits::RECEIVE_MESSAGES;
 
-use super::refused;
+use super::rejected;
 use crate::partition::{AttemptHash, Partition, Replay};
 use crate::step::Step;
 
@@ -14,7 +14,7 @@ pub(super) fn run<T: Txn>(
     receive: &Receive,
 ) -> Result<Outcome, StoreError> {
     if !RECEIVE_MESSAGES.contains(&i64::from(receive.messages_max)) {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
     step.may_be_expired = !partition.advance(step)?;
     let timeout_ms = receive.visibility_timeout_ms;
@@ -22,13 +22,13 @@ pub(super) fn run<T: Txn>(
     if let Some(attempt) = attempt.filter(|_| step.settings.fifo) {
         match partition.replay_attempt(step, attempt, timeout_ms)? {
             Replay::Repeated(deliveries) => return Ok(received(deliveries, receive)),
-            Replay::NotRetryable => return Ok(refused(Refusal::AttemptNotRetryable)),
+            Replay::NotRetryable => return Ok(rejected(RejectionReason::AttemptNotRetryable)),
             Replay::Nothing => {}
         }
     }
     let full = partition.row.in_flight >= step.limits.in_flight_max;
     if full && !step.settings.fifo && !receive.replay_only {
-        return Ok(refused(Refusal::OverLimit));
+        return Ok(rejected(RejectionReason::OverLimit));
     }
     if full || receive.replay_only {
         return Ok(received(Vec::new(), receive));

@@ -1,9 +1,9 @@
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{Outcome, Received, Refusal, Release};
+use squorum_proto::queue::{Outcome, Received, RejectionReason, Release};
 use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
-use super::{done, refused, released};
+use super::{done, rejected, released};
 use crate::partition::Partition;
 use crate::session::Known;
 use crate::shard::Shard;
@@ -19,7 +19,7 @@ pub(super) fn run<T: Txn>(
 ) -> Result<Outcome, StoreError> {
     let number = release.receive_number;
     if number == 0 || number == own_number {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
     let keys = shard.keys;
     match shard.session(session)?.known(txn, keys, number)? {

@@ -1,11 +1,11 @@
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{NewMessage, Outcome, Refusal, Sent, SentMessage};
+use squorum_proto::queue::{NewMessage, Outcome, RejectionReason, Sent, SentMessage};
 use squorum_store::{StoreError, Txn};
 use squorum_types::Timestamp;
 
-use super::refused;
+use super::rejected;
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
-use crate::partition::{Partition, State, appointment};
+use crate::partition::{Partition, State, scheduled_message};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
@@ -21,7 +21,7 @@ pub(super) fn run<T: Txn>(
         .iter()
         .all(|message| well_formed(message, step.settings.fifo))
     {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
     partition.advance(step)?;
     let mut messages = Vec::with_capacity(new.len());
@@ -111,8 +111,8 @@ fn due_of<T>(step: &Step<'_, T>, message: &NewMessage, sent_at: Timestamp) -> Ti
     match message.deliver_at_ms {
         _ if step.settings.fifo => sent_at,
         0 => sent_at.plus_ms(message.delay_ms),
-        _ if !step.has_appointments => sent_at.max(deliver_at),
+        _ if !step.has_scheduled_messages => sent_at.max(deliver_at),
         _ if deliver_at <= step.time().shown(sent_at) => sent_at,
-        _ => appointment(deliver_at),
+        _ => scheduled_message(deliver_at),
     }
 }

@@ -1,8 +1,8 @@
-use squorum_proto::queue::{Outcome, Refusal, Tick};
+use squorum_proto::queue::{Outcome, RejectionReason, Tick};
 use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
-use super::{done, refused};
+use super::{done, rejected};
 use crate::publications;
 use crate::shard::Shard;
 
@@ -16,11 +16,11 @@ pub(super) fn run<T: Txn>(
     tick: &Tick,
 ) -> Result<Outcome, StoreError> {
     if tick.partitions.len() > PARTITIONS_MAX {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     }
     for name in &tick.partitions {
         let Ok(id) = PartitionId::try_from(name) else {
-            return Ok(refused(Refusal::Malformed));
+            return Ok(rejected(RejectionReason::Malformed));
         };
         let Some(queue) = shard.queues.live(txn, shard.keys, id.queue)? else {
             continue;

@@ -1,8 +1,8 @@
-use squorum_proto::queue::{OutboxRow, Outcome, QueueRow, Refusal, TruncateOutbox};
+use squorum_proto::queue::{OutboxRow, Outcome, QueueRow, RejectionReason, TruncateOutbox};
 use squorum_store::{StoreError, Txn};
 use squorum_types::{PartitionId, QueueId, ShardId};
 
-use super::{TRANSFERS_MAX, done, refused};
+use super::{TRANSFERS_MAX, done, rejected};
 use crate::shard::Shard;
 
 /// Forgets the transfers that the target has answered for. Messages that it did not take return.
@@ -12,7 +12,7 @@ pub(super) fn run<T: Txn>(
     truncate: &TruncateOutbox,
 ) -> Result<Outcome, StoreError> {
     let Ok(target) = u16::try_from(truncate.target_shard).map(ShardId) else {
-        return Ok(refused(Refusal::Malformed));
+        return Ok(rejected(RejectionReason::Malformed));
     };
     let taken = shard
         .outbox

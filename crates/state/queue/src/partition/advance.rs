@@ -20,7 +20,7 @@ impl Partition {
             self.forget_attempts(step)?;
         } else {
             self.end_delays(step)?;
-            self.keep_appointments(step)?;
+            self.keep_scheduled_messages(step)?;
         }
         let arrivals_behind = self.expire_arrivals(step)?;
         let behind = self.advance_head(step)?;

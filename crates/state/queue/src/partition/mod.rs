@@ -7,7 +7,7 @@
 //! | state | standard | FIFO |
 //! |---|---|---|
 //! | fresh | ordinary lane, at or above the cursor | no delivery row, below the maturity line |
-//! | delayed | delay index, or [`appointments`] | at or above the maturity line |
+//! | delayed | delay index, or [`scheduled_messages`] | at or above the maturity line |
 //! | in flight | delivery row with a deadline, deadline index | the same |
 //! | visible again | ready index | delivery row without deadline |
 //!
@@ -20,7 +20,6 @@
 //! index and the cursor ([`standard`]).
 
 mod advance;
-mod appointments;
 mod arrival;
 mod attempts;
 mod dead_letters;
@@ -33,6 +32,7 @@ mod missing;
 mod moving;
 mod removal;
 mod sample;
+mod scheduled_messages;
 mod standard;
 mod state;
 mod status;
@@ -44,8 +44,8 @@ use squorum_proto::queue::{DeliveryRow, PartitionRow};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{PartitionId, Timestamp};
 
-use self::appointments::APPOINTMENTS;
 use self::missing::Missing;
+use self::scheduled_messages::SCHEDULED;
 use self::successors::Successors;
 use self::tenants::Tenants;
 use crate::index::Index;
@@ -54,12 +54,12 @@ use crate::rows::corrupt;
 use crate::step::Step;
 use crate::{Limits, rows};
 
-pub(crate) use appointments::{appointment, appointment_of};
 pub(crate) use attempts::{AttemptHash, Replay};
 pub(crate) use dead_letters::is_well_formed;
 pub(crate) use delivery::Candidate;
+pub(crate) use scheduled_messages::{scheduled_message, scheduled_message_of};
 pub(crate) use state::State;
-pub use status::{PartitionStatus, read_appointment_statuses, read_status, read_statuses};
+pub use status::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 
 /// A partition in memory: its row, and windows of its indexes.
 #[derive(Debug)]
@@ -73,7 +73,7 @@ pub(crate) struct Partition {
     ready: Index<(u64, u64)>,
     delays: Index<(u64, u64)>,
     /// Delays too, in the same table: until a moment of the wall clock.
-    appointments: Index<(u64, u64)>,
+    scheduled_messages: Index<(u64, u64)>,
     available: Index<(u64, u64)>,
     deduplication_expiries: Index<(u64, [u8; 16])>,
     attempt_expiries: Index<(u64, [u8; 16])>,
@@ -110,8 +110,8 @@ impl Partition {
             saved,
             deadlines: Index::new(Table::Deadline, window),
             ready: Index::new(Table::Ready, window),
-            delays: Index::within(Table::Delay, 0..APPOINTMENTS, window),
-            appointments: Index::within(Table::Delay, APPOINTMENTS..u64::MAX, window),
+            delays: Index::within(Table::Delay, 0..SCHEDULED, window),
+            scheduled_messages: Index::within(Table::Delay, SCHEDULED..u64::MAX, window),
             available: Index::new(Table::Available, window),
             deduplication_expiries: Index::new(Table::DeduplicationExpiry, window),
             attempt_expiries: Index::new(Table::AttemptExpiry, window),
@@ -139,7 +139,7 @@ impl Partition {
         self.deadlines.len()
             + self.ready.len()
             + self.delays.len()
-            + self.appointments.len()
+            + self.scheduled_messages.len()
             + self.available.len()
             + self.deduplication_expiries.len()
             + self.attempt_expiries.len()

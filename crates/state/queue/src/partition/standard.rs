@@ -4,9 +4,9 @@
 use bytes::Bytes;
 use squorum_store::{Cursor, StoreError, Txn};
 
-use super::appointments::APPOINTMENTS;
 use super::dead_letters::Fate;
 use super::fair::lane_of;
+use super::scheduled_messages::SCHEDULED;
 use super::tenants::Place;
 use super::{Candidate, Partition, State};
 use crate::keys::{ORDINARY_LANE, trailing_seq};
@@ -164,14 +164,14 @@ impl Partition {
             0 => Bytes::new(),
             tenant => Bytes::copy_from_slice(&tenant.to_be_bytes()),
         };
-        let (index, floor) = if due_ms < APPOINTMENTS {
+        let (index, floor) = if due_ms < SCHEDULED {
             (&mut self.delays, &mut self.row.delay_floor)
         } else {
-            let floor = &mut self.row.appointment_floor;
+            let floor = &mut self.row.schedule_floor;
             if *floor == 0 {
                 *floor = u64::MAX;
             }
-            (&mut self.appointments, floor)
+            (&mut self.scheduled_messages, floor)
         };
         index.insert(step.txn, self.keys, floor, (due_ms, seq), tenant);
         self.row.last_delayed_seq = seq;

@@ -5,7 +5,7 @@ use squorum_proto::queue::DeliveryRow;
 use squorum_store::{StoreError, Txn};
 
 use super::Partition;
-use super::appointments::APPOINTMENTS;
+use super::scheduled_messages::SCHEDULED;
 use crate::step::Step;
 
 /// Which counter includes a message, and which index finds it. A tenant of 0 is none.
@@ -90,9 +90,9 @@ impl Partition {
             }
             State::Delayed { due_ms, .. } => {
                 self.row.delayed -= 1;
-                let index = match due_ms < APPOINTMENTS {
+                let index = match due_ms < SCHEDULED {
                     true => &mut self.delays,
-                    false => &mut self.appointments,
+                    false => &mut self.scheduled_messages,
                 };
                 index.remove(step.txn, self.keys, (due_ms, seq));
             }

@@ -74,8 +74,8 @@ impl Partition {
         let expiry = self.head_expires_at(view, settings.retention_ms)?;
         let arrival = self.oldest_arrival(view)?.map(|(sent_at, _)| sent_at);
         let arrival_expiry = arrival.map(|sent_at| sent_at.plus_ms(settings.retention_ms));
-        let appointment = self.next_appointment(view, now)?;
-        let dues = [deadline, delay, appointment, expiry, arrival_expiry];
+        let scheduled_message = self.next_scheduled_message(view, now)?;
+        let dues = [deadline, delay, scheduled_message, expiry, arrival_expiry];
         let at_head = self.head_sent_at().filter(|_| expiry.is_some());
         let (noisy_tenants, noisy_only) = self.held_back(view, now.at, limits)?;
         Ok(PartitionStatus {
@@ -126,12 +126,12 @@ pub fn read_statuses<V: View>(
 }
 
 /// Those of partitions where messages may wait for a moment of the wall clock.
-pub fn read_appointment_statuses<V: View>(
+pub fn read_scheduled_message_statuses<V: View>(
     view: &V,
     shard: ShardId,
 ) -> Result<Vec<(PartitionId, PartitionStatus)>, StoreError> {
     read_some(view, shard, |row| {
-        (1..u64::MAX).contains(&row.appointment_floor)
+        (1..u64::MAX).contains(&row.schedule_floor)
     })
 }
 

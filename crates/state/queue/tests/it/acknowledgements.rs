@@ -14,7 +14,7 @@ fn apply(
     replica: &mut Replica,
     numbers: impl IntoIterator<Item = u64>,
     acknowledged: &[u64],
-) -> Option<proto::Refusal> {
+) -> Option<proto::RejectionReason> {
     let commands = numbers.into_iter().map(|number| proto::Command {
         number,
         operation: Some(match number {
@@ -40,7 +40,7 @@ fn apply(
     let mut applied = replica.apply([(&entry, false)]);
     let outcome = applied.pop()?.0.outcomes.pop()?;
     match outcome.outcome.kind {
-        Some(Kind::Refused(refused)) => Some(refused.refusal()),
+        Some(Kind::Rejected(rejected)) => Some(rejected.rejection()),
         _ => None,
     }
 }
@@ -56,14 +56,14 @@ fn no_acknowledgement_is_passed_over() {
     }
     replica.restart();
     for number in &closed {
-        let refused = apply(&mut replica, [*number], &[]);
-        assert_eq!(refused, Some(proto::Refusal::Session), "{number}");
+        let rejected = apply(&mut replica, [*number], &[]);
+        assert_eq!(rejected, Some(proto::RejectionReason::Session), "{number}");
     }
     // There is room for as many outcomes as were acknowledged.
     let room = 8_192 - OPEN;
     let next = 2 * OPEN + 1;
     let last = apply(&mut replica, next..next + room, &[]);
-    assert_ne!(last, Some(proto::Refusal::WindowFull));
+    assert_ne!(last, Some(proto::RejectionReason::WindowFull));
     let beyond = apply(&mut replica, [next + room], &[]);
-    assert_eq!(beyond, Some(proto::Refusal::WindowFull));
+    assert_eq!(beyond, Some(proto::RejectionReason::WindowFull));
 }

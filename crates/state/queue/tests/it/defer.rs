@@ -118,5 +118,5 @@ fn the_command_waits_for_its_feature_level() {
     story.send(0, 1);
     let first = received(&mut story, receive(1, TIMEOUT_MS));
     let outcome = story.run(defer(&first, &[])).outcome.kind;
-    assert!(matches!(outcome, Some(Kind::Refused(_))), "{outcome:?}");
+    assert!(matches!(outcome, Some(Kind::Rejected(_))), "{outcome:?}");
 }

@@ -1,7 +1,7 @@
 //! After a run: everything that is left is received and deleted, then nothing may be left.
 
 use squorum_proto::queue as proto;
-use squorum_proto::queue::Refusal;
+use squorum_proto::queue::RejectionReason;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::PartitionStatus;
@@ -91,7 +91,9 @@ impl Drainer<'_> {
             let outcome = self.command(Operation::Receive(receive))?;
             let received = match outcome.kind {
                 Some(Kind::Received(received)) => received,
-                Some(Kind::Refused(refused)) if refused.refusal() == Refusal::OverLimit => {
+                Some(Kind::Rejected(rejected))
+                    if rejected.rejection() == RejectionReason::OverLimit =>
+                {
                     proto::Received::default()
                 }
                 _ => return Err(format!("receive while draining {key:?}: {outcome:?}")),

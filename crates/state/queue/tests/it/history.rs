@@ -124,9 +124,12 @@ impl History {
             .operation
             .as_ref()
             .ok_or("a command without operation")?;
-        if let Kind::Refused(refused) = kind {
-            let kept = [proto::Refusal::Session, proto::Refusal::WindowFull];
-            if kept.contains(&refused.refusal()) {
+        if let Kind::Rejected(rejected) = kind {
+            let kept = [
+                proto::RejectionReason::Session,
+                proto::RejectionReason::WindowFull,
+            ];
+            if kept.contains(&rejected.rejection()) {
                 return Ok(());
             }
         }
@@ -134,7 +137,7 @@ impl History {
         if !sessions.is_first_answer(command.number, outcome)? {
             return Ok(());
         }
-        if matches!(kind, Kind::Refused(_)) {
+        if matches!(kind, Kind::Rejected(_)) {
             return Ok(());
         }
         match (operation, kind) {

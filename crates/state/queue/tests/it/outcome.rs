@@ -15,13 +15,13 @@ pub(crate) fn released() -> proto::Outcome {
     outcome(Kind::Released(proto::Done {}))
 }
 
-pub(crate) fn refused(refusal: proto::Refusal) -> proto::Outcome {
-    refused_version(refusal, 0)
+pub(crate) fn rejected(rejection: proto::RejectionReason) -> proto::Outcome {
+    refused_version(rejection, 0)
 }
 
-pub(crate) fn refused_version(refusal: proto::Refusal, version: u64) -> proto::Outcome {
-    outcome(Kind::Refused(proto::Refused {
-        refusal: refusal.into(),
+pub(crate) fn refused_version(rejection: proto::RejectionReason, version: u64) -> proto::Outcome {
+    outcome(Kind::Rejected(proto::Rejected {
+        rejection: rejection.into(),
         version,
     }))
 }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use prost::Message;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{self as proto, Refusal};
+use squorum_proto::queue::{self as proto, RejectionReason};
 use squorum_queue::{Limits, read_outbox};
 use squorum_types::ShardId;
 use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
@@ -25,7 +25,7 @@ fn publish(
     story: &mut Story,
     hash: u8,
     recipients: &[(u64, u32)],
-) -> Result<proto::SentMessage, Refusal> {
+) -> Result<proto::SentMessage, RejectionReason> {
     let recipients = recipients.iter().map(|&(queue, shard)| proto::Recipient {
         partition: Some(proto::Partition { queue, index: 0 }),
         shard,
@@ -44,7 +44,7 @@ fn publish(
         } else {
             vec![hash; 16].into()
         },
-        parcels: vec![proto::Parcel {
+        fan_out_batches: vec![proto::FanOutBatch {
             envelope: envelope.encode_to_vec().into(),
             recipients: recipients.collect(),
             ..Default::default()
@@ -56,7 +56,7 @@ fn publish(
         .kind
     {
         Some(Kind::Published(mut published)) => Ok(published.messages.remove(0)),
-        Some(Kind::Refused(refused)) => Err(refused.refusal()),
+        Some(Kind::Rejected(rejected)) => Err(rejected.rejection()),
         other => panic!("{other:?}"),
     }
 }
@@ -67,17 +67,19 @@ fn waiting(story: &Story, shard: u16) -> Vec<proto::Transfer> {
 
 /// How many recipients each parcel for a shard has.
 fn copies(story: &Story, shard: u16) -> Vec<usize> {
-    let parcels = waiting(story, shard)
+    let fan_out_batches = waiting(story, shard)
         .into_iter()
-        .filter_map(|transfer| transfer.parcel);
-    parcels.map(|parcel| parcel.recipients.len()).collect()
+        .filter_map(|transfer| transfer.fan_out_batch);
+    fan_out_batches
+        .map(|fan_out_batch| fan_out_batch.recipients.len())
+        .collect()
 }
 
 #[test]
 fn nothing_is_published_below_the_level() {
     assert_eq!(
         publish(&mut Story::begin(), 0, &[(1, 0)]),
-        Err(Refusal::Malformed)
+        Err(RejectionReason::Malformed)
     );
 }
 
@@ -93,7 +95,7 @@ fn a_body_crosses_once_for_each_shard_unless_its_copies_are_too_much_for_an_entr
 }
 
 #[test]
-fn a_queue_gets_one_copy_however_often_the_parcel_comes_and_whoever_else_is_gone() {
+fn a_queue_gets_one_copy_however_often_the_fan_out_batch_comes_and_whoever_else_is_gone() {
     let mut story = story(|_| (), Default::default());
     publish(&mut story, 5, &[(2, 0), (1, 0)]).unwrap();
     let accept = Operation::AcceptTransfers(proto::AcceptTransfers {
@@ -103,7 +105,7 @@ fn a_queue_gets_one_copy_however_often_the_parcel_comes_and_whoever_else_is_gone
     });
     let unknown = story.run(accept.clone()).outcome.kind;
     assert!(
-        matches!(unknown, Some(Kind::Refused(_))),
+        matches!(unknown, Some(Kind::Rejected(_))),
         "queue 2 is not known"
     );
     story.run(Operation::Drop(proto::Drop { queue: 2 }));
@@ -140,14 +142,14 @@ fn a_full_outbox_refuses_the_whole_publish_and_dead_letters_go_on() {
         ..Default::default()
     };
     let mut story = story(
-        |limits| (limits.parcels_max, limits.outbox_max) = (1, 1),
+        |limits| (limits.fan_out_batches_max, limits.outbox_max) = (1, 1),
         settings,
     );
     publish(&mut story, 0, &[(2, 0)]).unwrap();
     story.replica.copy();
     assert_eq!(
         publish(&mut story, 5, &[(3, 1), (2, 0)]),
-        Err(Refusal::OutboxFull)
+        Err(RejectionReason::OutboxFull)
     );
     assert!(copies(&story, 1).is_empty());
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use squorum_proto::queue as proto;
-use squorum_queue::{Applied, Limits, Shard, shard_range};
+use squorum_queue::{Limits, Shard, ShardApplyResult, shard_range};
 use squorum_store::memory::{MemoryCursor, MemoryStore};
 use squorum_store::{Cursor, Overlay, Store, StoreError, View, WriteBatch, digest_range};
 use squorum_types::ShardId;
@@ -57,7 +57,7 @@ pub(crate) fn limits(rules: Rules, caches: Caches, step_budget: usize) -> Limits
         in_flight_max: rules.in_flight_max,
         noisy_in_flight_min: rules.noisy_in_flight_min,
         outbox_max: rules.outbox_max,
-        parcels_max: 100,
+        fan_out_batches_max: 100,
     }
 }
 
@@ -110,7 +110,7 @@ impl Replica {
     pub(crate) fn apply<'a>(
         &mut self,
         entries: impl IntoIterator<Item = (&'a proto::Entry, bool)>,
-    ) -> Vec<(Applied, u64)> {
+    ) -> Vec<(ShardApplyResult, u64)> {
         let store = Counted(&self.store, &self.scans);
         let mut overlay = Overlay::new(&store);
         let mut applied = Vec::new();

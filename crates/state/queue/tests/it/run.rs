@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 
 use squorum_proto::queue as proto;
 use squorum_queue::{
-    Applied, CommandOutcome, PartitionStatus, read_outbox, read_outbox_targets, read_status,
+    CommandOutcome, PartitionStatus, ShardApplyResult, read_outbox, read_outbox_targets,
+    read_status,
 };
 use squorum_types::{PartitionId, QueueId, ShardId, Timestamp};
 
@@ -54,7 +55,7 @@ impl Checks {
 struct Done {
     entry: proto::Entry,
     wants_bodies: bool,
-    applied: Applied,
+    applied: ShardApplyResult,
     digest: u64,
 }
 
@@ -219,7 +220,7 @@ impl Run {
                 break;
             }
             let what = |what: &str| format!("{what} of replica {at} against those of the first");
-            let kinds = |applied: &Applied| -> Vec<(u64, u64, proto::Outcome)> {
+            let kinds = |applied: &ShardApplyResult| -> Vec<(u64, u64, proto::Outcome)> {
                 let outcomes = applied.outcomes.iter();
                 outcomes
                     .map(|one| (one.session, one.number, one.outcome.clone()))

@@ -67,7 +67,7 @@ impl From<Blocked> for IoFailure {
 
 /// Figures for [`Health`](crate::Health).
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Figures {
+pub(crate) struct WriterMetrics {
     pub(crate) flushes: u64,
     pub(crate) records: u64,
     pub(crate) written_bytes: u64,
@@ -157,8 +157,8 @@ impl Writer {
         self.marker.write(marker)
     }
 
-    pub(crate) fn figures(&self) -> Figures {
-        Figures {
+    pub(crate) fn metrics(&self) -> WriterMetrics {
+        WriterMetrics {
             flushes: self.flushes,
             records: self.records,
             written_bytes: self.written_bytes,

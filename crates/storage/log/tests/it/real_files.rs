@@ -124,10 +124,10 @@ fn entries_of_several_mebibytes_and_their_limit() {
     let limit = log.payload_bytes_max();
     let done = || Box::new(|_: Result<(), LogError>| panic!("refused"));
     let too_large = entry(1, 20, vec![0; limit + 1]);
-    let refused = log.append(GROUP, vec![too_large], done());
+    let rejected = log.append(GROUP, vec![too_large], done());
     assert!(
-        matches!(refused, Err(LogError::TooLarge { .. })),
-        "{refused:?}"
+        matches!(rejected, Err(LogError::TooLarge { .. })),
+        "{rejected:?}"
     );
     append(&log, GROUP, vec![entry(1, 20, vec![0; limit])]).unwrap();
     log.close().unwrap();
@@ -199,8 +199,8 @@ fn a_full_queue_blocks_its_submitters() {
         }
     });
     log.clone().close().unwrap();
-    let refused = log.append(GROUP, vec![entry(1, 200, "late")], Box::new(|_| {}));
-    assert!(matches!(refused, Err(LogError::Closed)), "{refused:?}");
+    let rejected = log.append(GROUP, vec![entry(1, 200, "late")], Box::new(|_| {}));
+    assert!(matches!(rejected, Err(LogError::Closed)), "{rejected:?}");
 }
 
 /// Readers of old entries meet segments that are freed and overwritten under them: they read the

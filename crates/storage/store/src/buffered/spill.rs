@@ -32,7 +32,7 @@ type Postponed = Option<Vec<Part>>;
 
 #[derive(Debug)]
 pub(super) struct Spills {
-    under_way: Option<JoinHandle<Postponed>>,
+    pending: Option<JoinHandle<Postponed>>,
     postponed: Postponed,
     /// Commits do not repeat a postponed spill until the buffer has grown to this size.
     pub(super) retry_at_bytes: usize,
@@ -42,7 +42,7 @@ pub(super) struct Spills {
 impl Spills {
     pub(super) fn new(failures: Arc<Failures>) -> Spills {
         Spills {
-            under_way: None,
+            pending: None,
             postponed: None,
             retry_at_bytes: 0,
             failures,
@@ -51,7 +51,7 @@ impl Spills {
 
     /// Waits until the last spill has ended, and repeats it once if it found the disk full.
     pub(super) fn finish<S: Store>(&mut self, base: &S) -> Result<(), StoreError> {
-        match self.under_way.take().map(JoinHandle::join) {
+        match self.pending.take().map(JoinHandle::join) {
             Some(Ok(postponed)) => self.postponed = postponed,
             Some(Err(panic)) => {
                 let _ = self.failures.fatal.set(StoreError::Closed);
@@ -81,7 +81,7 @@ impl Spills {
                 .name("spill".into())
                 .spawn(spill.clone())
         {
-            self.under_way = Some(thread);
+            self.pending = Some(thread);
             return Ok(());
         }
         self.postponed = spill();

@@ -59,14 +59,14 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
     let old = rows(subject.store(), ALL);
 
     let broken = StoreError::RowSource("connection lost".into());
-    let refused: [Vec<Result<(Bytes, Bytes), StoreError>>; 5] = [
+    let rejected: [Vec<Result<(Bytes, Bytes), StoreError>>; 5] = [
         vec![row("b", "new"), Err(broken.clone())],
         vec![row("b3", "new"), row("b", "new")],
         vec![row("b", "new"), row("b", "newer")],
         vec![row("b", "new"), row("c", "new")],
         vec![row("a", "new")],
     ];
-    for rows_given in refused {
+    for rows_given in rejected {
         let wants_source_error = rows_given.contains(&Err(broken.clone()));
         let error = replace(&subject, "b".."c", rows_given).expect_err("rows that do not fit");
         match error {

@@ -33,7 +33,7 @@ impl Outcome {
             Err(error @ CallError::Connect { .. }) => {
                 let reason = format!("{action}: {error}");
                 let is_final = false;
-                return Outcome::Refused { is_final, reason };
+                return Outcome::Rejected { is_final, reason };
             }
             Err(error) => {
                 let reason = format!("{action}: {}", chain(&error));
@@ -41,10 +41,10 @@ impl Outcome {
             }
         };
         if answer.status != 200 {
-            let reason = refusal(action, &answer);
+            let reason = rejection(action, &answer);
             return match answer.status {
                 500.. => Outcome::Unknown { reason },
-                status => Outcome::Refused {
+                status => Outcome::Rejected {
                     is_final: status != 429,
                     reason,
                 },
@@ -104,7 +104,7 @@ pub(crate) fn chain(error: &dyn std::error::Error) -> String {
 }
 
 /// Says what a server refused with, cut to a line.
-pub(crate) fn refusal(action: &str, answer: &Answer) -> String {
+pub(crate) fn rejection(action: &str, answer: &Answer) -> String {
     const CHARACTERS_MAX: usize = 300;
     let body = String::from_utf8_lossy(&answer.body);
     let text: String = body.chars().take(CHARACTERS_MAX).collect();
@@ -126,11 +126,11 @@ mod tests {
         assert!(matches!(outcome(503, "{}"), Outcome::Unknown { .. }));
         assert!(matches!(
             outcome(400, "{}"),
-            Outcome::Refused { is_final: true, .. }
+            Outcome::Rejected { is_final: true, .. }
         ));
         assert!(matches!(
             outcome(429, "{}"),
-            Outcome::Refused {
+            Outcome::Rejected {
                 is_final: false,
                 ..
             }

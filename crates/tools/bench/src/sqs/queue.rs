@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::action::Action;
 use super::connection::Connection;
-use super::outcome::{chain, refusal};
+use super::outcome::{chain, rejection};
 use crate::error::Error;
 use crate::workload::Workload;
 
@@ -74,7 +74,7 @@ pub(super) async fn call(
         tries -= 1;
         match connection.call(action, body.as_bytes()).await {
             Ok(answer) if answer.status == 200 => return Ok(Ok(answer.body.to_vec())),
-            Ok(answer) => return Ok(Err(refusal("refused", &answer))),
+            Ok(answer) => return Ok(Err(rejection("refused", &answer))),
             Err(_) if tries > 0 => continue,
             Err(error) => return Err(failed(action, chain(&error))),
         }

@@ -4,7 +4,7 @@ use serde_json::json;
 use super::action::Action;
 use super::connection::Connection;
 use super::delete_request::DeleteRequest;
-use super::outcome::{chain, refusal};
+use super::outcome::{chain, rejection};
 use super::scan::for_each_member;
 use crate::backend::{Outcome, Receiver};
 use crate::workload::Workload;
@@ -41,7 +41,7 @@ impl Receiver for SqsReceiver {
         let request = self.receive_body.as_bytes();
         let answer = match self.connection.call(Action::ReceiveMessage, request).await {
             Ok(answer) if answer.status == 200 => answer.body,
-            Ok(answer) => return Err(refusal("receive", &answer)),
+            Ok(answer) => return Err(rejection("receive", &answer)),
             Err(error) => return Err(format!("receive: {}", chain(&error))),
         };
         let (mut handles, mut bodies) = (Vec::new(), Vec::new());

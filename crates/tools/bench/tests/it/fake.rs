@@ -66,7 +66,7 @@ impl Turn {
 struct State {
     queues: Queues,
     hang_ups: Turn,
-    refusals: Turn,
+    rejections: Turn,
     calls: u64,
     first_send: Option<Instant>,
 }
@@ -91,7 +91,7 @@ impl Fake {
         let state = Arc::new(Mutex::new(State {
             queues: Queues::new(faults),
             hang_ups: Turn::default(),
-            refusals: Turn::default(),
+            rejections: Turn::default(),
             calls: 0,
             first_send: None,
         }));
@@ -167,7 +167,7 @@ impl Server {
                     "no",
                 ));
             }
-            if !is_about_queues && state.refusals.comes(self.faults.refuse) {
+            if !is_about_queues && state.rejections.comes(self.faults.refuse) {
                 return Ok(error(
                     StatusCode::SERVICE_UNAVAILABLE,
                     "ServiceUnavailable",

@@ -186,14 +186,14 @@ fn make(file: &Path, id: Option<&str>) -> Result<String, AskError> {
     let today = OffsetDateTime::now_utc().date().to_string();
     let id = id.map_or_else(|| unused_master_key_id(file, &today), str::to_owned);
     let added = add_master_key(file, &id);
-    added.map_err(|error| AskError::Refused(error.to_string()))?;
+    added.map_err(|error| AskError::Rejected(error.to_string()))?;
     Ok(format!("{} has the new master key {id}.", file.display()))
 }
 
 fn read<T: DeserializeOwned>(answer: &NodeResponse) -> Result<T, AskError> {
     if answer.status != 200 {
         let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Refused(reason));
+        return Err(AskError::Rejected(reason));
     }
     serde_json::from_slice(&answer.body).map_err(|error| AskError::Unusable(error.to_string()))
 }

@@ -91,7 +91,7 @@ fn change(arguments: &NodeArguments) -> Result<(), AskError> {
     let answer = client::post(admin, "/nodes", &request, TIMEOUT)?;
     if answer.status != 200 {
         let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Refused(reason));
+        return Err(AskError::Rejected(reason));
     }
     let changed: NodeChanged = serde_json::from_slice(&answer.body)
         .map_err(|error| AskError::Unusable(error.to_string()))?;

@@ -41,7 +41,7 @@ pub(super) fn follow(admin: &AdminArguments, node: &str, goal: Goal) -> Result<(
                 let is_gone = was_member && member.is_none() && !status.nodes.is_empty();
                 if goal == Goal::Active && (is_leaving || is_gone) {
                     let reason = format!("node {node} was taken out meanwhile");
-                    return Err(AskError::Refused(reason));
+                    return Err(AskError::Rejected(reason));
                 }
                 was_member |= member.is_some();
                 asks_who_leaves = is_leaving && status.this_node.as_deref() == Some(node);

@@ -2,7 +2,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args, ValueEnum};
-use squorum_admin::api::policy::{DecidingStatement, Explanation, ShownVerdict};
+use squorum_admin::api::policy::{DecidingStatement, Explanation, ShownDecision};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{self, AdminArguments, AskError, escaped};
@@ -83,9 +83,9 @@ pub(super) fn run(arguments: &ExplainArguments) -> ExitCode {
                 Output::Json => body,
             }
             .trim_end());
-            match explanation.verdict {
-                ShownVerdict::Allowed => ExitCode::SUCCESS,
-                ShownVerdict::Denied | ShownVerdict::NotAllowed => ExitCode::FAILURE,
+            match explanation.decision {
+                ShownDecision::Allowed => ExitCode::SUCCESS,
+                ShownDecision::Denied | ShownDecision::NotAllowed => ExitCode::FAILURE,
             }
         }
         Err(error) => {
@@ -99,7 +99,7 @@ fn ask(arguments: &ExplainArguments) -> Result<(String, Explanation), AskError> 
     let answer = client::get(&arguments.admin, &path(arguments), TIMEOUT)?;
     let body = String::from_utf8_lossy(&answer.body).into_owned();
     if answer.status != 200 {
-        return Err(AskError::Refused(body.trim().to_owned()));
+        return Err(AskError::Rejected(body.trim().to_owned()));
     }
     let explanation = serde_json::from_str(&body);
     let explanation = explanation.map_err(|error| AskError::Unusable(error.to_string()))?;
@@ -141,13 +141,13 @@ fn text(explanation: &Explanation) -> String {
         resource,
         ..
     } = explanation;
-    let mut text = match &explanation.refusal {
+    let mut text = match &explanation.denial {
         None => format!("ALLOWED: {principal} may do {action} on {resource}.\n"),
-        Some(refusal) => format!("REFUSED: {refusal}.\n"),
+        Some(denial) => format!("REFUSED: {denial}.\n"),
     };
     text += &match &explanation.decided_by {
         Some(statement) => format!("  Decided by {}.\n", shown(statement)),
-        None if explanation.verdict == ShownVerdict::Allowed => {
+        None if explanation.decision == ShownDecision::Allowed => {
             "  The root of an account may do everything that no policy denies.\n".to_owned()
         }
         None => String::new(),

@@ -2,8 +2,8 @@
 
 use comfy_table::{CellAlignment, Table};
 use squorum_node::{
-    ClusterStatus, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus, ReplicaStatus,
-    Severity, Verdict,
+    ClusterHealth, ClusterStatus, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus,
+    ReplicaStatus, Severity,
 };
 
 use crate::table::{plain, text};
@@ -166,11 +166,13 @@ fn verdict(status: &ClusterStatus) -> String {
         .iter()
         .rev()
         .max_by_key(|finding| finding.severity);
-    match (status.verdict, worst) {
-        (Verdict::Well, _) => "WELL: all nodes are alive, all groups have leaders.\n".to_owned(),
+    match (status.health, worst) {
+        (ClusterHealth::Healthy, _) => {
+            "WELL: all nodes are alive, all groups have leaders.\n".to_owned()
+        }
         (verdict, finding) => {
             let word = match verdict {
-                Verdict::NoQuorum => "NO QUORUM",
+                ClusterHealth::NoQuorum => "NO QUORUM",
                 _ => "DEGRADED",
             };
             let reason = finding.map_or("the node gives no reason", |finding| &*finding.what);

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use serde::de::DeserializeOwned;
-use squorum_node::{ClusterStatus, Verdict};
+use squorum_node::{ClusterHealth, ClusterStatus};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{self, AdminArguments, AskError, NEXT_STEP_UNSIGNED};
@@ -98,10 +98,10 @@ fn report(arguments: &StatusArguments) -> (String, Condition) {
         Output::Table => render(&status, cluster_table::cluster),
         Output::Json => body,
     };
-    let condition = match status.verdict {
-        Verdict::Well => Condition::Well,
-        Verdict::Degraded => Condition::Degraded,
-        Verdict::NoQuorum => Condition::NoQuorum,
+    let condition = match status.health {
+        ClusterHealth::Healthy => Condition::Well,
+        ClusterHealth::Degraded => Condition::Degraded,
+        ClusterHealth::NoQuorum => Condition::NoQuorum,
     };
     (text, condition)
 }
@@ -130,7 +130,7 @@ fn unanswered(output: Output, admin: &AdminArguments, error: &AskError) -> (Stri
             format!("{admin} takes signed requests only"),
             NEXT_STEP_UNSIGNED,
         ),
-        AskError::Refused(reason) => (
+        AskError::Rejected(reason) => (
             "refused",
             format!("{admin} does not say how the cluster is: {reason}"),
             "check that --admin names an admin port and that your credentials are valid, or run this where \

@@ -50,7 +50,7 @@ pub(crate) fn well() -> ClusterStatus {
         this_node: Some(IDS[0].to_owned()),
         version: "0.1.0".to_owned(),
         feature_level: Some(2),
-        verdict: Verdict::Well,
+        health: ClusterHealth::Healthy,
         nodes: vec![node(0, Some(0)), node(1, Some(87)), node(2, Some(1_250))],
         waiting: Vec::new(),
         groups: vec![group("meta", 0, [0; 3]), group("shard-0", 1, [0, 0, 12])],
@@ -60,7 +60,7 @@ pub(crate) fn well() -> ClusterStatus {
 
 fn degraded() -> ClusterStatus {
     let mut status = well();
-    status.verdict = Verdict::Degraded;
+    status.health = ClusterHealth::Degraded;
     let lost = &mut status.nodes[2];
     (lost.state, lost.leads) = (NodeState::Unreachable, 0);
     lost.last_heard_ms = Some(754_000);
@@ -150,12 +150,15 @@ fn asked(answer: &str, output: Output) -> (String, Condition) {
 #[test]
 fn exit_codes_follow_the_verdict() {
     let verdicts = [
-        (Verdict::Well, Condition::Well),
-        (Verdict::Degraded, Condition::Degraded),
-        (Verdict::NoQuorum, Condition::NoQuorum),
+        (ClusterHealth::Healthy, Condition::Well),
+        (ClusterHealth::Degraded, Condition::Degraded),
+        (ClusterHealth::NoQuorum, Condition::NoQuorum),
     ];
     for (verdict, expected) in verdicts {
-        let status = ClusterStatus { verdict, ..well() };
+        let status = ClusterStatus {
+            health: verdict,
+            ..well()
+        };
         let body = serde_json::to_string(&status).unwrap();
         let (text, condition) = asked(&http("200 OK", &body), Output::Json);
         assert_eq!((text, condition), (body.clone(), expected));

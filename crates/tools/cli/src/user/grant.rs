@@ -87,7 +87,7 @@ pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account:
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use squorum_policy::{Identity, Policy, PolicyKind, Principal, Request, judge};
+    use squorum_policy::{Identity, Policy, PolicyKind, Principal, Request, evaluate};
 
     use super::*;
 
@@ -120,7 +120,7 @@ mod tests {
         }
     }
 
-    /// By the judge of requests.
+    /// By the evaluate of requests.
     #[test]
     fn a_grant_is_for_these_queues_of_this_account_alone() {
         let actions = ["SendMessage", "ListQueues"].map(|name| name.parse().unwrap());
@@ -146,7 +146,7 @@ mod tests {
                 resource_policy: None,
                 keys: &(),
             };
-            judge(&request).is_allowed()
+            evaluate(&request).is_allowed()
         };
         let queues = "arn:aws:sqs:eu-west-1:111122223333:";
         assert!(may("sqs:SendMessage", &format!("{queues}orders-1")));

@@ -67,7 +67,7 @@ pub(super) enum IamError {
     Unusable(String),
     /// In IAM's words.
     #[error("{message}")]
-    Refused { code: String, message: String },
+    Rejected { code: String, message: String },
     #[error(
         "{0} has two access keys, and cannot have more: `squorum user list` shows when each was last used, and \
          `squorum user remove-key ID` removes one"
@@ -77,7 +77,7 @@ pub(super) enum IamError {
 
 impl IamError {
     pub(super) fn has_code(&self, expected: &str) -> bool {
-        matches!(self, IamError::Refused { code, .. } if code == expected)
+        matches!(self, IamError::Rejected { code, .. } if code == expected)
     }
 }
 
@@ -122,7 +122,7 @@ impl Iam {
         }
         let error = &value["Error"];
         match (error["Code"].as_str(), error["Message"].as_str()) {
-            (Some(code), Some(message)) => Err(IamError::Refused {
+            (Some(code), Some(message)) => Err(IamError::Rejected {
                 code: code.to_owned(),
                 message: message.to_owned(),
             }),

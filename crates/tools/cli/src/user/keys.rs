@@ -22,7 +22,7 @@ fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(),
     let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", id)]);
     // IAM also denies access to a key that does not exist.
     let used = used.map_err(|error| match error {
-        IamError::Refused { code, message } if message.ends_with(id) => IamError::Refused {
+        IamError::Rejected { code, message } if message.ends_with(id) => IamError::Rejected {
             code,
             message: format!("this account has no access key {id}"),
         },

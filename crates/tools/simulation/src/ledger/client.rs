@@ -7,7 +7,7 @@ use squorum_types::Random;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::{Call, GROUPS, Proposed, Read, Refusal, Shared, note};
+use super::{Call, GROUPS, LedgerError, Proposed, Read, Shared, note};
 use crate::Trace;
 use crate::door::Answer;
 use crate::seams::elapsed_ms;
@@ -85,8 +85,8 @@ impl Client {
         };
         let result = match door.call(PATIENCE, make).await {
             Answer::Answered(result) => result,
-            Answer::Refused => Err(Refusal::Nowhere),
-            Answer::Broken | Answer::Silent => Err(Refusal::Unknown),
+            Answer::Rejected => Err(LedgerError::Nowhere),
+            Answer::Broken | Answer::Silent => Err(LedgerError::Unknown),
         };
         let ended_ms = elapsed_ms();
         note(

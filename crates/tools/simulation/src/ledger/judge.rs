@@ -6,7 +6,7 @@ use bytes::Bytes;
 use squorum_consensus::group_key_range;
 use squorum_store::{Cursor, View};
 
-use super::{GROUPS, Ledgers, Proposed, Refusal, entry};
+use super::{GROUPS, LedgerError, Ledgers, Proposed, entry};
 use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 
@@ -90,8 +90,8 @@ fn against(
         let (rule, what) = match proposed.result {
             Ok(outcome) if rows.get(&outcome.index) != Some(&body) => (Rule::Lost, "is not there"),
             Ok(_) if count != 1 => (Rule::Duplicated, "is there more than once"),
-            Err(Refusal::Nowhere) if count > 0 => (Rule::Invented, "was refused and is there"),
-            Err(Refusal::Unknown) if count > 1 => (Rule::Duplicated, "is there more than once"),
+            Err(LedgerError::Nowhere) if count > 0 => (Rule::Invented, "was refused and is there"),
+            Err(LedgerError::Unknown) if count > 1 => (Rule::Duplicated, "is there more than once"),
             _ => return None,
         };
         Some(Violation {

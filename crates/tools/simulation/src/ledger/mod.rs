@@ -33,7 +33,7 @@ enum Call {
     Propose {
         group: usize,
         number: u64,
-        answer: oneshot::Sender<Result<Outcome, Refusal>>,
+        answer: oneshot::Sender<Result<Outcome, LedgerError>>,
     },
     /// The applied index, if the node may answer from its own state.
     ReadLocally {
@@ -53,7 +53,7 @@ enum Call {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Refusal {
+enum LedgerError {
     /// The entry is nowhere, and will be nowhere.
     Nowhere,
     Unknown,
@@ -72,7 +72,7 @@ struct Proposed {
     number: u64,
     began_ms: u64,
     ended_ms: u64,
-    result: Result<Outcome, Refusal>,
+    result: Result<Outcome, LedgerError>,
 }
 
 #[derive(Clone, Copy, Debug)]

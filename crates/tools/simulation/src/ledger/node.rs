@@ -14,7 +14,7 @@ use squorum_types::{NodeId, Random};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 
-use super::{Call, GROUPS, Refusal, Shared, entry};
+use super::{Call, GROUPS, LedgerError, Shared, entry};
 use crate::door::answer;
 use crate::machine::{Machine, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
@@ -84,7 +84,7 @@ async fn take(mut calls: mpsc::Receiver<Call>, groups: Vec<Group<Outcome>>) {
                 answer: to,
             } => {
                 let proposal = groups[group].propose(entry(number));
-                tokio::spawn(answer(to, async move { proposal.await.map_err(refusal) }));
+                tokio::spawn(answer(to, async move { proposal.await.map_err(rejection) }));
             }
             Call::ReadLocally { group, answer: to } => {
                 let group = groups[group].clone();
@@ -113,10 +113,10 @@ async fn take(mut calls: mpsc::Receiver<Call>, groups: Vec<Group<Outcome>>) {
     }
 }
 
-fn refusal(error: ProposeError) -> Refusal {
+fn rejection(error: ProposeError) -> LedgerError {
     match error {
-        ProposeError::OutcomeUnknown { .. } => Refusal::Unknown,
-        _ => Refusal::Nowhere,
+        ProposeError::OutcomeUnknown { .. } => LedgerError::Unknown,
+        _ => LedgerError::Nowhere,
     }
 }
 

@@ -31,10 +31,10 @@ impl Machine {
 
     /// From now on the log's disk has room for so many bytes more, and for a log to begin with: a new node that
     /// has not even that ends, and says why.
-    pub fn fill_disk(&self, room_bytes: u64) {
+    pub fn fill_disk(&self, usable_bytes: u64) {
         let inner = self.inner.lock();
         let used_bytes = inner.disk.used_bytes();
-        let capacity_bytes = (used_bytes + room_bytes).max(LOG_BYTES_MIN);
+        let capacity_bytes = (used_bytes + usable_bytes).max(LOG_BYTES_MIN);
         inner.disk.set_capacity(capacity_bytes);
     }
 

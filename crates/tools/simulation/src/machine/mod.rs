@@ -19,7 +19,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_log::sim::SimDisk;
 use squorum_log::{Log, OpenError, Options, Stepper};
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Buffered, SpillOn};
 use squorum_types::{NodeId, Random};
@@ -123,10 +123,10 @@ impl Machine {
     }
 
     /// Counts a start, as a process does before it speaks to others.
-    pub fn count_start(&self) -> Start {
+    pub fn count_start(&self) -> Incarnation {
         let mut inner = self.inner.lock();
         inner.starts += 1;
-        Start {
+        Incarnation {
             count: inner.starts,
             number: inner.random.next_u64(),
         }

@@ -23,7 +23,7 @@ pub(super) fn check(
         } else if message
             .sends
             .iter()
-            .all(|sent| sent.outcome == SendOutcome::Refused)
+            .all(|sent| sent.outcome == SendOutcome::Rejected)
         {
             let at_ms = received.during.ended_ms;
             violation(

@@ -96,7 +96,7 @@ fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) ->
             ChangeOutcome::Done | ChangeOutcome::Unknown => {
                 doubtful_end_ms = doubtful_end_ms.min(changed_end_ms);
             }
-            ChangeOutcome::Refused => {}
+            ChangeOutcome::Rejected => {}
         }
     }
     let others = end_by_others_ms(received, message, until_ms);
@@ -113,7 +113,7 @@ fn end_by_others_ms(received: &Received, message: &Message<'_>, until_ms: u64) -
         during.ended_ms >= received.during.began_ms && during.began_ms <= until_ms
     });
     let ends = meanwhile.filter_map(|changed| match changed.change {
-        Change::VisibilityTimeout { ms } if changed.outcome != ChangeOutcome::Refused => {
+        Change::VisibilityTimeout { ms } if changed.outcome != ChangeOutcome::Rejected => {
             Some(changed.during.began_ms + ms)
         }
         _ => None,

@@ -110,7 +110,7 @@ fn what_was_acknowledged_or_seen_is_not_lost() {
     let unknown = changed(&first, 200, Change::Delete, ChangeOutcome::Unknown);
     history.changes.push(unknown);
     assert_eq!(broken(&history), NONE);
-    history.changes[0].outcome = ChangeOutcome::Refused;
+    history.changes[0].outcome = ChangeOutcome::Rejected;
     assert_eq!(broken(&history), [Rule::Lost]);
 }
 
@@ -121,7 +121,7 @@ fn nothing_comes_that_was_not_sent() {
     let mut history = history(vec![], vec![first], vec![delete]);
     assert_eq!(broken(&history), [Rule::Invented]);
     history.sends.push(Sent {
-        outcome: SendOutcome::Refused,
+        outcome: SendOutcome::Rejected,
         ..sent(1, 0, None)
     });
     assert_eq!(broken(&history), [Rule::Invented]);

@@ -8,7 +8,7 @@ use crate::history::{
 };
 
 /// How long a call whose client was told nothing may still be under way.
-const UNDER_WAY_MS_MAX: u64 = 10_000;
+const PENDING_MS_MAX: u64 = 10_000;
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
@@ -35,7 +35,7 @@ fn hidden(
     let During { began_ms, ended_ms } = nothing.during;
     let known_ms = began_ms.max(ended_ms.saturating_sub(rules.find_ms));
     // A receive of which nobody knows what it took may hold any message.
-    let doubt_ms = rules.visibility_timeout_ms_max + rules.clock_skew_ms + UNDER_WAY_MS_MAX;
+    let doubt_ms = rules.visibility_timeout_ms_max + rules.clock_skew_ms + PENDING_MS_MAX;
     let in_doubt = history.unknown_receives.iter().any(|unknown| {
         unknown.queue == nothing.queue
             && unknown.during.began_ms <= ended_ms
@@ -87,7 +87,7 @@ fn miscounted(
         let may_exist = message
             .sends
             .iter()
-            .any(|sent| sent.outcome != SendOutcome::Refused && sent.during.began_ms <= ended_ms);
+            .any(|sent| sent.outcome != SendOutcome::Rejected && sent.during.began_ms <= ended_ms);
         let is_gone = message
             .deleted_ms(rules.clock_skew_ms)
             .is_some_and(|at| at < began_ms);

@@ -8,13 +8,17 @@ use crate::machine::Machine;
 
 /// Whether the nodes on all machines, and no others, are active members: each has everything then.
 pub(super) fn are_whole(machines: &[Machine]) -> bool {
-    let rosters = machines
+    let memberships = machines
         .iter()
-        .filter_map(|machine| read::roster(&machine.store()).ok());
-    let Some(roster) = rosters.max_by_key(|roster| roster.version) else {
+        .filter_map(|machine| read::membership(&machine.store()).ok());
+    let Some(membership) = memberships.max_by_key(|membership| membership.version) else {
         return false;
     };
     let nodes: BTreeSet<_> = machines.iter().map(Machine::node_id).collect();
     let is_active = |state| state == MemberState::Active;
-    roster.members.iter().all(|member| is_active(member.state)) && roster.active_set() == nodes
+    membership
+        .members
+        .iter()
+        .all(|member| is_active(member.state))
+        && membership.active_set() == nodes
 }

@@ -31,7 +31,7 @@ use crate::world::World;
 /// Shards of the cluster: few, so that each has much to do.
 const SHARDS: u16 = 3;
 /// How long a cluster may take to found itself and create the queues.
-const FOUNDING_MS_MAX: u64 = 20_000;
+const BOOTSTRAP_MS_MAX: u64 = 20_000;
 /// After everything is well again, at least one message is deleted in every such period until none
 /// is left, the visibility timeouts of earlier deliveries aside.
 const DELIVERY_MS_MAX: u64 = 10_000;
@@ -233,7 +233,7 @@ fn next_phase(
             world.plan(shared.plan.faults(random, now_ms, until_ms));
             Ok(Phase::Trouble { until_ms })
         }
-        Phase::Founding if now_ms > FOUNDING_MS_MAX => {
+        Phase::Founding if now_ms > BOOTSTRAP_MS_MAX => {
             Err(liveness(format!("no cluster after {now_ms} ms")))
         }
         Phase::Trouble { until_ms } if now_ms >= until_ms => {

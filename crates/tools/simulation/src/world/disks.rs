@@ -24,7 +24,7 @@ impl Disks {
         troubled.insert(machine.number(), until_ms);
         match trouble {
             DiskTrouble::Slow { sync_ms } => machine.slow_syncs(sync_ms),
-            DiskTrouble::Full { room_bytes } => machine.fill_disk(room_bytes),
+            DiskTrouble::Full { usable_bytes } => machine.fill_disk(usable_bytes),
         }
         true
     }

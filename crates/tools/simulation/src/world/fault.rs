@@ -69,7 +69,7 @@ pub enum DiskTrouble {
     /// A sync of the log takes so long at least.
     Slow { sync_ms: u64 },
     /// There is room for so many bytes more.
-    Full { room_bytes: u64 },
+    Full { usable_bytes: u64 },
 }
 
 /// A fault and its moment.
@@ -207,8 +207,8 @@ fn disk_trouble(random: &mut Random) -> DiskTrouble {
         let sync_ms = 10 + random.below(SYNC_MS_MAX - 9);
         DiskTrouble::Slow { sync_ms }
     } else {
-        let room_bytes = random.below(ROOM_BYTES_MAX);
-        DiskTrouble::Full { room_bytes }
+        let usable_bytes = random.below(ROOM_BYTES_MAX);
+        DiskTrouble::Full { usable_bytes }
     }
 }
 

@@ -15,7 +15,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_identities::{CredentialError, Identities, role_principal, user_principal};
 use squorum_pipeline::Simulation;
-use squorum_policy::{Principal, Verdict};
+use squorum_policy::{PolicyDecision, Principal};
 use squorum_proto::identity::{Role, User};
 use squorum_records::{RecordError, RecordKey};
 use squorum_store::Store;
@@ -23,8 +23,8 @@ use thiserror::Error;
 
 use self::question::{Question, Who};
 use super::access::name_of;
-use super::response::{json, refusal};
-use crate::api::policy::{DecidingStatement, Explanation, ShownVerdict};
+use super::response::{json, rejection};
+use crate::api::policy::{DecidingStatement, Explanation, ShownDecision};
 use crate::state::{AdminState, Running};
 
 pub(crate) async fn explain<S: Store>(
@@ -33,13 +33,13 @@ pub(crate) async fn explain<S: Store>(
 ) -> Response {
     let question = match Question::parse(parameters) {
         Ok(question) => question,
-        Err(reason) => return refusal(StatusCode::BAD_REQUEST, &reason),
+        Err(reason) => return rejection(StatusCode::BAD_REQUEST, &reason),
     };
     let Some(running) = state.running() else {
-        return refusal(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
     };
     answer(&running, question).await.map_or_else(
-        |error| refusal(error.status(), &error.to_string()),
+        |error| rejection(error.status(), &error.to_string()),
         |explanation| json(&explanation),
     )
 }
@@ -86,17 +86,17 @@ async fn answer<S: Store>(
         .action
         .explain(&running.pipeline, gateway, &question.name, simulation);
     let explained = Box::pin(explained).await.map_err(ExplainError::Request)?;
-    let (verdict, reason) = match explained.verdict {
-        Verdict::Allowed(reason) => (ShownVerdict::Allowed, reason),
-        Verdict::Denied(reason) => (ShownVerdict::Denied, Some(reason)),
-        Verdict::NotAllowed(_) => (ShownVerdict::NotAllowed, None),
+    let (decision, reason) = match explained.decision {
+        PolicyDecision::Allowed(reason) => (ShownDecision::Allowed, reason),
+        PolicyDecision::Denied(reason) => (ShownDecision::Denied, Some(reason)),
+        PolicyDecision::NotAllowed(_) => (ShownDecision::NotAllowed, None),
     };
     Ok(Explanation {
-        verdict,
+        decision,
         principal: caller,
         action: explained.permission,
         resource: explained.resource,
-        refusal: explained.denial,
+        denial: explained.denial,
         decided_by: reason.map(|reason| DecidingStatement {
             policy_type: reason.policy_type.as_str().to_owned(),
             policy: reason.policy,

@@ -4,7 +4,7 @@ const BOUNDARY: &str = "arn:aws:iam::aws:policy/AmazonSQSFullAccess";
 
 impl Account {
     /// Returns the body of the response, whether or not it is an error.
-    async fn judged(&self, credentials: &Credentials, form: &str) -> String {
+    async fn evaluated(&self, credentials: &Credentials, form: &str) -> String {
         String::from_utf8(self.respond(credentials, form).await.body.to_vec()).unwrap()
     }
 }
@@ -52,7 +52,7 @@ async fn a_user_does_what_his_policies_allow() {
             "<UpdateUserResponse",
         ),
     ] {
-        let answer = account.judged(&ana, form).await;
+        let answer = account.evaluated(&ana, form).await;
         assert!(answer.contains(expected), "{form}\n{answer}");
     }
 }
@@ -62,9 +62,9 @@ async fn errors_are_written_as_iam_does() {
     let account = Account::new().await;
     account.call("Action=CreateUser&UserName=ana").await;
     let ana = account.credential_of("ana").await;
-    let refused = account.judged(&ana, "Action=ListUsers").await;
+    let rejected = account.evaluated(&ana, "Action=ListUsers").await;
     assert_eq!(
-        refused,
+        rejected,
         "<?xml version=\"1.0\"?><ErrorResponse xmlns=\"https://iam.amazonaws.com/doc/2010-05-08/\"><Error>\
          <Type>Sender</Type><Code>AccessDenied</Code><Message>User: arn:aws:iam::111122223333:user/ana is not \
          authorized to perform: iam:ListUsers on resource: arn:aws:iam::111122223333:user/ because no \

@@ -48,8 +48,8 @@ async fn roles_trust_whom_they_were_told_to_trust() {
         .await;
     let impostor = account.credential_of("ana").await;
     let assume = "Version=2011-06-15&Action=AssumeRole&RoleSessionName=work&RoleArn=arn:aws:iam::111122223333:role/reader";
-    let refused = account.call_as(&impostor, assume).await;
-    assert!(refused.starts_with("AccessDenied"), "{refused}");
+    let rejected = account.call_as(&impostor, assume).await;
+    assert!(rejected.starts_with("AccessDenied"), "{rejected}");
     account
         .follow(&[
             (

@@ -26,13 +26,13 @@ impl Account {
 async fn a_role_is_assumed_by_whom_it_trusts_and_whose_account_lets_him() {
     let (account, ana) = secured().await;
     let assume = format!("AssumeRole&RoleArn={ROLE}&RoleSessionName=work");
-    let refusal = format!(
+    let rejection = format!(
         "AccessDenied: User: arn:aws:iam::111122223333:user/ana is not authorized to perform: sts:AssumeRole on \
          resource: {ROLE}"
     );
     assert_eq!(
         account.call_as(&ana, &(STS.to_owned() + &assume)).await,
-        refusal
+        rejection
     );
     account
         .allow("PutUserPolicy&UserName=ana", "sts:AssumeRole")

@@ -239,10 +239,10 @@ mod tests {
         let many = "a=1&".repeat(PARAMETERS_MAX + 1);
         let deep = "a.".repeat(NAME_PARTS_MAX);
         for bad in [&b"a=%ff"[..], b"%ff=a", many.as_bytes(), deep.as_bytes()] {
-            let refused = Parameter::read(&[bad]);
+            let rejected = Parameter::read(&[bad]);
             assert!(
-                matches!(refused, Err(Unreadable::Malformed(_))),
-                "{refused:?}"
+                matches!(rejected, Err(Unreadable::Malformed(_))),
+                "{rejected:?}"
             );
         }
     }

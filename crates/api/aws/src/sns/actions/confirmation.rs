@@ -168,9 +168,9 @@ pub(super) async fn recipient(
     queue: &QueueArn,
 ) -> Result<Option<Authorized<Arc<QueueInfo>>>, SnsError> {
     match context.recipient(topic, queue, true).await? {
-        Err(Obstacle::KeyRefused(refusal)) => {
+        Err(Obstacle::KeyDenied(rejection)) => {
             let queue = queue.name.to_string();
-            Err(SnsError::KeyRefused { refusal, queue })
+            Err(SnsError::KeyDenied { rejection, queue })
         }
         recipient => Ok(recipient.ok()),
     }

@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::error::{SnsError, internal};
-use super::xml::Members;
+use super::xml::ResultElements;
 use super::{Action, Context};
 use crate::backend::Backend;
 
@@ -23,7 +23,7 @@ pub(super) use self::confirmation::subscription_of_token;
 pub(super) use self::publish::publish_target;
 pub(super) use self::topics::new_topic_arn;
 
-type Answer = Result<Members, SnsError>;
+type Answer = Result<ResultElements, SnsError>;
 
 pub(super) async fn run(
     context: &Context<'_, impl Backend>,

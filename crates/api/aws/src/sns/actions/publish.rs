@@ -17,7 +17,7 @@ use crate::sns::Context;
 use crate::sns::catalog::Audience;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::message::{Checked, Given};
-use crate::sns::xml::{Members, list, text};
+use crate::sns::xml::{ResultElements, list, text};
 use crate::sqs::message_attributes::trace_header_of;
 
 #[derive(Debug, Deserialize)]
@@ -177,7 +177,7 @@ async fn publish(
     Ok(sent)
 }
 
-fn shown(sent: &SentMessage) -> Members {
+fn shown(sent: &SentMessage) -> ResultElements {
     let number = sent
         .sequence_number
         .map(|number| text("SequenceNumber", number));

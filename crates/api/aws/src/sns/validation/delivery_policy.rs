@@ -74,10 +74,10 @@ fn check_retries(retries: &Value, place: &str) -> Result<(), SnsError> {
     }
     let required = ["numRetries", "minDelayTarget", "maxDelayTarget"];
     if let Some(name) = required.iter().find(|name| retries[**name].is_null()) {
-        return refused(format_args!("{place}.{name} must be specified"));
+        return rejected(format_args!("{place}.{name} must be specified"));
     }
     if retries["minDelayTarget"].as_i64() > retries["maxDelayTarget"].as_i64() {
-        return refused(format_args!(
+        return rejected(format_args!(
             "{place}.minDelayTarget must not exceed maxDelayTarget"
         ));
     }
@@ -120,7 +120,7 @@ fn overlay(base: &mut Value, given: Value) {
 /// Checks that an object has the form of `example`. `path` is empty or ends in a dot.
 fn check_members(given: &Value, example: &Value, path: &str) -> Result<(), SnsError> {
     let Value::Object(members) = given else {
-        return refused(format_args!(
+        return rejected(format_args!(
             "an object is expected at [{}]",
             path.trim_end_matches('.')
         ));
@@ -128,12 +128,12 @@ fn check_members(given: &Value, example: &Value, path: &str) -> Result<(), SnsEr
     for (name, value) in members {
         let place = format!("{path}{name}");
         match (&example[name], value) {
-            (Value::Null, _) => return refused(format_args!("Unexpected JSON member: {name}")),
+            (Value::Null, _) => return rejected(format_args!("Unexpected JSON member: {name}")),
             (_, Value::Null) | (Value::Bool(_), Value::Bool(_)) => {}
             (inner @ Value::Object(_), _) => check_members(value, inner, &format!("{place}."))?,
             (Value::Number(_), _) => check_integer(name, value, &place)?,
             (Value::String(_), Value::String(text)) => check_text(name, text, &place)?,
-            _ => return refused(format_args!("{place} type mismatch")),
+            _ => return rejected(format_args!("{place} type mismatch")),
         }
     }
     Ok(())
@@ -146,15 +146,15 @@ fn check_integer(name: &str, value: &Value, place: &str) -> Result<(), SnsError>
         _ => (0, 100),
     };
     match value.as_i64() {
-        Some(number) if number < least => refused(format_args!("{place} must be >= {least}")),
+        Some(number) if number < least => rejected(format_args!("{place} must be >= {least}")),
         Some(number) if number > most => {
-            refused(format_args!("{place} must be less than or equal to {most}"))
+            rejected(format_args!("{place} must be less than or equal to {most}"))
         }
         Some(_) => Ok(()),
-        None if value.is_string() => refused(format_args!(
+        None if value.is_string() => rejected(format_args!(
             "{place} type mismatch, expecting integer, received a string"
         )),
-        None => refused(format_args!("{place} type mismatch, expecting integer")),
+        None => rejected(format_args!("{place} type mismatch, expecting integer")),
     }
 }
 
@@ -164,16 +164,16 @@ fn check_text(name: &str, text: &str, place: &str) -> Result<(), SnsError> {
         | ("headerContentType", "application/json" | "text/plain") => Ok(()),
         // A subscription with raw delivery may use other types.
         ("headerContentType", _) if !place.starts_with("http.") => Ok(()),
-        ("backoffFunction", _) => refused(format_args!(
+        ("backoffFunction", _) => rejected(format_args!(
             "Invalid JSON member value [{place}]: the value [{text}] is not a valid backoff function"
         )),
-        _ => refused(
+        _ => rejected(
             "http.defaultRequestPolicy: Content-Type set at the Topic DeliveryPolicy level can only \
              be application/json or text/plain.",
         ),
     }
 }
 
-fn refused<T>(reason: impl Display) -> Result<T, SnsError> {
+fn rejected<T>(reason: impl Display) -> Result<T, SnsError> {
     Err(invalid(format_args!("DeliveryPolicy: {reason}")))
 }

@@ -1,4 +1,4 @@
-use squorum_types::PermissionRefusal;
+use squorum_types::PermissionError;
 use squorum_types::service::ServiceError;
 
 use super::required;
@@ -18,9 +18,9 @@ pub(super) async fn handle<S: Backend>(
     let service = context.service;
     let removed = service.remove_permission(context.caller, queue, label);
     match removed.await {
-        Err(ServiceError::PermissionRefused {
+        Err(ServiceError::PermissionRejected {
             label,
-            refusal: PermissionRefusal::LabelMissing,
+            rejection: PermissionError::LabelMissing,
         }) if queue.attributes.policy.is_some() => {
             let reason = "can't find label on existing policy.";
             Err(ApiError::invalid(label, "Label", reason))

@@ -122,14 +122,14 @@ mod tests {
             ("Number", "1803891600", SECONDS),
             ("String", "1803891600", SECONDS),
         ] {
-            let refused = deliver_at_of(&[attribute(data_type, text)]);
-            assert_eq!(refused, Err(ApiError::invalid(text, DELIVER_AT, reason)));
+            let rejected = deliver_at_of(&[attribute(data_type, text)]);
+            assert_eq!(rejected, Err(ApiError::invalid(text, DELIVER_AT, reason)));
         }
         let binary = Attribute {
             value: Value::Binary(b"1803891600000"),
             ..attribute("Binary.time", "")
         };
-        let refused = ApiError::invalid("Binary.time", DELIVER_AT, FORM);
-        assert_eq!(deliver_at_of(&[binary]), Err(refused));
+        let rejected = ApiError::invalid("Binary.time", DELIVER_AT, FORM);
+        assert_eq!(deliver_at_of(&[binary]), Err(rejected));
     }
 }

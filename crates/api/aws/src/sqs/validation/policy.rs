@@ -100,7 +100,7 @@ mod tests {
 
     use super::*;
 
-    fn refusal(policy: &Value) -> Option<String> {
+    fn rejection(policy: &Value) -> Option<String> {
         let parsed = parse_policy(&policy.to_string());
         parsed.err().map(|error| error.to_string())
     }
@@ -129,10 +129,10 @@ mod tests {
                 "{found} {what} were found in a statement from the submitted policy, max allowed is {allowed}"
             ))
         };
-        assert_eq!(refusal(&statement(7, 50, 10)), None);
-        let eight = refusal(&statement(8, 50, 10));
+        assert_eq!(rejection(&statement(7, 50, 10)), None);
+        let eight = rejection(&statement(8, 50, 10));
         assert_eq!(eight, too_many(8, "actions", 7));
-        let conditions = refusal(&statement(7, 50, 11));
+        let conditions = rejection(&statement(7, 50, 11));
         assert_eq!(conditions, too_many(11, "conditions", 10));
     }
 
@@ -144,10 +144,10 @@ mod tests {
             json!({"Statement": {"Action": "sqs:*", "Principal": "*", "Condition": {}}}),
             json!({"Statement": "odd"}),
         ] {
-            assert_eq!(refusal(&policy), None, "{policy}");
+            assert_eq!(rejection(&policy), None, "{policy}");
         }
         let statements = "21 statements were found in the submitted policy, max allowed is 20";
-        let refused = refusal(&json!({"Statement": vec![json!({}); 21]}));
-        assert_eq!(refused.as_deref(), Some(statements));
+        let rejected = rejection(&json!({"Statement": vec![json!({}); 21]}));
+        assert_eq!(rejected.as_deref(), Some(statements));
     }
 }

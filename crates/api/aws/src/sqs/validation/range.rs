@@ -27,13 +27,13 @@ fn check(
     within(value, range).map_err(|value| ApiError::invalid(value, parameter, reason))
 }
 
-/// For parameters whose value AWS does not repeat: `refusal` is the whole text.
+/// For parameters whose value AWS does not repeat: `rejection` is the whole text.
 fn check_untold(
     value: Option<Integer>,
     range: &RangeInclusive<i64>,
-    refusal: &'static str,
+    rejection: &'static str,
 ) -> Result<Option<u32>, ApiError> {
-    within(value, range).map_err(|_| ApiError::ParameterRefused(refusal))
+    within(value, range).map_err(|_| ApiError::ParameterRefused(rejection))
 }
 
 pub(crate) fn check_delay_seconds(value: Option<Integer>) -> Result<Option<u32>, ApiError> {
@@ -70,23 +70,23 @@ pub(crate) fn check_messages_max(value: Option<Integer>) -> Result<usize, ApiErr
 
 /// Entries of a page, if the client wants pages.
 pub(crate) fn check_max_results(value: Option<Integer>) -> Result<Option<usize>, ApiError> {
-    let refusal = "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer \
+    let rejection = "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer \
                    between 1 and 1000.";
     let range = 1..=limits::LIST_QUEUES_MAX as i64;
-    let count = check_untold(value, &range, refusal)?;
+    let count = check_untold(value, &range, rejection)?;
     Ok(count.map(|count| count as usize))
 }
 
 pub(crate) fn check_moves_per_second(value: Option<Integer>) -> Result<Option<u32>, ApiError> {
-    let refusal = "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must \
+    let rejection = "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must \
                    enter a number that's between 1 and 500.";
-    check_untold(value, &limits::MOVES_PER_SECOND, refusal)
+    check_untold(value, &limits::MOVES_PER_SECOND, rejection)
 }
 
 /// Move tasks to list, 1 if not given.
 pub(crate) fn check_tasks_listed(value: Option<Integer>) -> Result<usize, ApiError> {
-    let refusal = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's \
+    let rejection = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's \
                    between 1 and 10.";
-    let count = check_untold(value, &limits::MOVE_TASKS_LISTED, refusal)?;
+    let count = check_untold(value, &limits::MOVE_TASKS_LISTED, rejection)?;
     Ok(count.unwrap_or(1) as usize)
 }

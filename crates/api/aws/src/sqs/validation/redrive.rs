@@ -14,12 +14,12 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
     if text.is_empty() {
         return Ok(None);
     }
-    let refused = |reason: String| ApiError::invalid(text, REDRIVE, reason);
+    let rejected = |reason: String| ApiError::invalid(text, REDRIVE, reason);
     let object = object(text)
-        .ok_or_else(|| refused("Redrive policy is not a valid JSON map.".to_owned()))?;
+        .ok_or_else(|| rejected("Redrive policy is not a valid JSON map.".to_owned()))?;
     let member = |name: &str| {
         let missing = || {
-            refused(format!(
+            rejected(format!(
                 "Redrive policy does not contain mandatory attribute: {name}."
             ))
         };
@@ -28,7 +28,7 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
     // In AWS's order: for an empty map, AWS reports the count as missing.
     let (receives, target) = (member("maxReceiveCount")?, member("deadLetterTargetArn")?);
     if object.len() > 2 {
-        return Err(refused(
+        return Err(rejected(
             "Only following attributes are supported: [deadLetterTargetArn, maxReceiveCount]."
                 .to_owned(),
         ));
@@ -36,7 +36,7 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
     let receives_max = integer(receives)
         .filter(|count| RECEIVES_BEFORE_DEAD_LETTER.contains(count))
         .ok_or_else(|| {
-            refused(format!(
+            rejected(format!(
                 "Invalid value for maxReceiveCount: {}, valid values are from {} to {} both \
                  inclusive.",
                 plain(receives),
@@ -48,7 +48,7 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
     Ok(Some(RedrivePolicy {
         text: text.to_owned(),
         target: target
-            .ok_or_else(|| refused("Invalid value for deadLetterTargetArn.".to_owned()))?,
+            .ok_or_else(|| rejected("Invalid value for deadLetterTargetArn.".to_owned()))?,
         receives_max: receives_max as u32,
     }))
 }
@@ -88,13 +88,13 @@ pub(super) fn parse_redrive_allow(
         "byQueue" => check_sources(sources, region).map(RedrivePermission::ByQueue),
         _ => return Err(unsupported),
     };
-    let refused = |reason| {
+    let rejected = |reason| {
         let reason = format!("Amazon SQS can't create the redrive allow policy. {reason}");
         ApiError::invalid(text, ALLOW, reason)
     };
     Ok(Some(RedriveAllowPolicy {
         text: text.to_owned(),
-        permission: permission.map_err(refused)?,
+        permission: permission.map_err(rejected)?,
     }))
 }
 
@@ -154,7 +154,7 @@ mod tests {
 
     const ARN: &str = "arn:aws:sqs:us-east-1:000000000000:dead";
 
-    fn refusal<T: std::fmt::Debug>(result: Result<T, ApiError>) -> String {
+    fn rejection<T: std::fmt::Debug>(result: Result<T, ApiError>) -> String {
         result.map_or_else(|error| error.to_string(), |value| format!("{value:?}"))
     }
 
@@ -201,8 +201,8 @@ mod tests {
             ),
         ];
         for (text, expected) in cases {
-            let refusal = refusal(parse_redrive(text));
-            assert!(refusal.contains(expected), "{text}: {refusal}");
+            let rejection = rejection(parse_redrive(text));
+            assert!(rejection.contains(expected), "{text}: {rejection}");
         }
     }
 

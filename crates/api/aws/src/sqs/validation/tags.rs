@@ -50,11 +50,11 @@ pub(crate) fn check_tag_keys(keys: &List<Text<'_>>) -> Result<Vec<String>, ApiEr
 fn check_length(
     text: &str,
     characters: &RangeInclusive<usize>,
-    refusal: &'static str,
+    rejection: &'static str,
 ) -> Result<(), ApiError> {
     match characters.contains(&text.chars().count()) {
         true => Ok(()),
-        false => Err(ApiError::ParameterRefused(refusal)),
+        false => Err(ApiError::ParameterRefused(rejection)),
     }
 }
 

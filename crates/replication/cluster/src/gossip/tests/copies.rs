@@ -1,11 +1,11 @@
 //! Copies of members, and members that only restart.
 
-use squorum_peer::Start;
+use squorum_peer::Incarnation;
 
 use super::*;
 
-const fn start(count: u64, number: u64) -> Option<Start> {
-    Some(Start { count, number })
+const fn start(count: u64, number: u64) -> Option<Incarnation> {
+    Some(Incarnation { count, number })
 }
 
 /// A node that takes part once nobody refuses it, as the program does.
@@ -20,7 +20,7 @@ fn begin_all(network: &Network) -> [Begun; 3] {
     NODES.map(|node| begin(network, node, &address(node), past(start(5, node.0))))
 }
 
-fn past(start: Option<Start>) -> Past {
+fn past(start: Option<Incarnation>) -> Past {
     Past {
         start,
         ..Past::default()
@@ -67,7 +67,7 @@ async fn a_copy_beside_the_member_is_refused_however_much_it_has() {
     let network = Network::default();
     let members = begin_all(&network);
     are_alive(&members).await;
-    let refused = || members[0].node.starts.claims.refused();
+    let rejected = || members[0].node.starts.claims.rejected();
     for is_old in [false, true] {
         let past = Past {
             is_old,
@@ -77,11 +77,11 @@ async fn a_copy_beside_the_member_is_refused_however_much_it_has() {
         copy.is_refused("the member itself runs at node0000000000000003:9326")
             .await;
         are_alive(&members).await;
-        assert_eq!(refused().len(), 1);
-        assert_eq!(refused()[0].address, "copy:1");
+        assert_eq!(rejected().len(), 1);
+        assert_eq!(rejected()[0].address, "copy:1");
         copy.end();
         tokio::time::sleep(Duration::from_secs(6)).await;
-        assert_eq!(refused(), []);
+        assert_eq!(rejected(), []);
     }
 }
 

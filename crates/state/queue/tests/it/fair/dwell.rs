@@ -41,7 +41,7 @@ const BUSY: Setting = Setting {
 };
 
 /// What a load came to.
-struct Figures {
+struct LoadResult {
     dwell_p99_ms: u64,
     handled: u64,
 }
@@ -54,7 +54,7 @@ fn load(
     backlog: u64,
     with_groups: bool,
     milliseconds: u64,
-) -> Figures {
+) -> LoadResult {
     let random = &mut Random::new(seed);
     let mut story = Story::begin();
     let group = |tenant: u32| if with_groups { tenant } else { NOBODY };
@@ -99,7 +99,7 @@ fn load(
     }
     dwells_ms.sort_unstable();
     let dwell_p99_ms = dwells_ms.get(dwells_ms.len() * 99 / 100).copied();
-    Figures {
+    LoadResult {
         dwell_p99_ms: dwell_p99_ms.unwrap_or(milliseconds),
         handled,
     }
@@ -114,8 +114,8 @@ fn quiet_tenants_dwell_at_most_twice_as_long_beside_a_flood() {
     let fair = load(MANY, seed, backlog, true, milliseconds);
     let unfair = load(MANY, seed, backlog, false, milliseconds);
     let [dwells, handled] = [
-        [&alone, &fair, &unfair].map(|figures| figures.dwell_p99_ms),
-        [&alone, &fair, &unfair].map(|figures| figures.handled),
+        [&alone, &fair, &unfair].map(|metrics| metrics.dwell_p99_ms),
+        [&alone, &fair, &unfair].map(|metrics| metrics.handled),
     ];
     println!("p99 of dwell times {dwells:?} ms, handled {handled:?}: alone, fair, without groups");
     assert!(dwells[1] <= 2 * dwells[0], "{dwells:?} ms");

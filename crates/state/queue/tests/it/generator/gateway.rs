@@ -11,7 +11,7 @@ use squorum_types::Random;
 pub(super) struct Gateway {
     pub(super) session: u64,
     opened: bool,
-    refusals: u32,
+    rejections: u32,
     next_number: u64,
     /// Numbers passed over, to be used later.
     held: Vec<u64>,
@@ -26,7 +26,7 @@ impl Gateway {
         Gateway {
             session,
             opened: false,
-            refusals: 0,
+            rejections: 0,
             next_number: 1,
             held: Vec::new(),
             pending: BTreeMap::new(),
@@ -132,17 +132,17 @@ impl Gateway {
 
     pub(super) fn answered(&mut self, command: &proto::Command, outcome: &proto::Outcome) {
         match &outcome.kind {
-            Some(Kind::Refused(refused)) => match refused.refusal() {
-                proto::Refusal::Session => {
+            Some(Kind::Rejected(rejected)) => match rejected.rejection() {
+                proto::RejectionReason::Session => {
                     self.pending.remove(&command.number);
-                    self.refusals += 1;
+                    self.rejections += 1;
                 }
                 // Nothing happened: to be sent again under the same number.
-                proto::Refusal::WindowFull => {}
+                proto::RejectionReason::WindowFull => {}
                 _ => _ = self.answered.insert(command.number),
             },
             _ => {
-                self.refusals = 0;
+                self.rejections = 0;
                 self.opened = true;
                 self.answered.insert(command.number);
             }
@@ -151,7 +151,7 @@ impl Gateway {
 
     /// Whether the shard seems to have forgotten the session.
     pub(super) fn is_lost(&self) -> bool {
-        self.refusals > 4
+        self.rejections > 4
     }
 }
 

@@ -58,7 +58,7 @@ impl Generator {
             number,
             target: Some(target),
             message: Some(message),
-            parcel: None,
+            fan_out_batch: None,
         }
     }
 

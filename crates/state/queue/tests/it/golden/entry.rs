@@ -254,7 +254,7 @@ fn commands_between_shards() {
             number: 300,
             target: PARTITION,
             message: Some(transferred_message()),
-            parcel: None,
+            fan_out_batch: None,
         }],
     };
     check_command(

@@ -96,25 +96,25 @@ fn outcomes() {
 
 #[test]
 fn refusals_keep_their_numbers() {
-    let refusals = [
-        (proto::Refusal::Session, 1),
-        (proto::Refusal::WindowFull, 2),
-        (proto::Refusal::QueueDropped, 3),
-        (proto::Refusal::VersionUnknown, 4),
-        (proto::Refusal::VersionOld, 5),
-        (proto::Refusal::OverLimit, 6),
-        (proto::Refusal::Malformed, 7),
+    let rejections = [
+        (proto::RejectionReason::Session, 1),
+        (proto::RejectionReason::WindowFull, 2),
+        (proto::RejectionReason::QueueDropped, 3),
+        (proto::RejectionReason::VersionUnknown, 4),
+        (proto::RejectionReason::VersionOld, 5),
+        (proto::RejectionReason::OverLimit, 6),
+        (proto::RejectionReason::Malformed, 7),
     ];
-    for (refusal, number) in refusals {
-        assert_eq!(i32::from(refusal), number);
+    for (rejection, number) in rejections {
+        assert_eq!(i32::from(rejection), number);
     }
-    let refused = proto::Refused {
-        refusal: proto::Refusal::VersionOld.into(),
+    let rejected = proto::Rejected {
+        rejection: proto::RejectionReason::VersionOld.into(),
         version: 3,
     };
     check_outcome(
         "Refused",
-        Kind::Refused(refused),
+        Kind::Rejected(rejected),
         "0a0b08ac021206120408051003",
     );
 }

@@ -87,7 +87,7 @@ fn queues_and_partitions() {
         turn_floor: 0,
         flight: None,
         back_place: 23,
-        appointment_floor: 0,
+        schedule_floor: 0,
     };
     check(
         "PartitionRow",
@@ -95,7 +95,7 @@ fn queues_and_partitions() {
         "080110021803200428053006380740084809500a580b600c680d700e780f8001ffffffffffffffffff01880111900112980113a2010d080610ac02180420052a020807b80117",
     );
     let partition = proto::PartitionRow {
-        appointment_floor: 24,
+        schedule_floor: 24,
         ..Default::default()
     };
     check("PartitionRow", &partition, "c00118");
@@ -173,7 +173,7 @@ fn transfers() {
             index: 2,
         }),
         message: Some(transferred_message()),
-        parcel: None,
+        fan_out_batch: None,
     };
     check(
         "OutboxRow",
@@ -183,7 +183,7 @@ fn transfers() {
     let head = proto::OutboxHeadRow {
         first_number: 300,
         next_number: 301,
-        parcels: 0,
+        fan_out_batches: 0,
     };
     check("OutboxHeadRow", &head, "08ac0210ad02");
     let inbox = proto::InboxRow {

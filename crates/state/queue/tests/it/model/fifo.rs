@@ -7,7 +7,7 @@ use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
 use super::Desk;
 use super::partition::{Attempt, Partition, State};
-use crate::outcome::{received, received_of, refused};
+use crate::outcome::{received, received_of, rejected};
 
 impl Partition {
     pub(super) fn receive_fifo(
@@ -17,7 +17,7 @@ impl Partition {
     ) -> proto::Outcome {
         let clock_ms = desk.clock_ms;
         if desk.feature_level >= 5 && self.is_modified(clock_ms, receive) {
-            return refused(proto::Refusal::AttemptNotRetryable);
+            return rejected(proto::RejectionReason::AttemptNotRetryable);
         }
         if let Some(replayed) = self.replay(clock_ms, receive) {
             return received_of(replayed);

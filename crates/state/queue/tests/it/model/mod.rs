@@ -17,14 +17,14 @@ mod transfers;
 use std::collections::BTreeMap;
 
 use squorum_proto::queue as proto;
-use squorum_proto::queue::Refusal;
+use squorum_proto::queue::RejectionReason;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 
 pub(crate) use self::partition::{Partition, State};
 use self::session::Session;
 use self::transfers::{Came, Outbox, envelope_of, id_change_of};
-use crate::outcome::{done, refused, refused_version, results};
+use crate::outcome::{done, refused_version, rejected, results};
 
 /// The furthest that one entry's stamp moves the clock.
 const CLOCK_STEP_MS_MAX: u64 = 60_000;
@@ -228,10 +228,10 @@ impl Model {
     /// refused.
     fn outcome_of(&mut self, session_id: u64, command: &proto::Command) -> proto::Outcome {
         let Some(session) = self.sessions.get(&session_id) else {
-            return refused(Refusal::Session);
+            return rejected(RejectionReason::Session);
         };
         if command.number == 0 || session.is_acknowledged(command.number) {
-            return refused(Refusal::Session);
+            return rejected(RejectionReason::Session);
         }
         if let Some(outcome) = session.outcomes.get(&command.number) {
             return outcome.clone();
@@ -241,11 +241,11 @@ impl Model {
             Some(Operation::OpenSession(_) | Operation::Release(_) | Operation::Tick(_))
         );
         if !exempt && session.outcomes.len() >= self.rules.session_window {
-            return refused(Refusal::WindowFull);
+            return rejected(RejectionReason::WindowFull);
         }
         let outcome = match &command.operation {
             Some(operation) => self.run(session_id, command.number, operation),
-            None => refused(Refusal::Malformed),
+            None => rejected(RejectionReason::Malformed),
         };
         let session = self.sessions.get_mut(&session_id).unwrap();
         session.outcomes.insert(command.number, outcome.clone());
@@ -298,11 +298,11 @@ impl Model {
 
     fn configure(&mut self, configure: &proto::Configure) -> proto::Outcome {
         let Some(settings) = configure.settings.clone() else {
-            return refused(Refusal::Malformed);
+            return rejected(RejectionReason::Malformed);
         };
         let version = configure.version;
         match self.queues.get_mut(&configure.queue) {
-            Some(queue) if queue.dropped => return refused(Refusal::QueueDropped),
+            Some(queue) if queue.dropped => return rejected(RejectionReason::QueueDropped),
             Some(queue) if queue.version >= version => {}
             Some(queue) => {
                 (queue.version, queue.settings) = (version, settings);
@@ -331,7 +331,7 @@ impl Model {
         let queue = self.queues.entry(purge.queue);
         let queue = queue.or_insert_with(Queue::unknown);
         if queue.dropped {
-            return refused(Refusal::QueueDropped);
+            return rejected(RejectionReason::QueueDropped);
         }
         if purge.purge_id > queue.purge_id {
             queue.purge_id = purge.purge_id;
@@ -352,18 +352,18 @@ impl Model {
         let clock_ms = self.clock_ms();
         let key = key_of(partition);
         let queue = match self.queues.get(&key.0) {
-            Some(queue) if queue.dropped => return Err(refused(Refusal::QueueDropped)),
+            Some(queue) if queue.dropped => return Err(rejected(RejectionReason::QueueDropped)),
             Some(queue) if queue.version > 0 => queue,
-            _ => return Err(refused_version(Refusal::VersionUnknown, 0)),
+            _ => return Err(refused_version(RejectionReason::VersionUnknown, 0)),
         };
         if queue.version != version {
             let behind = queue.version < version;
-            let refusal = if behind {
-                Refusal::VersionUnknown
+            let rejection = if behind {
+                RejectionReason::VersionUnknown
             } else {
-                Refusal::VersionOld
+                RejectionReason::VersionOld
             };
-            return Err(refused_version(refusal, queue.version));
+            return Err(refused_version(rejection, queue.version));
         }
         let partition = self.partitions.entry(key).or_default();
         partition.advance(clock_ms, &queue.settings);
@@ -433,7 +433,7 @@ impl Model {
 
     fn release(&mut self, session: u64, own_number: u64, number: u64) -> proto::Outcome {
         if number == 0 || number == own_number {
-            return refused(Refusal::Malformed);
+            return rejected(RejectionReason::Malformed);
         }
         let session = self.sessions.get_mut(&session).unwrap();
         if let Some((key, received)) = session.release(number) {
@@ -463,7 +463,7 @@ impl Model {
         let numbers = accept.transfers.iter().map(|transfer| transfer.number);
         let first = numbers.clone().next().unwrap_or(came.next_number);
         if first > came.next_number || !numbers.eq((first..).take(accept.transfers.len())) {
-            return refused(Refusal::Malformed);
+            return rejected(RejectionReason::Malformed);
         }
         let new = accept.transfers.iter();
         let new: Vec<_> = new.filter(|one| one.number >= came.next_number).collect();
@@ -472,7 +472,7 @@ impl Model {
             queue.is_some_and(|queue| queue.dropped || queue.version > 0)
         };
         if !new.iter().all(is_decided) {
-            return refused(Refusal::VersionUnknown);
+            return rejected(RejectionReason::VersionUnknown);
         }
         came.gone.retain(|number| *number >= accept.settled_below);
         let clock_ms = self.clock_ms();
@@ -539,9 +539,9 @@ impl Model {
         let (clock_ms, rules) = (self.clock_ms(), self.rules);
         let key = key_of(&command.partition);
         let queue = match self.queues.get(&key.0) {
-            Some(queue) if queue.dropped => return refused(Refusal::QueueDropped),
+            Some(queue) if queue.dropped => return rejected(RejectionReason::QueueDropped),
             Some(queue) if queue.version > 0 => queue,
-            _ => return refused(Refusal::VersionUnknown),
+            _ => return rejected(RejectionReason::VersionUnknown),
         };
         let partition = self.partitions.entry(key).or_default();
         partition.advance(clock_ms, &queue.settings);

@@ -1,11 +1,11 @@
 //! Receiving from a standard queue.
 
 use squorum_proto::queue as proto;
-use squorum_proto::queue::Refusal;
+use squorum_proto::queue::RejectionReason;
 
 use super::Desk;
 use super::partition::{Partition, State};
-use crate::outcome::{received, refused};
+use crate::outcome::{received, rejected};
 
 impl Partition {
     pub(super) fn receive_standard(
@@ -15,7 +15,7 @@ impl Partition {
     ) -> proto::Outcome {
         let take_max = self.take_max(desk.rules.in_flight_max, receive);
         if take_max == 0 && !receive.replay_only {
-            return refused(Refusal::OverLimit);
+            return rejected(RejectionReason::OverLimit);
         }
         if receive.replay_only {
             return received(Vec::new(), receive);

@@ -56,7 +56,7 @@ impl Outbox {
             number: waiting.next_number,
             target: Some(partition.into()),
             message: Some(message),
-            parcel: None,
+            fan_out_batch: None,
         });
         waiting.next_number += 1;
     }

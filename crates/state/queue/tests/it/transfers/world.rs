@@ -314,7 +314,7 @@ impl World {
     }
 
     /// One round of a pump; what it read or heard may be lost or come again later.
-    pub(super) fn pump(&mut self, random: &mut Random) {
+    pub(super) fn outbox_relay(&mut self, random: &mut Random) {
         let source = random.below(SHARDS.into()) as u16;
         let store = &self.machines[usize::from(source)].replica.store;
         let count = 1 + random.below(8) as usize;
@@ -393,7 +393,7 @@ impl World {
             if !self.waits() {
                 break;
             }
-            self.pump(&mut random);
+            self.outbox_relay(&mut random);
         }
         for queue in SOURCES.into_iter().chain(10..self.next_queue) {
             if !self.dropped.contains(&queue) {

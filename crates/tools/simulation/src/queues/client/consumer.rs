@@ -144,7 +144,7 @@ impl Consumer {
                 });
                 None
             }
-            Seen::Refused => None,
+            Seen::Rejected => None,
         }
     }
 
@@ -287,7 +287,7 @@ impl Consumer {
         let outcome = match seen {
             Seen::Done(results) => self.outcome(&results),
             Seen::Unknown => ChangeOutcome::Unknown,
-            Seen::Refused => ChangeOutcome::Refused,
+            Seen::Rejected => ChangeOutcome::Rejected,
         };
         self.client.note(format_args!(
             "consumer {}: {change:?} of {} of queue {}: {outcome:?}",
@@ -314,7 +314,7 @@ impl Consumer {
                     | MessageError::ReceiptHandleExpired
                     | MessageError::MessageNotAvailable,
                 ),
-            ] => ChangeOutcome::Refused,
+            ] => ChangeOutcome::Rejected,
             other => {
                 self.client
                     .fault(format!("a change was answered {other:?}"));

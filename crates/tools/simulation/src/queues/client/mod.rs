@@ -41,7 +41,7 @@ enum Seen<T> {
     /// It may have happened, or may yet.
     Unknown,
     /// It did not happen.
-    Refused,
+    Rejected,
 }
 
 /// Runs until the run is over.
@@ -168,7 +168,7 @@ impl Client {
             ))
             | Answer::Broken => Seen::Unknown,
             Answer::Answered(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
-            | Answer::Refused => Seen::Refused,
+            | Answer::Rejected => Seen::Rejected,
             Answer::Answered(Err(error)) => {
                 self.fault(format!("a call that is right was refused: {error}"));
                 Seen::Unknown

@@ -110,7 +110,7 @@ impl Producer {
                 return Vec::new();
             }
             Seen::Unknown => vec![SendOutcome::Unknown; letters.len()],
-            Seen::Refused => vec![SendOutcome::Refused; letters.len()],
+            Seen::Rejected => vec![SendOutcome::Rejected; letters.len()],
         };
         let mut left = Vec::new();
         for (letter, outcome) in letters.iter().zip(outcomes) {
@@ -143,7 +143,7 @@ impl Producer {
                 id: sent.id,
                 sequence: sent.sequence_number,
             },
-            Err(MessageError::Throttled) => SendOutcome::Refused,
+            Err(MessageError::Throttled) => SendOutcome::Rejected,
             Err(MessageError::Unavailable) => SendOutcome::Unknown,
             Err(error) => {
                 self.client.fault(format!("a message was refused: {error}"));

@@ -71,7 +71,7 @@ impl Publisher {
                 SendOutcome::Unknown,
             ),
             Seen::Unknown => (SendOutcome::Unknown, SendOutcome::Unknown),
-            Seen::Refused => (SendOutcome::Refused, SendOutcome::Refused),
+            Seen::Rejected => (SendOutcome::Rejected, SendOutcome::Rejected),
         };
         client.note(format_args!("publisher: {}: {outcome:?}", tag.0));
         client.shared.recorder.record(|history| {

@@ -1,0 +1,82 @@
+//! Records that hold secrets. One that is sealed begins with a byte that begins no message of Protocol Buffers; then
+//! come the length and the name of the master key, and what it has sealed. Persisted: never change.
+
+use bytes::Bytes;
+use squorum_encryption::MasterKeys;
+use squorum_records::{RecordError, RecordKind};
+use squorum_types::Entropy;
+
+use super::Encryptor;
+
+const ENCRYPTED: u8 = 0;
+
+/// Whether a record with this key is sealed once there is a master key.
+pub(crate) fn is_secret(key: &[u8]) -> bool {
+    let kind = key.first().copied();
+    RecordKind::SECRET
+        .iter()
+        .any(|secret| kind == Some(*secret as u8))
+}
+
+/// The name of the master key that has sealed a record; `None`: it is readable.
+pub(crate) fn encrypted_by(value: &[u8]) -> Option<&str> {
+    parts(value).map(|(name, _)| name)
+}
+
+fn parts(value: &[u8]) -> Option<(&str, &[u8])> {
+    let [ENCRYPTED, length, rest @ ..] = value else {
+        return None;
+    };
+    let (name, encrypted) = rest.split_at_checked(usize::from(*length))?;
+    Some((std::str::from_utf8(name).ok()?, encrypted))
+}
+
+/// Encrypts a record's value with one of `keys`.
+pub(crate) fn encrypt_row(
+    keys: &MasterKeys,
+    master_key: &str,
+    entropy: &dyn Entropy,
+    key: &[u8],
+    value: &[u8],
+) -> Result<Bytes, RecordError> {
+    let mut nonce = [0; 12];
+    entropy.fill(&mut nonce);
+    let encrypted = keys
+        .encrypt(master_key, nonce, key, value)
+        .ok_or(LACKS_KEY)?;
+    let length = u8::try_from(master_key.len()).map_err(|_| LACKS_KEY)?;
+    Ok([&[ENCRYPTED, length], master_key.as_bytes(), &encrypted]
+        .concat()
+        .into())
+}
+
+impl Encryptor {
+    /// A record's value, sealed by a master key.
+    pub(crate) fn encrypt_row(
+        &self,
+        master_key: &str,
+        entropy: &dyn Entropy,
+        key: &[u8],
+        value: &[u8],
+    ) -> Result<Bytes, RecordError> {
+        let keys = self.master_keys().ok_or(LACKS_KEY)?;
+        encrypt_row(&keys, master_key, entropy, key, value)
+    }
+
+    /// A record's value, readable.
+    pub(crate) fn decrypt_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, RecordError> {
+        let Some((name, encrypted)) = parts(&value) else {
+            return Ok(value);
+        };
+        let keys = self.master_keys().ok_or(LACKS_KEY)?;
+        let opened = keys.decrypt(name, key, encrypted).ok_or(LACKS_KEY)?;
+        let opened = opened.map_err(|error| RecordError::Internal {
+            reason: format!("a record does not open: {error}"),
+        })?;
+        Ok(opened.into())
+    }
+}
+
+const LACKS_KEY: RecordError = RecordError::Unavailable {
+    reason: "this node lacks the master key that is in use",
+};

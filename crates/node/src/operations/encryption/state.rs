@@ -1,0 +1,70 @@
+//! Tells whether this node can encrypt and decrypt, for readiness, status and metrics.
+
+use std::collections::BTreeMap;
+
+use squorum_proto::cluster::EncryptionReport;
+use squorum_proto::identity::EncryptionRecord;
+use squorum_records::{RecordKey, Records};
+use squorum_store::Store;
+
+use crate::operations::Gateway;
+
+/// The results of this node's KMS calls for master keys.
+#[derive(Debug, Default)]
+pub(crate) struct KmsState {
+    /// The ARN of the KMS key that wraps each master key, by the master key's id.
+    pub(crate) arns: BTreeMap<String, String>,
+    /// The error of the last attempt to unwrap, check or create a master key.
+    pub(crate) failure: Option<String>,
+}
+
+impl<S: Store> Gateway<S> {
+    /// Returns the name of the cluster's master key if this node does not have that key.
+    pub(crate) fn missing_master_key(&self) -> Option<String> {
+        let revision = self.meta.identities.revision();
+        let cached = self.encryptor.current_master_key.lock().clone();
+        let current = match cached {
+            Some((of, name)) if of == revision => name,
+            _ => {
+                let encryption = self
+                    .get::<EncryptionRecord>(&RecordKey::encryption())
+                    .ok()?;
+                let name = encryption.map(|encryption| encryption.value.master_key.into());
+                *self.encryptor.current_master_key.lock() = Some((revision, name.clone()));
+                name
+            }
+        };
+        let (current, keys) = (current?, self.encryptor.master_keys());
+        let has_it = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
+        (!has_it).then(|| current.to_string())
+    }
+
+    /// Explains why the node cannot serve if it lacks the master key.
+    pub(crate) fn master_key_problem(&self) -> Option<String> {
+        let name = self.missing_master_key()?;
+        let cause = match (&self.encryptor.service, self.encryptor.master_keys()) {
+            (Some(_), _) => self
+                .kms_failure()
+                .unwrap_or_else(|| "the KMS has not provided it".to_owned()),
+            (None, Some(_)) => "its --master-key-file does not contain that key".to_owned(),
+            (None, None) => "it has neither --master-key-file nor --kms-endpoint".to_owned(),
+        };
+        Some(format!("this node lacks the master key {name}: {cause}"))
+    }
+
+    pub(crate) fn kms_failure(&self) -> Option<String> {
+        let service = self.encryptor.service.as_ref()?;
+        let failure = self.encryptor.kms_state.lock().failure.clone();
+        failure.or_else(|| service.kms.outage())
+    }
+
+    pub(crate) fn encryption_report(&self) -> EncryptionReport {
+        let service = self.encryptor.service.as_ref();
+        EncryptionReport {
+            is_configured: self.encryptor.master_keys().is_some(),
+            kms_key: service.map(|it| it.key_id.clone()).unwrap_or_default(),
+            kms_failure: self.kms_failure().unwrap_or_default(),
+            unreadable: self.encryptor.data_keys.unreadable.report(),
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! How much a gateway sends to a shard at the moment.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// With so much under way a gateway fills entries by itself, and gains nothing by sharing them.
+const FULL_BYTES: usize = 1024 * 1024;
+/// What a message costs besides its bytes.
+const MESSAGE_BYTES: usize = 1024;
+
+/// Bytes of the messages that this gateway has sent to a shard and has no answer for. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PendingSends(Arc<AtomicUsize>);
+
+/// A part of what is under way, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct PendingSend<'a> {
+    all: &'a AtomicUsize,
+    bytes: usize,
+}
+
+impl PendingSends {
+    pub(crate) fn has_room(&self) -> bool {
+        self.0.load(Ordering::Relaxed) < FULL_BYTES
+    }
+
+    pub(crate) fn enter(&self, messages: usize, bytes: usize) -> PendingSend<'_> {
+        let bytes = bytes + messages * MESSAGE_BYTES;
+        self.0.fetch_add(bytes, Ordering::Relaxed);
+        PendingSend {
+            all: &self.0,
+            bytes,
+        }
+    }
+}
+
+impl Drop for PendingSend<'_> {
+    fn drop(&mut self) {
+        self.all.fetch_sub(self.bytes, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_shard_has_room_again_once_it_has_answered() {
+        let sends = PendingSends::default();
+        let small = sends.enter(1, 1000);
+        let large = sends.enter(1, FULL_BYTES);
+        assert!(!sends.has_room());
+        drop(large);
+        assert!(sends.has_room());
+        drop(small);
+        assert_eq!(sends.0.load(Ordering::Relaxed), 0);
+    }
+}

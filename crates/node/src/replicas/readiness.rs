@@ -1,0 +1,464 @@
+//! What this node's replica of a shard knows of its partitions, whoever leads, and which polls wait here
+//! for their messages.
+//!
+//! Invariants:
+//!
+//! 1. A waiter is woken with a [`ReceivePermit`], and there are never more claims on a partition than
+//!    messages (or message groups) that it could give.
+//! 2. A claim that ends, used or not, passes the wake-up on. So none is lost with a waiter that
+//!    has gone.
+//! 3. Waiters of a partition are woken in the order in which they came.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use squorum_queue::PartitionStatus;
+use squorum_types::{PartitionId, QueueId, Timestamp};
+use tokio::sync::{Notify, mpsc};
+
+/// The partitions of one shard. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReadinessIndex {
+    shared: Arc<Shared>,
+}
+
+#[derive(Debug, Default)]
+struct Shared {
+    // Held for short, bounded work; never across an await, and no claim is dropped under it.
+    inner: Mutex<Inner>,
+    /// Something may be due earlier. A later time wakes nobody: under load nearly every entry brings one.
+    due_changed: Notify,
+}
+
+#[derive(Debug, Default)]
+struct Inner {
+    partitions: BTreeMap<PartitionId, Slot>,
+    due: BTreeSet<(Timestamp, PartitionId)>,
+    background_work: bool,
+}
+
+/// What the partitions of a board hold together.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ReadinessTotals {
+    pub(crate) visible: u64,
+    pub(crate) in_flight: u64,
+    pub(crate) delayed: u64,
+    /// Partitions that hold messages.
+    pub(crate) partitions: u64,
+    pub(crate) oldest_sent_at: Option<Timestamp>,
+    /// Noisy tenants, each counted once for each partition that passes it over.
+    pub(crate) noisy_tenants: u64,
+}
+
+impl ReadinessTotals {
+    fn add(&mut self, status: &PartitionStatus) {
+        self.visible += status.visible;
+        self.in_flight += status.in_flight;
+        self.delayed += status.delayed;
+        let messages = status.visible + status.in_flight + status.delayed;
+        self.partitions += u64::from(messages > 0);
+        self.noisy_tenants += status.noisy_tenants;
+        let oldest = [self.oldest_sent_at, status.oldest_sent_at];
+        self.oldest_sent_at = oldest.into_iter().flatten().min();
+    }
+}
+
+/// Partitions that are looked at in one go.
+const WALK_STEP: usize = 1024;
+
+#[derive(Debug, Default)]
+struct Slot {
+    status: PartitionStatus,
+    waiters: VecDeque<mpsc::Sender<ReceivePermit>>,
+    claims: u64,
+}
+
+/// The right to ask a partition for messages.
+#[derive(Debug)]
+pub(crate) struct ReceivePermit {
+    /// `None` if there is no board to tell of the end.
+    readiness: Option<ReadinessIndex>,
+    pub(crate) partition: PartitionId,
+}
+
+impl Drop for ReceivePermit {
+    fn drop(&mut self) {
+        if let Some(readiness) = self.readiness.take() {
+            readiness.end_claim(self.partition);
+        }
+    }
+}
+
+impl ReadinessIndex {
+    /// Takes in what an entry did, and wakes waiters.
+    pub(crate) fn update(
+        &self,
+        statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
+        background_work: bool,
+    ) {
+        let mut inner = self.shared.inner.lock();
+        let first_due = inner.first_due();
+        for (partition, status) in statuses {
+            inner.set(partition, status.unwrap_or_default());
+            self.wake(&mut inner, partition);
+        }
+        inner.background_work = background_work;
+        if inner.first_due() < first_due || background_work {
+            self.shared.due_changed.notify_one();
+        }
+    }
+
+    /// Takes in what a snapshot brought: the partitions that hold messages. All others hold none now.
+    pub(crate) fn replace(
+        &self,
+        statuses: Vec<(PartitionId, PartitionStatus)>,
+        background_work: bool,
+    ) {
+        let known: Vec<PartitionId> = {
+            let inner = self.shared.inner.lock();
+            inner.partitions.keys().copied().collect()
+        };
+        let emptied = known.into_iter().map(|partition| (partition, None));
+        let filled = statuses
+            .into_iter()
+            .map(|(partition, status)| (partition, Some(status)));
+        // A partition that is in both ends as the snapshot has it.
+        self.update(emptied.chain(filled).collect(), background_work);
+    }
+
+    pub(crate) fn status(&self, partition: PartitionId) -> PartitionStatus {
+        let inner = self.shared.inner.lock();
+        inner
+            .partitions
+            .get(&partition)
+            .map(|slot| slot.status)
+            .unwrap_or_default()
+    }
+
+    /// Claims messages of a partition if there are any that nobody has claimed, or if some are due by
+    /// `now`. Those who wait go first.
+    pub(crate) fn claim(&self, partition: PartitionId, now: Timestamp) -> Option<ReceivePermit> {
+        let mut inner = self.shared.inner.lock();
+        let slot = inner.partitions.get_mut(&partition)?;
+        let due = slot.status.next_due.is_some_and(|due| due <= now);
+        let free = slot.status.deliverable > slot.claims && slot.waiters.is_empty();
+        if free || (due && slot.claims == 0) {
+            slot.claims += 1;
+            return Some(ReceivePermit {
+                readiness: Some(self.clone()),
+                partition,
+            });
+        }
+        None
+    }
+
+    /// Lets `waiter` have a claim when there is something for it.
+    pub(crate) fn wait(&self, partition: PartitionId, waiter: mpsc::Sender<ReceivePermit>) {
+        let mut inner = self.shared.inner.lock();
+        inner
+            .partitions
+            .entry(partition)
+            .or_default()
+            .waiters
+            .push_back(waiter);
+        self.wake(&mut inner, partition);
+    }
+
+    /// Forgets waiters of a partition whose receivers are gone.
+    pub(crate) fn forget_waiters(&self, partition: PartitionId) {
+        let mut inner = self.shared.inner.lock();
+        if let Some(slot) = inner.partitions.get_mut(&partition) {
+            slot.waiters.retain(|waiter| !waiter.is_closed());
+        }
+        inner.tidy(partition);
+    }
+
+    fn end_claim(&self, partition: PartitionId) {
+        let mut inner = self.shared.inner.lock();
+        if let Some(slot) = inner.partitions.get_mut(&partition) {
+            slot.claims -= 1;
+        }
+        self.wake(&mut inner, partition);
+        inner.tidy(partition);
+    }
+
+    fn wake(&self, inner: &mut Inner, partition: PartitionId) {
+        let Some(slot) = inner.partitions.get_mut(&partition) else {
+            return;
+        };
+        while slot.claims < slot.status.deliverable {
+            let Some(waiter) = slot.waiters.pop_front() else {
+                return;
+            };
+            slot.claims += 1;
+            let claim = ReceivePermit {
+                readiness: Some(self.clone()),
+                partition,
+            };
+            if let Err(rejected) = waiter.try_send(claim) {
+                // The waiter has gone or has a claim on another partition. Dropping the claim
+                // would lock the board again, so it is undone by hand.
+                let (mpsc::error::TrySendError::Full(mut claim)
+                | mpsc::error::TrySendError::Closed(mut claim)) = rejected;
+                claim.readiness = None;
+                slot.claims -= 1;
+            }
+        }
+    }
+
+    /// The partitions with something due by `now`, at most `count`, and when the next is due.
+    pub(crate) fn due(
+        &self,
+        now: Timestamp,
+        count: usize,
+    ) -> (Vec<PartitionId>, Option<Timestamp>) {
+        let inner = self.shared.inner.lock();
+        let due = inner
+            .due
+            .iter()
+            .take_while(|(at, _)| *at <= now)
+            .take(count);
+        let due: Vec<_> = due.map(|(_, partition)| *partition).collect();
+        let next = inner.due.iter().map(|(at, _)| *at).find(|at| *at > now);
+        (due, next)
+    }
+
+    /// What all partitions hold together.
+    pub(crate) fn totals(&self) -> ReadinessTotals {
+        let mut totals = ReadinessTotals::default();
+        self.walk(|_, status| totals.add(status));
+        totals
+    }
+
+    /// What each queue's partitions here hold together.
+    pub(crate) fn queues(&self) -> BTreeMap<QueueId, ReadinessTotals> {
+        let mut queues: BTreeMap<_, ReadinessTotals> = BTreeMap::new();
+        self.walk(|partition, status| queues.entry(partition.queue).or_default().add(status));
+        queues
+    }
+
+    /// The partitions with the most messages, at most `count`.
+    pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
+        let mut largest = BTreeSet::new();
+        self.walk(|partition, status| {
+            let messages = status.visible + status.in_flight + status.delayed;
+            largest.insert((messages, partition));
+            if largest.len() > count {
+                largest.pop_first();
+            }
+        });
+        largest.into_iter().map(|(_, it)| it).collect()
+    }
+
+    /// Looks at every partition in order. The board is given back to others after every [`WALK_STEP`]
+    /// partitions, so partitions may change meanwhile.
+    fn walk(&self, mut look: impl FnMut(PartitionId, &PartitionStatus)) {
+        let mut after = Bound::Unbounded;
+        loop {
+            let inner = self.shared.inner.lock();
+            let partitions = inner.partitions.range((after, Bound::Unbounded));
+            let mut last = None;
+            for (partition, slot) in partitions.take(WALK_STEP) {
+                look(*partition, &slot.status);
+                last = Some(*partition);
+            }
+            match last {
+                Some(partition) => after = Bound::Excluded(partition),
+                None => return,
+            }
+        }
+    }
+
+    pub(crate) fn has_background_work(&self) -> bool {
+        self.shared.inner.lock().background_work
+    }
+
+    /// Returns when something may be due earlier than at the last call.
+    pub(crate) async fn due_changed(&self) {
+        self.shared.due_changed.notified().await;
+    }
+}
+
+impl Inner {
+    fn first_due(&self) -> Timestamp {
+        self.due.first().map_or(Timestamp(u64::MAX), |(at, _)| *at)
+    }
+
+    fn set(&mut self, partition: PartitionId, status: PartitionStatus) {
+        let slot = self.partitions.entry(partition).or_default();
+        let old = std::mem::replace(&mut slot.status, status);
+        if old.next_due != status.next_due {
+            if let Some(due) = old.next_due {
+                self.due.remove(&(due, partition));
+            }
+            if let Some(due) = status.next_due {
+                self.due.insert((due, partition));
+            }
+        }
+        self.tidy(partition);
+    }
+
+    /// An empty partition that nobody waits for takes no memory.
+    fn tidy(&mut self, partition: PartitionId) {
+        let idle = |slot: &Slot| {
+            slot.status == PartitionStatus::default() && slot.claims == 0 && slot.waiters.is_empty()
+        };
+        if self.partitions.get(&partition).is_some_and(idle) {
+            self.partitions.remove(&partition);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use futures::FutureExt;
+
+    use super::*;
+
+    const PARTITION: PartitionId = PartitionId {
+        queue: QueueId(1),
+        index: 0,
+    };
+
+    fn visible(readiness: &ReadinessIndex, deliverable: u64) {
+        let status = PartitionStatus {
+            visible: deliverable,
+            deliverable,
+            ..PartitionStatus::default()
+        };
+        readiness.update(vec![(PARTITION, Some(status))], false);
+    }
+
+    fn waiter(readiness: &ReadinessIndex) -> mpsc::Receiver<ReceivePermit> {
+        let (sender, receiver) = mpsc::channel(1);
+        readiness.wait(PARTITION, sender);
+        receiver
+    }
+
+    #[test]
+    fn wakes_in_order_and_no_more_than_there_are_messages() {
+        let readiness = ReadinessIndex::default();
+        let (mut first, mut second, mut third) =
+            (waiter(&readiness), waiter(&readiness), waiter(&readiness));
+        visible(&readiness, 2);
+        let claims = (first.try_recv().unwrap(), second.try_recv().unwrap());
+        assert!(third.try_recv().is_err());
+        visible(&readiness, 0);
+        drop(claims);
+        assert!(third.try_recv().is_err());
+        visible(&readiness, 1);
+        assert!(third.try_recv().is_ok());
+    }
+
+    #[test]
+    fn a_waiter_that_has_gone_passes_its_claim_on() {
+        let readiness = ReadinessIndex::default();
+        let (first, second) = (waiter(&readiness), waiter(&readiness));
+        let mut third = waiter(&readiness);
+        drop(first);
+        visible(&readiness, 1);
+        // The second one has the claim and goes without using it.
+        drop(second);
+        assert!(third.try_recv().is_ok());
+    }
+
+    #[test]
+    fn who_comes_later_does_not_overtake() {
+        let readiness = ReadinessIndex::default();
+        let mut first = waiter(&readiness);
+        visible(&readiness, 1);
+        assert!(readiness.claim(PARTITION, Timestamp(0)).is_none());
+        drop(first.try_recv().unwrap());
+        assert!(readiness.claim(PARTITION, Timestamp(0)).is_some());
+    }
+
+    #[test]
+    fn only_an_earlier_time_wakes_the_ticker() {
+        let readiness = ReadinessIndex::default();
+        let wakes = |due_ms: Option<u64>| {
+            let status = PartitionStatus {
+                next_due: due_ms.map(Timestamp),
+                ..PartitionStatus::default()
+            };
+            readiness.update(vec![(PARTITION, Some(status))], false);
+            readiness.due_changed().now_or_never().is_some()
+        };
+        assert!(wakes(Some(20)));
+        assert!(!wakes(Some(20)));
+        assert!(!wakes(Some(30)));
+        assert!(wakes(Some(10)));
+        assert!(!wakes(None));
+        assert!(wakes(Some(40)));
+    }
+
+    #[test]
+    fn what_a_snapshot_does_not_bring_is_gone() {
+        let readiness = ReadinessIndex::default();
+        visible(&readiness, 3);
+        let other = PartitionId {
+            index: 1,
+            ..PARTITION
+        };
+        let brought = PartitionStatus {
+            visible: 2,
+            ..PartitionStatus::default()
+        };
+        readiness.replace(vec![(other, brought)], false);
+        assert_eq!(readiness.status(PARTITION), PartitionStatus::default());
+        assert_eq!(readiness.status(other), brought);
+        assert_eq!(readiness.totals().visible, 2);
+        readiness.replace(vec![(other, brought)], false);
+        assert_eq!(readiness.status(other), brought);
+    }
+
+    #[test]
+    fn totals_are_of_all_partitions() {
+        let readiness = ReadinessIndex::default();
+        let count = 2 * WALK_STEP as u64 + 1;
+        for number in 0..count {
+            let partition = PartitionId {
+                queue: QueueId(number),
+                index: 0,
+            };
+            let status = PartitionStatus {
+                visible: 3,
+                delayed: u64::from(number == 7),
+                oldest_sent_at: Some(Timestamp(10_000 - number)),
+                noisy_tenants: u64::from(number == 8),
+                ..PartitionStatus::default()
+            };
+            readiness.update(vec![(partition, Some(status))], false);
+        }
+        // Somebody waits for messages of a partition that has none.
+        let _waiter = waiter(&readiness);
+        visible(&readiness, 0);
+        let expected = ReadinessTotals {
+            visible: 3 * (count - 1),
+            in_flight: 0,
+            delayed: 1,
+            partitions: count - 1,
+            oldest_sent_at: Some(Timestamp(10_000 - (count - 1))),
+            noisy_tenants: 1,
+        };
+        assert_eq!(readiness.totals(), expected);
+        let most = PartitionId {
+            queue: QueueId(7),
+            index: 0,
+        };
+        assert_eq!(readiness.largest(1), [most]);
+        assert_eq!(readiness.largest(usize::MAX).len() as u64, count);
+    }
+
+    #[test]
+    fn forgets_what_is_idle() {
+        let readiness = ReadinessIndex::default();
+        drop(waiter(&readiness));
+        readiness.forget_waiters(PARTITION);
+        visible(&readiness, 1);
+        visible(&readiness, 0);
+        assert!(readiness.shared.inner.lock().partitions.is_empty());
+    }
+}

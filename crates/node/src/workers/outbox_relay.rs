@@ -1,0 +1,249 @@
+//! Brings what waits in the outboxes of the shards that this node leads to the shards it is for.
+//!
+//! Everything here may be repeated or lost: the target takes each number once and keeps its answer
+//! until the source has acted on it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use squorum_cluster::stopped;
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::outcome::Kind;
+use squorum_proto::queue::{
+    AcceptTransfers, Drop as DropQueue, RejectionReason, Transfer, Transferred, TruncateOutbox,
+};
+use squorum_queue::{read_outbox, read_outbox_targets, targets_of};
+use squorum_store::Store;
+use squorum_types::service::ServiceError;
+use squorum_types::{QueueId, ShardId};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::error::{failed_read, unavailable};
+use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
+use crate::traffic::Traffic;
+
+/// Transfers of one round to one target shard, at most; a single larger message goes alone.
+const TRANSFERS_MAX: usize = 256;
+const BYTES_MAX: usize = 256 * 1024;
+/// The truncation of parcels waits so long for more of them. Nobody waits for it, and it costs an entry.
+const LINGER: Duration = Duration::from_millis(50);
+/// Pause after a round that failed.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// One shard's pump.
+pub(crate) struct OutboxRelay<S> {
+    pub(crate) shard: ShardId,
+    pub(crate) store: S,
+    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) meta: MetaHandle<S>,
+    pub(crate) traffic: Arc<Traffic>,
+}
+
+impl<S: Store> OutboxRelay<S> {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        tokio::select! {
+            () = self.work() => {}
+            () = stopped(&mut shutdown) => {}
+        }
+    }
+
+    /// Keeps a transfer to every shard that something waits for under way, so that one without a
+    /// leader keeps nothing from the others.
+    async fn work(&self) {
+        let Ok(own) = self.handle(self.shard) else {
+            return;
+        };
+        let mut waiting = own.transfers.clone();
+        let mut leadership = own.group.watch_leadership();
+        let mut busy = BTreeSet::new();
+        let mut pending = FuturesUnordered::new();
+        loop {
+            let leads = leadership.borrow_and_update().ready_to_serve;
+            if *waiting.borrow_and_update() > 0 && leads {
+                for target in self.targets().into_keys() {
+                    if busy.insert(target) {
+                        pending.push(self.transfer_or_pause(target));
+                    }
+                }
+            }
+            let ended = tokio::select! {
+                Some(target) = pending.next() => {
+                    busy.remove(&target);
+                    false
+                }
+                changed = waiting.changed() => changed.is_err(),
+                changed = leadership.changed() => changed.is_err(),
+            };
+            if ended {
+                // The group has ended; the node is about to.
+                return;
+            }
+        }
+    }
+
+    fn targets(&self) -> BTreeMap<ShardId, Range<u64>> {
+        read_outbox_targets(&self.store, self.shard).unwrap_or_else(|error| {
+            tracing::warn!(shard = self.shard.0, %error, "the outbox cannot be read");
+            BTreeMap::new()
+        })
+    }
+
+    /// One transfer; a pause after it if it failed.
+    async fn transfer_or_pause(&self, target: ShardId) -> ShardId {
+        if let Err(error) = self.transfer(target).await {
+            let (source, target) = (self.shard.0, target.0);
+            tracing::debug!(source, target, %error, "transfers are tried again");
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+        target
+    }
+
+    /// Has the target accept what waits, and truncates that. Several rounds of parcels share a truncation.
+    async fn transfer(&self, target: ShardId) -> Result<(), ServiceError> {
+        let mut transfers = self.read(target, 0)?;
+        let Some(first) = transfers.first().map(|transfer| transfer.number) else {
+            return Ok(());
+        };
+        loop {
+            let dead_letters = count_dead_letters(&transfers);
+            let are_fan_out_batches = transfers
+                .iter()
+                .all(|transfer| transfer.fan_out_batch.is_some());
+            let Transferred { below, gone } = self.bring(target, first, transfers).await?;
+            self.handle(self.shard)?.arrivals.note(target, below);
+            if are_fan_out_batches
+                && below < first + TRANSFERS_MAX as u64
+                && let Ok(more) = timeout(LINGER, self.next(target, below)).await
+            {
+                transfers = more?;
+                continue;
+            }
+            let target_shard = target.0.into();
+            let truncate = Operation::TruncateOutbox(TruncateOutbox {
+                target_shard,
+                below,
+                gone,
+            });
+            self.propose(self.shard, truncate).await?;
+            self.note(dead_letters);
+            return Ok(());
+        }
+    }
+
+    fn read(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
+        read_outbox(
+            &self.store,
+            self.shard,
+            target,
+            from,
+            TRANSFERS_MAX,
+            BYTES_MAX,
+        )
+        .map_err(failed_read)
+    }
+
+    /// Waits for transfers `from` this number on.
+    async fn next(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
+        let mut waiting = self.handle(self.shard)?.transfers.clone();
+        loop {
+            waiting.mark_unchanged();
+            let transfers = self.read(target, from)?;
+            if !transfers.is_empty() {
+                return Ok(transfers);
+            }
+            waiting
+                .changed()
+                .await
+                .map_err(|_| unavailable("node is stopping"))?;
+        }
+    }
+
+    /// One round. What is below `settled_below` was truncated, so it was acted on.
+    async fn bring(
+        &self,
+        target: ShardId,
+        settled_below: u64,
+        transfers: Vec<Transfer>,
+    ) -> Result<Transferred, ServiceError> {
+        let accept = AcceptTransfers {
+            source_shard: self.shard.0.into(),
+            settled_below,
+            transfers,
+        };
+        if let Some(transferred) = self.accept(target, accept.clone()).await? {
+            return Ok(transferred);
+        }
+        let partitions = accept.transfers.iter().flat_map(targets_of);
+        let queues = BTreeSet::from_iter(partitions.map(|partition| QueueId(partition.queue)));
+        for queue in queues {
+            self.make_known(target, queue).await?;
+        }
+        let again = self.accept(target, accept).await?;
+        again.ok_or(unavailable("queue is not known to the shard yet"))
+    }
+
+    fn note(&self, dead_letters: BTreeMap<QueueId, usize>) {
+        for (source, count) in dead_letters {
+            // A queue that is deleted by now has no figures.
+            if let Ok(Some(source)) = self.meta.live_queue(source) {
+                self.traffic.dead_letters(&source, count);
+            }
+        }
+    }
+
+    /// `None` if the target does not know one of the queues.
+    async fn accept(
+        &self,
+        target: ShardId,
+        accept: AcceptTransfers,
+    ) -> Result<Option<Transferred>, ServiceError> {
+        let accept = Operation::AcceptTransfers(accept);
+        match self.propose(target, accept).await {
+            Ok(Kind::Transferred(transferred)) => Ok(Some(transferred)),
+            Ok(other) => Err(unexpected(&other)),
+            Err(OperationError::Rejected(RejectionReason::VersionUnknown)) => Ok(None),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Tells a shard of a queue, or that it is gone for ever.
+    async fn make_known(&self, shard: ShardId, queue: QueueId) -> Result<(), ServiceError> {
+        let mut info = self.meta.live_queue(queue)?;
+        if info.is_none() {
+            // This replica may be behind.
+            self.meta.confirm().await?;
+            info = self.meta.live_queue(queue)?;
+        }
+        let operation = match info {
+            Some(info) => self.meta.configure(&info)?,
+            None => Operation::Drop(DropQueue { queue: queue.0 }),
+        };
+        self.propose(shard, operation).await?;
+        Ok(())
+    }
+
+    async fn propose(&self, shard: ShardId, operation: Operation) -> Result<Kind, OperationError> {
+        Ok(self.handle(shard)?.session.propose(operation).await?.kind)
+    }
+
+    fn handle(&self, shard: ShardId) -> Result<&ShardHandle, ServiceError> {
+        let handle = self.shards.get(usize::from(shard.0));
+        handle.ok_or(unavailable("shard is not known"))
+    }
+}
+
+/// Counts messages that were received too often, by the queue that they leave.
+fn count_dead_letters(transfers: &[Transfer]) -> BTreeMap<QueueId, usize> {
+    let mut counts = BTreeMap::new();
+    for message in transfers.iter().filter_map(|it| it.message.as_ref()) {
+        if let (Some(source), None) = (&message.source, &message.r#move) {
+            *counts.entry(QueueId(source.queue)).or_default() += 1;
+        }
+    }
+    counts
+}

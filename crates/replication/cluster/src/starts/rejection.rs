@@ -1,0 +1,63 @@
+//! Whether who claims to be a member is it. Pure.
+
+use squorum_peer::Incarnation;
+use squorum_types::GroupId;
+use thiserror::Error;
+
+/// Why somebody is not taken for the member that it claims to be.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum IdentityConflict {
+    #[error("its data is an old backup or a copy: the member was started since it was made")]
+    Outdated,
+    #[error(
+        "its data is an old backup or a copy: it lacks entry {index} of {group}, which the member had \
+         acknowledged"
+    )]
+    LessLog { group: GroupId, index: u64 },
+    #[error("its data is a copy: the member itself runs at {address}")]
+    Runs { address: String },
+}
+
+/// `known`: the start of the member that counts here. `lacks`: what the member acknowledged and the claimant
+/// does not have.
+pub(super) fn judge(
+    known: Incarnation,
+    claimed: Incarnation,
+    lacks: Option<(GroupId, u64)>,
+) -> Result<(), IdentityConflict> {
+    if claimed == known {
+        return Ok(());
+    }
+    if claimed.count <= known.count {
+        return Err(IdentityConflict::Outdated);
+    }
+    // A copy's first start counts as much as the next one of the member: only the log tells.
+    match lacks {
+        Some((group, index)) => Err(IdentityConflict::LessLog { group, index }),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_goes_on_from_where_it_was_and_nobody_else_does() {
+        let start = |count, number| Incarnation { count, number };
+        let known = start(8, 1);
+        let lacks = Some((GroupId(1), 7));
+        assert_eq!(judge(known, known, lacks), Ok(()));
+        assert_eq!(judge(known, start(9, 2), None), Ok(()));
+        assert_eq!(
+            judge(known, start(8, 2), None),
+            Err(IdentityConflict::Outdated)
+        );
+        assert_eq!(
+            judge(known, start(7, 2), None),
+            Err(IdentityConflict::Outdated)
+        );
+        let less = judge(known, start(9, 2), lacks).map_err(|rejection| rejection.to_string());
+        assert!(less.is_err_and(|rejection| rejection.contains("lacks entry 7 of shard-0")));
+    }
+}

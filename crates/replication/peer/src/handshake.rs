@@ -1,0 +1,224 @@
+use std::fmt;
+use std::str::FromStr;
+
+use http::{HeaderMap, HeaderName, HeaderValue};
+use squorum_types::NodeId;
+
+use crate::start::Incarnation;
+
+/// What both sides of a connection must speak: the messages in `/proto` and how they are used.
+/// Messages may grow fields without a new version.
+pub const PROTOCOL_VERSION: u32 = 1;
+
+const HEADER: HeaderName = HeaderName::from_static("squorum-greeting");
+
+/// Who calls whom, told with every RPC in one header:
+/// `version;feature level;caller;target or -;cluster or -`, then the caller's [`Incarnation`] if it counts them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Handshake {
+    pub protocol_version: u32,
+    /// The highest feature level that the caller's program has.
+    pub feature_level: u32,
+    pub caller: NodeId,
+    /// Whom the caller believes to call, if it knows.
+    pub target: Option<NodeId>,
+    /// The caller's cluster, if it is in one.
+    pub cluster: Option<[u8; 16]>,
+    /// The caller's start. The first release does not tell it.
+    pub start: Option<Incarnation>,
+}
+
+/// Who called, if the RPC came through [`serve`](crate::serve).
+pub fn caller<T>(request: &tonic::Request<T>) -> Option<NodeId> {
+    let handshake = request.extensions().get::<Handshake>();
+    handshake.map(|handshake| handshake.caller)
+}
+
+impl Handshake {
+    pub(crate) fn insert_into(&self, headers: &mut HeaderMap) {
+        let text = HeaderValue::from_str(&self.to_string());
+        headers.insert(HEADER, text.expect("digits and separators"));
+    }
+
+    pub(crate) fn read_from(headers: &HeaderMap) -> Result<Handshake, String> {
+        let value = headers.get(HEADER).ok_or("the caller did not greet")?;
+        let handshake = value.to_str().ok().and_then(|text| text.parse().ok());
+        handshake.ok_or_else(|| "the caller's greeting is malformed".to_string())
+    }
+
+    /// Whether a node that is `node` of `cluster` may serve the caller; if not, what differs.
+    /// `for_members`: the call is for members of the same cluster alone.
+    pub(crate) fn check(
+        &self,
+        node: NodeId,
+        cluster: Option<[u8; 16]>,
+        for_members: bool,
+    ) -> Result<(), String> {
+        if self.protocol_version != PROTOCOL_VERSION {
+            return Err(format!(
+                "node {node} speaks protocol version {PROTOCOL_VERSION}, the caller {}",
+                self.protocol_version
+            ));
+        }
+        if self.target.is_some_and(|target| target != node) {
+            return Err(format!("this is node {node}, the caller calls another"));
+        }
+        if !for_members {
+            return Ok(());
+        }
+        let (Some(own), Some(callers)) = (cluster, self.cluster) else {
+            let who = if cluster.is_none() { "node" } else { "caller" };
+            return Err(format!("the {who} is in no cluster yet"));
+        };
+        if own != callers {
+            return Err(format!(
+                "node {node} is in cluster {:032x}, the caller in cluster {:032x}",
+                u128::from_be_bytes(own),
+                u128::from_be_bytes(callers)
+            ));
+        }
+        if self.target.is_none() {
+            return Err("the caller does not say whom it calls".to_string());
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Handshake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (version, level) = (self.protocol_version, self.feature_level);
+        write!(f, "{version};{level};{};", self.caller.0)?;
+        match self.target {
+            Some(target) => write!(f, "{};", target.0)?,
+            None => f.write_str("-;")?,
+        }
+        match self.cluster {
+            Some(cluster) => write!(f, "{:032x}", u128::from_be_bytes(cluster))?,
+            None => f.write_str("-")?,
+        }
+        match self.start {
+            Some(start) => write!(f, ";{start}"),
+            None => Ok(()),
+        }
+    }
+}
+
+impl FromStr for Handshake {
+    type Err = ();
+
+    /// Fields beyond those that this version knows are left to later ones: the version decides.
+    fn from_str(text: &str) -> Result<Handshake, ()> {
+        let mut fields = text.splitn(6, ';');
+        let mut field = || fields.next().ok_or(());
+        let protocol_version = field()?.parse().map_err(drop)?;
+        let feature_level = field()?.parse().map_err(drop)?;
+        let caller = NodeId(field()?.parse().map_err(drop)?);
+        let target = match field()? {
+            "-" => None,
+            node => Some(NodeId(node.parse().map_err(drop)?)),
+        };
+        let cluster = match field()? {
+            "-" => None,
+            id => Some(u128::from_str_radix(id, 16).map_err(drop)?.to_be_bytes()),
+        };
+        Ok(Handshake {
+            protocol_version,
+            feature_level,
+            caller,
+            target,
+            cluster,
+            start: fields.next().map(str::parse).transpose()?,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    const HANDSHAKE: Handshake = Handshake {
+        protocol_version: PROTOCOL_VERSION,
+        feature_level: 3,
+        caller: NodeId(7),
+        target: Some(NodeId(8)),
+        cluster: Some([1; 16]),
+        start: None,
+    };
+
+    #[test]
+    fn a_greeting_survives_its_header() {
+        let stranger = Handshake {
+            target: None,
+            cluster: None,
+            ..HANDSHAKE
+        };
+        let counted = Handshake {
+            start: Some(Incarnation {
+                count: 5,
+                number: u64::MAX,
+            }),
+            ..stranger
+        };
+        for handshake in [HANDSHAKE, stranger, counted] {
+            let mut headers = HeaderMap::new();
+            handshake.insert_into(&mut headers);
+            assert_eq!(Handshake::read_from(&headers), Ok(handshake));
+        }
+        assert_eq!(stranger.to_string(), "1;3;7;-;-");
+        let text = "1;3;7;-;-;0000000000000005;ffffffffffffffff";
+        assert_eq!(counted.to_string(), text);
+        assert_eq!(format!("{text};from a later version").parse(), Ok(counted));
+        for text in [
+            "",
+            "1;3;7;8",
+            "1;3;7;8;xyz",
+            "1;3;;8;-",
+            "-1;3;7;8;-",
+            "1;3;7;8;-;5",
+        ] {
+            assert!(text.parse::<Handshake>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn strangers_are_told_what_differs() {
+        let check = |handshake: Handshake, for_members| {
+            handshake
+                .check(NodeId(8), Some([1; 16]), for_members)
+                .err()
+                .unwrap_or_default()
+        };
+        assert_eq!(check(HANDSHAKE, true), "");
+        let newer = Handshake {
+            protocol_version: 2,
+            ..HANDSHAKE
+        };
+        assert!(check(newer, false).contains("version 1, the caller 2"));
+        let misled = Handshake {
+            target: Some(NodeId(9)),
+            ..HANDSHAKE
+        };
+        assert!(check(misled, false).contains("this is node 0000000000000008"));
+        let foreign = Handshake {
+            cluster: Some([2; 16]),
+            ..HANDSHAKE
+        };
+        assert!(check(foreign, true).contains("in cluster 0202"));
+        assert_eq!(check(foreign, false), "");
+        let homeless = Handshake {
+            cluster: None,
+            ..HANDSHAKE
+        };
+        assert!(check(homeless, true).contains("caller is in no cluster"));
+        let vague = Handshake {
+            target: None,
+            ..HANDSHAKE
+        };
+        assert!(check(vague, true).contains("whom it calls"));
+        assert_eq!(check(vague, false), "");
+        let unfounded = HANDSHAKE.check(NodeId(8), None, true);
+        assert!(unfounded.unwrap_err().contains("node is in no cluster"));
+    }
+}

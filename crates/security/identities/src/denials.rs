@@ -1,0 +1,97 @@
+//! Who would be refused if the cluster were closed: what its owner has to know before he closes it.
+
+use std::collections::BTreeMap;
+
+use parking_lot::Mutex;
+use squorum_types::Timestamp;
+
+/// Different refusals that are kept, at most: the latest ones.
+const KEPT_MAX: usize = 1024;
+/// Strangers choose the texts; longer ones are cut.
+const TEXT_BYTES_MAX: usize = 512;
+
+/// Requests that were served and would not be.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ObservedDenial {
+    /// An access key's id, or `anonymous`.
+    pub access_key_id: String,
+    pub source_address: String,
+    /// For example `sqs:SendMessage`; empty if the signature alone is enough to refuse.
+    pub action: String,
+    pub resource: String,
+    /// As the client would be told.
+    pub reason: String,
+    pub count: u64,
+    pub last_at: Timestamp,
+}
+
+#[derive(Debug, Default)]
+pub struct ObservedDenials {
+    // Held for one request that would be refused.
+    kept: Mutex<BTreeMap<[String; 4], ObservedDenial>>,
+}
+
+impl ObservedDenials {
+    pub fn note(&self, mut rejection: ObservedDenial) {
+        for text in [
+            &mut rejection.access_key_id,
+            &mut rejection.resource,
+            &mut rejection.reason,
+        ] {
+            text.truncate(text.floor_char_boundary(TEXT_BYTES_MAX));
+            text.shrink_to_fit();
+        }
+        let key = [
+            rejection.access_key_id.clone(),
+            rejection.source_address.clone(),
+            rejection.action.clone(),
+            rejection.resource.clone(),
+        ];
+        let mut kept = self.kept.lock();
+        if let Some(known) = kept.get_mut(&key) {
+            known.count += 1;
+            known.last_at = rejection.last_at;
+            known.reason = rejection.reason;
+            return;
+        }
+        if kept.len() >= KEPT_MAX {
+            let oldest = kept.iter().min_by_key(|(_, rejection)| rejection.last_at);
+            if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
+                kept.remove(&oldest);
+            }
+        }
+        kept.insert(key, rejection);
+    }
+
+    /// The latest first.
+    pub fn read(&self) -> Vec<ObservedDenial> {
+        let mut denials: Vec<_> = self.kept.lock().values().cloned().collect();
+        denials.sort_by_key(|rejection| std::cmp::Reverse(rejection.last_at));
+        denials
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_latest_are_kept_in_bounded_memory() {
+        let denials = ObservedDenials::default();
+        for number in 0..=KEPT_MAX as u64 {
+            denials.note(ObservedDenial {
+                access_key_id: number.to_string(),
+                source_address: String::new(),
+                action: String::new(),
+                resource: "€".repeat(TEXT_BYTES_MAX),
+                reason: String::new(),
+                count: 1,
+                last_at: Timestamp(number),
+            });
+        }
+        let kept = denials.read();
+        assert_eq!(kept.len(), KEPT_MAX);
+        assert_eq!(kept[0].access_key_id, KEPT_MAX.to_string());
+        assert!(kept[0].resource.len() <= TEXT_BYTES_MAX);
+    }
+}

@@ -1,0 +1,41 @@
+use crate::policy::Statement;
+use crate::{AttachedPolicy, PolicyDecision, PolicyType, Reason};
+
+/// A [`PolicyDecision`] that borrows its reason: most are looked at once and forgotten.
+#[derive(Clone, Debug)]
+pub(crate) enum DecisionRef<'a> {
+    Allowed(Option<Ground<'a>>),
+    Denied(Ground<'a>),
+    NotAllowed(PolicyType),
+}
+
+/// A statement that fits, and where it stands.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Ground<'a> {
+    pub(super) policy_type: PolicyType,
+    /// `None`: the resource's own.
+    pub(super) policy: Option<&'a AttachedPolicy>,
+    pub(super) statement: &'a Statement,
+}
+
+impl From<DecisionRef<'_>> for PolicyDecision {
+    fn from(decision: DecisionRef<'_>) -> PolicyDecision {
+        match decision {
+            DecisionRef::Allowed(ground) => PolicyDecision::Allowed(ground.map(Reason::from)),
+            DecisionRef::Denied(ground) => PolicyDecision::Denied(ground.into()),
+            DecisionRef::NotAllowed(policy_type) => PolicyDecision::NotAllowed(policy_type),
+        }
+    }
+}
+
+impl From<Ground<'_>> for Reason {
+    fn from(ground: Ground<'_>) -> Reason {
+        Reason {
+            policy_type: ground.policy_type,
+            policy: ground.policy.map(|policy| policy.name.clone()),
+            is_managed: ground.policy.is_some_and(|policy| policy.is_managed),
+            sid: ground.statement.sid.clone(),
+            statement_index: ground.statement.index,
+        }
+    }
+}

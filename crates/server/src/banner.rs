@@ -1,0 +1,126 @@
+//! Says that the node serves, where, and what a shell needs to use it; systemd hears of it, too.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use sd_notify::NotifyState;
+use squorum_admin::AdminState;
+use squorum_identities::AccessState;
+use squorum_store::Store;
+use squorum_types::Region;
+
+use crate::configuration::Configuration;
+use crate::output;
+
+const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+/// A node that waits for others for so long has started, as far as systemd is concerned: whoever starts the
+/// others may wait for this one.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Banner {
+    admin_address: SocketAddr,
+    data_directory: PathBuf,
+    /// Of the URLs that clients are given.
+    scheme: &'static str,
+}
+
+impl Banner {
+    pub(crate) fn new(admin_address: SocketAddr, configuration: &Configuration) -> Banner {
+        Banner {
+            admin_address,
+            data_directory: configuration.data_dir.clone(),
+            scheme: match configuration.require_tls && configuration.tls.is_some() {
+                true => "https",
+                false => "http",
+            },
+        }
+    }
+
+    /// Returns when the node serves.
+    pub(crate) async fn when_ready<S: Store>(self, state: AdminState<S>) {
+        let mut waited = Duration::ZERO;
+        loop {
+            let health = state.health();
+            if let Some(running) = state.running().filter(|_| health.ready) {
+                let access = running.node.access();
+                output::greet(&self.text(running.server.local_address(), access));
+                tell_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
+                return;
+            }
+            if waited == PATIENCE {
+                let reason = health.reason.unwrap_or_default();
+                tracing::info!(reason, "the node does not serve yet");
+                let status = format!("waiting: {reason}");
+                tell_systemd(&[NotifyState::Ready, NotifyState::Status(&status)]);
+            }
+            if !state.is_opening() {
+                waited += LOOK_INTERVAL;
+            }
+            tokio::time::sleep(LOOK_INTERVAL).await;
+        }
+    }
+
+    /// Its last lines can be pasted.
+    fn text(&self, address: SocketAddr, access: AccessState) -> String {
+        let (clients, credentials) = match access {
+            AccessState::Closed => (
+                "For this shell, with the access key that you have:",
+                "AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…",
+            ),
+            AccessState::Open | AccessState::Prepared => (
+                "For this shell, where any credentials will do:",
+                "AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything",
+            ),
+        };
+        format!(
+            "Squorum serves SQS on {address}, health on {admin}\n\
+             Data directory: {}\n\
+             {clients}\n\
+             export AWS_ENDPOINT_URL={address} AWS_DEFAULT_REGION={region}\n\
+             export {credentials}\n",
+            self.data_directory.display(),
+            address = url(self.scheme, address),
+            admin = url(self.scheme, self.admin_address),
+            region = Region::DEFAULT,
+        )
+    }
+}
+
+/// Does nothing where nobody listens.
+pub(crate) fn tell_systemd(states: &[NotifyState<'_>]) {
+    if let Err(error) = sd_notify::notify(states) {
+        tracing::warn!(%error, "systemd cannot be told how the node is");
+    }
+}
+
+/// As clients on this machine reach it.
+fn url(scheme: &str, address: SocketAddr) -> String {
+    let ip = address.ip();
+    let is_of_localhost = SocketAddr::from(([127, 0, 0, 1], 0)).ip() == ip;
+    match ip.is_unspecified() || is_of_localhost {
+        true => format!("{scheme}://localhost:{}", address.port()),
+        false => format!("{scheme}://{address}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[test]
+    fn urls_lead_to_the_node() {
+        for (address, expected) in [
+            ("127.0.0.1:9324", "http://localhost:9324"),
+            ("0.0.0.0:9324", "http://localhost:9324"),
+            ("127.0.0.2:9324", "http://127.0.0.2:9324"),
+            ("10.0.0.1:80", "http://10.0.0.1:80"),
+            ("[fd00::1]:9324", "http://[fd00::1]:9324"),
+        ] {
+            assert_eq!(url("http", address.parse().unwrap()), expected);
+        }
+    }
+}

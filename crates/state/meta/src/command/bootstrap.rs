@@ -1,0 +1,117 @@
+use bytes::Bytes;
+use squorum_proto::{MalformedError, meta as proto};
+use squorum_store::View;
+use squorum_types::{NodeId, ReceiptHandleKey};
+
+use super::ChangeIdentities;
+use crate::context::Context;
+use crate::{
+    Cluster, ClusterId, ClusterMembership, ClusterSettings, FEATURE_LEVEL, FeatureLevel, Member,
+    MetaError, cluster, keys, rows,
+};
+
+/// Founds the cluster, once.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Bootstrap {
+    pub cluster_id: ClusterId,
+    /// At least 1.
+    pub shard_count: u16,
+    pub receipt_handle_key: ReceiptHandleKey,
+    /// The founding node.
+    pub node: NodeId,
+    pub settings: ClusterSettings,
+    pub feature_level: FeatureLevel,
+    /// The founding nodes, in the order of their ids.
+    pub members: Vec<Member>,
+    /// Who may use the cluster from its first request on; `None`: anybody.
+    pub identities: Option<Box<ChangeIdentities>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BootstrapOutcome {
+    /// By this command, or before under the same id and then with the values of that time.
+    Bootstrapped(Box<Cluster>),
+    /// Nothing happened: there is a cluster already.
+    OtherCluster(ClusterId),
+}
+
+impl From<&Bootstrap> for proto::Bootstrap {
+    fn from(bootstrap: &Bootstrap) -> Self {
+        proto::Bootstrap {
+            cluster_id: Bytes::copy_from_slice(&bootstrap.cluster_id.0),
+            shard_count: bootstrap.shard_count.into(),
+            receipt_handle_key: Bytes::copy_from_slice(&bootstrap.receipt_handle_key.0),
+            node_id: bootstrap.node.0,
+            settings: Some(bootstrap.settings.into()),
+            feature_level: Some(bootstrap.feature_level.into()),
+            members: bootstrap.members.iter().map(Into::into).collect(),
+            identities: bootstrap.identities.as_deref().map(Into::into),
+        }
+    }
+}
+
+impl Bootstrap {
+    pub(super) fn decode(bootstrap: &proto::Bootstrap) -> Result<Bootstrap, MalformedError> {
+        let members = bootstrap.members.iter().map(Member::try_from);
+        let identities = bootstrap.identities.as_ref().map(ChangeIdentities::decode);
+        Ok(Bootstrap {
+            cluster_id: cluster::decode_cluster_id(&bootstrap.cluster_id)?,
+            shard_count: cluster::decode_shard_count(bootstrap.shard_count)?,
+            receipt_handle_key: cluster::decode_receipt_handle_key(&bootstrap.receipt_handle_key)?,
+            node: NodeId(bootstrap.node_id),
+            settings: bootstrap.settings.unwrap_or_default().into(),
+            feature_level: cluster::decode_feature_level(bootstrap.feature_level)?,
+            members: members.collect::<Result<_, _>>()?,
+            identities: identities.transpose()?.map(Box::new),
+        })
+    }
+
+    pub(crate) fn apply<V: View>(
+        self,
+        context: &mut Context<'_, V>,
+    ) -> Result<BootstrapOutcome, MetaError> {
+        if let Some(cluster) = &context.cluster {
+            if cluster.id != self.cluster_id {
+                return Ok(BootstrapOutcome::OtherCluster(cluster.id));
+            }
+            let bootstrapped = BootstrapOutcome::Bootstrapped(Box::new(cluster.clone()));
+            // Clusters were founded before members were kept.
+            if context.membership()?.members.is_empty() {
+                put_initial_members(context, self.members);
+            }
+            return Ok(bootstrapped);
+        }
+        self.feature_level.check(FEATURE_LEVEL)?;
+        let cluster = Cluster {
+            id: self.cluster_id,
+            shard_count: self.shard_count,
+            receipt_handle_key: self.receipt_handle_key,
+            bootstrap_node: self.node,
+            bootstrapped_at: context.state.wall(),
+            settings: self.settings,
+            feature_level: self.feature_level,
+        };
+        put_cluster(context, cluster.clone());
+        put_initial_members(context, self.members);
+        if let Some(identities) = self.identities {
+            identities.apply(context, &cluster)?;
+        }
+        Ok(BootstrapOutcome::Bootstrapped(Box::new(cluster)))
+    }
+}
+
+fn put_initial_members<V: View>(context: &mut Context<'_, V>, members: Vec<Member>) {
+    if !members.is_empty() {
+        context.put_membership(ClusterMembership {
+            members,
+            ..ClusterMembership::default()
+        });
+    }
+}
+
+pub(super) fn put_cluster<V: View>(context: &mut Context<'_, V>, cluster: Cluster) {
+    let row = proto::ClusterRow::from(&cluster);
+    rows::put(&mut context.txn, keys::cluster(), &row);
+    context.cluster = Some(cluster);
+    context.applied.cluster_changed = true;
+}
