@@ -73,7 +73,7 @@ test-long: ## run every campaign at full size and every client, which takes hour
 	@python3 scripts/tiers long $(AREA)
 
 .PHONY: test-clients
-test-clients: build ## run every client of docs/clients.md against open nodes, and over TLS against closed ones
+test-clients: build ## run every client of docs/develop/clients.md against open nodes, and over TLS against closed ones
 	@scripts/install-test-tools
 	@scripts/install-clients --all
 	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client $(PYTEST_ARGS)
@@ -81,15 +81,15 @@ test-clients: build ## run every client of docs/clients.md against open nodes, a
 
 .PHONY: reliability
 reliability: export SQUORUM_LONG := 1
-reliability: export SQUORUM_REPORT_DIR := $(CURDIR)/docs/reliability
-reliability: build ## run the rows of docs/reliability.md at full size and keep the runs (an hour)
+reliability: export SQUORUM_REPORT_DIR := $(CURDIR)/docs/evidence/reliability
+reliability: build ## run the rows of docs/evidence/reliability.md at full size and keep the runs (an hour)
 	@scripts/install-test-tools
 	@scripts/install-released
 	$(PYTHON) -m pytest cluster-tests --squorum-measured $(PYTEST_ARGS) || status=$$?; \
 	$(MAKE) reliability-page; exit $${status:-0}
 
 .PHONY: reliability-page
-reliability-page: ## write docs/reliability.md from the runs kept in docs/reliability
+reliability-page: ## write docs/evidence/reliability.md from the runs kept in docs/evidence/reliability
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.reliability
 
 .PHONY: compare-servers
@@ -99,13 +99,13 @@ compare-servers: build ## the same calls to moto, ministack, LocalStack and a no
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.differential $(ARGS)
 
 .PHONY: compatibility-page
-compatibility-page: ## write docs/sqs-compatibility.md from the code, the tests and the comparison
+compatibility-page: ## write docs/reference/sqs-compatibility.md from the code, the tests and the comparison
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.compatibility
 
 .PHONY: failover-picture
-failover-picture: build ## draw docs/failover.svg: what `squorum bench` sees of a node's death
+failover-picture: build ## draw docs/evidence/failover.svg: what `squorum bench` sees of a node's death
 	@scripts/install-test-tools
-	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.failover_picture docs/failover.svg
+	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.failover_picture docs/evidence/failover.svg
 
 .PHONY: simulation
 simulation: ## simulate clusters by seed (ARGS="--layer queues --seed 7 --trace" for one)

@@ -74,7 +74,7 @@ AREAS = {
     ),
     "compatibility": Area("data and binaries of released versions", tests=["released"]),
     "clients": Area(
-        "every client of docs/clients.md, with and without authentication and TLS",
+        "every client of docs/develop/clients.md, with and without authentication and TLS",
         tests=["clients"],
         steps=[Step("install every client", ["scripts/install-clients", "--all"])],
         runs=[

@@ -1,4 +1,4 @@
-"""Writes docs/sqs-compatibility.md from AWS's model, the code, the facts, the table of cases and the
+"""Writes docs/reference/sqs-compatibility.md from AWS's model, the code, the facts, the table of cases and the
 verdicts on other servers. `python -m squorum_tests.reports.compatibility [--check]`."""
 
 import sys
@@ -17,8 +17,8 @@ from squorum_tests.parity.errors import (
 from squorum_tests.parity.facts import CASES_TEST, all_facts, naming_tests
 from squorum_tests.repository import ROOT
 
-PAGE = ROOT / "docs" / "sqs-compatibility.md"
-INTRODUCTION = (ROOT / "docs" / "sqs-compatibility.head.md").read_text()
+PAGE = ROOT / "docs" / "reference" / "sqs-compatibility.md"
+INTRODUCTION = (ROOT / "docs" / "reference" / "sqs-compatibility.head.md").read_text()
 MODEL = botocore.session.Session().get_service_model("sqs")
 CASES = all_cases()
 
@@ -185,7 +185,7 @@ def short(test: str) -> str:
 
 
 def link(test: str) -> str:
-    return f"../{test.partition('::')[0]}"
+    return f"../../{test.partition('::')[0]}"
 
 
 if __name__ == "__main__":

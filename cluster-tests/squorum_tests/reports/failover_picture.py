@@ -1,8 +1,8 @@
 """Draws what clients see of a node's death: `squorum bench` at a fixed rate over three nodes, of which
 the one that leads the queue is killed and started again. The queue is a FIFO queue, all of which one
-node leads. `make failover-picture` writes docs/failover.svg.
+node leads. `make failover-picture` writes docs/evidence/failover.svg.
 
-    python -m squorum_tests.reports.failover_picture docs/failover.svg
+    python -m squorum_tests.reports.failover_picture docs/evidence/failover.svg
 """
 
 import json

@@ -1,4 +1,4 @@
-"""What tests measured, kept with their verdicts for docs/reliability.md.
+"""What tests measured, kept with their verdicts for docs/evidence/reliability.md.
 
 A test that measures takes the fixture `figures` and notes what it found before it judges it. With
 SQUORUM_REPORT_DIR set, a file of that directory has the test's last run: when, where and of which
@@ -53,7 +53,7 @@ def pytest_addoption(parser):
     parser.addoption(
         "--squorum-measured",
         action="store_true",
-        help="only tests whose figures docs/reliability.md tells",
+        help="only tests whose figures docs/evidence/reliability.md tells",
     )
 
 

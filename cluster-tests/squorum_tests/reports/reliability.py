@@ -1,4 +1,4 @@
-"""Writes docs/reliability.md from the runs kept in docs/reliability: `python -m
+"""Writes docs/evidence/reliability.md from the runs kept in docs/evidence/reliability: `python -m
 squorum_tests.reports.reliability`."""
 
 import textwrap
@@ -9,7 +9,7 @@ from squorum_tests.reports.rows import SECTIONS, Row, Section
 from squorum_tests.reports.runs import Runs, read, reason
 from squorum_tests.repository import ROOT
 
-DOCS = ROOT / "docs"
+DOCS = ROOT / "docs" / "evidence"
 RUNS = DOCS / "reliability"
 PAGE = DOCS / "reliability.md"
 LINE_CHARACTERS_MAX = 100

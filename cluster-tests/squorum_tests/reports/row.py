@@ -1,4 +1,4 @@
-"""A row of docs/reliability.md, and the sections that rows stand in."""
+"""A row of docs/evidence/reliability.md, and the sections that rows stand in."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

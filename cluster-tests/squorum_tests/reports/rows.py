@@ -1,4 +1,4 @@
-"""The rows of docs/reliability.md: what is checked, the bar, and how its runs are told."""
+"""The rows of docs/evidence/reliability.md: what is checked, the bar, and how its runs are told."""
 
 from squorum_tests.reports.row import Row, Section, account, users
 from squorum_tests.reports.rows_of_machines import SECTIONS_OF_MACHINES

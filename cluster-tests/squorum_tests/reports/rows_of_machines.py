@@ -1,4 +1,4 @@
-"""The rows of docs/reliability.md about what machines do to nodes: disks, clocks, copies, updates."""
+"""The rows of docs/evidence/reliability.md about what machines do to nodes: disks, clocks, copies, updates."""
 
 from squorum_tests.nodes.released import RELEASES
 from squorum_tests.reports.row import Row, Section, account, users

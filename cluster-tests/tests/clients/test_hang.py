@@ -1,4 +1,4 @@
-"""A call to a node that takes the connection and never answers ends, as docs/clients.md sets it."""
+"""A call to a node that takes the connection and never answers ends, as docs/develop/clients.md sets it."""
 
 import re
 import socket

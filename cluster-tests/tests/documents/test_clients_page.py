@@ -1,4 +1,4 @@
-"""What docs/clients.md shows is what the tests run: every line that it shows stands in the program that
+"""What docs/develop/clients.md shows is what the tests run: every line that it shows stands in the program that
 it names, every version is the one that is installed, and every program is on it."""
 
 import json
@@ -11,7 +11,7 @@ from squorum_tests.programs.clients import PROGRAMS
 from squorum_tests.programs.documents import INDENT
 from squorum_tests.repository import ROOT
 
-PAGE = (ROOT / "docs/clients.md").read_text()
+PAGE = (ROOT / "docs/develop/clients.md").read_text()
 PROGRAM = re.compile(r"`cluster-tests/clients/(\S+?)`")
 
 

@@ -24,7 +24,7 @@ DIRECTORIES = sorted(path.parent.name for path in ROOT.glob("examples/*/README.m
 # Those that are programs.
 EXAMPLES = [name for name in DIRECTORIES if (ROOT / f"examples/{name}/{name}.py").exists()]
 DOCUMENTS = (
-    *("README.md", "docs/operations.md", "docs/settings.md", "CONTRIBUTING.md"),
+    *("README.md", "docs/operations.md", "docs/reference/configuration.md", "CONTRIBUTING.md"),
     *("cluster-tests/README.md", "scripts/bench-peers/README.md"),
     *(f"examples/{name}/README.md" for name in DIRECTORIES),
 )

@@ -1,4 +1,4 @@
-"""docs/sqs-compatibility.md is what its sources make of it, and no difference is without verdict."""
+"""docs/reference/sqs-compatibility.md is what its sources make of it, and no difference is without verdict."""
 
 from squorum_tests.differential import verdicts
 from squorum_tests.reports import compatibility

@@ -29,4 +29,4 @@ def test_a_pause_is_as_long_as_its_intervals():
 
 
 def test_the_picture_that_is_kept_shows_no_loss():
-    assert "lost 0" in texts((ROOT / "docs/failover.svg").read_text())
+    assert "lost 0" in texts((ROOT / "docs/evidence/failover.svg").read_text())

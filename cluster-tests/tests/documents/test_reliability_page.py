@@ -1,4 +1,4 @@
-"""docs/reliability.md says what the runs say that are kept beside it, and tells failures as such."""
+"""docs/evidence/reliability.md says what the runs say that are kept beside it, and tells failures as such."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""docs/settings.md has every setting with its default, and files that can be used."""
+"""docs/reference/configuration.md has every setting with its default, and files that can be used."""
 
 import re
 import subprocess
@@ -10,7 +10,7 @@ from squorum_tests.nodes.node import binary
 from squorum_tests.programs.documents import INDENT, shown
 from squorum_tests.repository import ROOT
 
-PAGE = "docs/settings.md"
+PAGE = "docs/reference/configuration.md"
 # What `squorum config show` says where the page has words.
 IN_WORDS = {"name", "advertise", "memtable-mib", "checkpoint-mib"}
 

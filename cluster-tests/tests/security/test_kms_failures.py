@@ -109,10 +109,10 @@ def test_expired_credentials_are_loaded_again(kms, make_node, tmp_path, source):
     kms.faults["first"] = "ExpiredTokenException"
     assert code_of(queue.send) == "ServiceUnavailable"
     assert "ExpiredTokenException" in findings(node)
-    assert node.metric("squorum_aws_client::kms_failing") == 1
+    assert node.metric("squorum_kms_failing") == 1
     issue("second")
     wait_for(lambda: code_of(queue.send) is None)
-    wait_for(lambda: node.metric("squorum_aws_client::kms_failing") == 0)
+    wait_for(lambda: node.metric("squorum_kms_failing") == 0)
 
 
 def test_the_region_comes_from_the_profile_or_the_arn(kms, make_node, tmp_path):

@@ -1,4 +1,4 @@
-"""Requests take no more instructions than docs/instructions.json says.
+"""Requests take no more instructions than docs/evidence/instructions.json says.
 
 SQUORUM_WRITE_INSTRUCTIONS=1 writes the file anew.
 """
@@ -15,7 +15,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
 
-RECORDED = Path(__file__).parents[3] / "docs" / "instructions.json"
+RECORDED = Path(__file__).parents[3] / "docs" / "evidence" / "instructions.json"
 REQUESTS = 50
 ROUNDS = 3
 TOLERANCE = 0.05

@@ -14,7 +14,7 @@
 //! A service implements [`Operation`]. It describes its resources, but it never evaluates a policy
 //! and never writes to the audit log. See [ADR 21].
 //!
-//! [ADR 21]: ../../../../docs/adr/0021-one-request-pipeline.md
+//! [ADR 21]: ../../../../docs/internals/adr/0021-one-request-pipeline.md
 
 mod action;
 mod audit;

@@ -4,7 +4,7 @@
 //! revisions that it expects still hold; see [ADR 16]. Callers use [`Records::get`], [`Records::list`]
 //! and [`Records::update`].
 //!
-//! [ADR 16]: ../../../../docs/adr/0016-identities-are-records.md
+//! [ADR 16]: ../../../../docs/internals/adr/0016-identities-are-records.md
 
 mod change;
 mod key;

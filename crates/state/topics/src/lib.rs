@@ -10,7 +10,7 @@
 //! arn            their names
 //! ```
 //!
-//! The way of a publication: [ADR 20](../../../../docs/adr/0020-topics.md).
+//! The way of a publication: [ADR 20](../../../../docs/internals/adr/0020-topics.md).
 
 mod arn;
 mod filter;

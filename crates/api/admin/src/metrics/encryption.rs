@@ -17,7 +17,7 @@ pub(super) fn write(
         u64::from(encryption.is_pending),
     )?;
     sheet.gauge(
-        "squorum_aws_client::kms_failing",
+        "squorum_kms_failing",
         "1 if this node cannot use its KMS",
         u64::from(encryption.is_kms_failing),
     )?;
