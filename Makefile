@@ -16,7 +16,7 @@ export PATH := $(HOME)/.cargo/bin:$(PATH):$(HOME)/.cache/squorum/tools/bin
 
 SELECTION := --release --locked --workspace
 PYTHON := $(SQUORUM_VENV)/bin/python
-PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/api/aws/codegen $(wildcard crates/*/*/mutants/run crates/*/*/tests/mutants/run)
+PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/api/aws/codegen
 RUST_CLIENT := cluster-tests/clients/rust/Cargo.toml
 PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
 # Arguments of `squorum serve` for `make run`, of `squorum bench` for `make bench`.
@@ -137,6 +137,7 @@ lint: ## check formats, Python lints and types, workflows, dependencies and lice
 	cargo deny --locked check bans licenses sources
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
+	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs
 
 .PHONY: clippy
 clippy: ## check the Rust lints

@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 from runner import Step
 
 TESTS = "cluster-tests/tests"
-LOG_MUTANTS = Step("planted bugs in the log", ["crates/storage/log/mutants/run"])
+PLANTED_BUGS = ["python3", "scripts/planted_bugs"]
+LOG_MUTANTS = Step("planted bugs in the log", [*PLANTED_BUGS, "log"])
 SIMULATION = Step("simulation", ["scripts/simulate"])
 PEER_LOAD = "scripts/bench-peers/peer-load/Cargo.toml"
 
@@ -35,7 +36,7 @@ AREAS = {
     "state": Area(
         "the queue and metadata state machines",
         crates=["meta", "queue"],
-        steps=[Step("planted bugs in the queue", ["crates/state/queue/tests/mutants/run"])],
+        steps=[Step("planted bugs in the queue", [*PLANTED_BUGS, "queue"])],
     ),
     "disks": Area(
         "the log and the state store; power cuts; full, slow and damaged disks",
@@ -56,7 +57,7 @@ AREAS = {
     "simulation": Area(
         "deterministic simulation of whole clusters",
         crates=["simulation"],
-        steps=[SIMULATION, Step("planted bugs in the cluster", ["crates/tools/simulation/mutants/run"])],
+        steps=[SIMULATION, Step("planted bugs in the cluster", [*PLANTED_BUGS, "cluster"])],
     ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",

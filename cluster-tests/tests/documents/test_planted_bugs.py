@@ -1,28 +1,21 @@
-"""The bugs that the long form plants can be planted in the code as it is."""
+"""Every planted bug still applies to the current source."""
 
 import sys
-import tomllib
 
 import pytest
 
 from squorum_tests.repository import ROOT
 
-sys.path.insert(0, str(ROOT / "scripts"))
+sys.path.insert(0, str(ROOT / "scripts/planted_bugs"))
 
-from planted_bugs import plant
-
-# Each list, and what its files are below.
-LISTS = {
-    "crates/storage/log/mutants/mutants.toml": "crates",
-    "crates/state/queue/tests/mutants/mutants.toml": "crates/state/queue/src",
-    "crates/tools/simulation/mutants/mutants.toml": "crates",
-}
+from planting import planted_sources, read_bugs
+from suites import SUITES
 
 
-@pytest.mark.parametrize("bugs", LISTS)
-def test_every_bug_finds_its_place(bugs):
-    mutants = tomllib.loads((ROOT / bugs).read_text())["mutant"]
-    assert mutants
-    for mutant in mutants:
-        source = (ROOT / LISTS[bugs] / mutant["file"]).read_text()
-        assert plant(source, mutant) != source, mutant["name"]
+@pytest.mark.parametrize("suite", SUITES)
+def test_every_bug_applies(suite):
+    bugs = read_bugs(SUITES[suite].bugs)
+    assert bugs
+    sources = planted_sources(bugs)
+    for bug in bugs:
+        assert f'"{bug.name}"' in sources[bug.path]
