@@ -15,7 +15,7 @@ def build(release: Release, directory: Path) -> Path:
         "squorum.toml": ROOT / "packages/squorum.toml",
         "squorum.service": ROOT / "packages/squorum.service",
         "LICENSE": ROOT / "LICENSE",
-        **{f"docs/{document.name}": document for document in documents()},
+        **{str(document): ROOT / document for document in documents()},
     }
     with tarfile.open(archive, "w:gz") as tar:
         for path, source in files.items():

@@ -53,7 +53,7 @@ def lay_out(release: Release, root: Path) -> None:
     put(SOURCES / "squorum.service", root / "lib/systemd/system/squorum.service")
     put(ROOT / "LICENSE", root / manual / "copyright")
     for document in documents():
-        put(document, root / manual / document.name)
+        put(ROOT / document, root / manual / document)
     for path in (root, *root.rglob("*")):
         if path.is_dir():
             path.chmod(0o755)

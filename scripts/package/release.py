@@ -56,6 +56,8 @@ class Release:
 
 
 def documents() -> list[Path]:
-    """What belongs beside the binary: whole pages, not those that one is made of."""
-    pages = sorted(page for page in (ROOT / "docs").glob("*.md") if page.stem.count(".") == 0)
-    return [ROOT / "README.md", *pages]
+    """Returns the README and the manual, relative to the repository so that their links still work."""
+    pages = [*ROOT.glob("docs/**/*.md"), *ROOT.glob("docs/**/*.svg")]
+    # A name with a second dot is a part of a generated page.
+    whole = sorted(page.relative_to(ROOT) for page in pages if "." not in page.stem)
+    return [Path("README.md"), *whole]
