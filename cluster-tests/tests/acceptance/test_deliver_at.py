@@ -93,8 +93,8 @@ def test_later_than_any_delay_up_to_the_end_of_retention(queue):
     at = time.time() + 86_400 + 60
     with refused(
         "InvalidParameterValue",
-        f"Value {round(at * 1000)} for parameter {ATTRIBUTE} is invalid. Reason: The message would be "
-        "gone by then: the queue's MessageRetentionPeriod is 86400 seconds.",
+        f"Value {round(at * 1000)} for parameter {ATTRIBUTE} is invalid. Reason: The message would "
+        "expire before its delivery time, because the queue's MessageRetentionPeriod is 86400 seconds.",
     ):
         made.send("too late", MessageAttributes=number(at))
 
@@ -102,8 +102,8 @@ def test_later_than_any_delay_up_to_the_end_of_retention(queue):
 def test_a_delay_beside_it_is_refused(queue):
     with refused(
         "InvalidParameterValue",
-        "Value 5 for parameter DelaySeconds is invalid. Reason: The message attribute "
-        "squorum.deliver-at says when the message is delivered.",
+        "Value 5 for parameter DelaySeconds is invalid. Reason: DelaySeconds cannot be combined "
+        "with the message attribute squorum.deliver-at.",
     ):
         queue().send("both", MessageAttributes=number(time.time() + 60), DelaySeconds=5)
 
@@ -132,14 +132,14 @@ def test_what_is_no_time_is_refused(queue, attribute):
     value = attribute.get("StringValue", "Binary")
     with refused(
         "InvalidParameterValue",
-        f"Value {value} for parameter {ATTRIBUTE} is invalid. Reason: Must be a Number of milliseconds "
-        "since the Unix epoch, or a String with such a number or an RFC 3339 time like "
-        "2027-03-01T09:00:00Z.",
+        f"Value {value} for parameter {ATTRIBUTE} is invalid. Reason: Must be a Number or String "
+        "containing milliseconds since the Unix epoch, or a String containing an RFC 3339 timestamp "
+        "such as 2027-03-01T09:00:00Z.",
     ):
         queue().send("a", MessageAttributes={ATTRIBUTE: attribute})
 
 
 def test_seconds_are_not_taken_for_milliseconds(queue):
     """Else whoever forgot a factor of a thousand would get the message at once."""
-    with refused("InvalidParameterValue", "…this looks like seconds."):
+    with refused("InvalidParameterValue", "…the value appears to be in seconds."):
         queue().send("a", MessageAttributes=number((time.time() + 3600) / 1000))

@@ -2,7 +2,7 @@ use squorum_identities::Identities;
 use squorum_topics::Topics;
 use squorum_types::service::{QueueService, Quotas};
 
-/// The queues, topics and identities that the services operate on.
+/// The backend that provides queues, topics, identities and quotas to the AWS services.
 pub trait Backend: QueueService + Topics + Identities + Quotas {}
 
 impl<S: QueueService + Topics + Identities + Quotas> Backend for S {}

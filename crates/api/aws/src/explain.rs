@@ -1,4 +1,7 @@
-//! Builds the operation that `squorum policy explain` asks about, and runs it up to its authorization.
+//! Support for `squorum policy explain`.
+//!
+//! This module builds a synthetic request and runs it through the pipeline as far as the
+//! authorization step. The request is never executed.
 
 use serde_json::json;
 use squorum_pipeline::{Explanation, Pipeline, Simulation};
@@ -11,7 +14,7 @@ use crate::protocol::{Fault, Protocol};
 use crate::sqs::ApiError;
 use crate::{sns, sqs};
 
-/// An action of SQS or SNS.
+/// An SQS or SNS action whose authorization can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExplainedAction(Service);
 
@@ -21,7 +24,7 @@ enum Service {
     Sns(sns::Action),
 }
 
-/// The error that the real request would get before it is authorized.
+/// An error that the real request would fail with before reaching the authorization step.
 #[derive(Debug, Error)]
 #[error("{message}")]
 pub struct ExplainError {
@@ -30,17 +33,18 @@ pub struct ExplainError {
 }
 
 impl ExplainedAction {
-    /// Parses an action on queues in any case, with or without `sqs:`.
+    /// Parses the name of an SQS action. Case is ignored, and the `sqs:` prefix is optional.
     pub fn of_queues(name: &str) -> Option<ExplainedAction> {
         sqs::Action::named(name).map(|action| ExplainedAction(Service::Sqs(action)))
     }
 
-    /// Parses an action on topics in any case, with or without `sns:`.
+    /// Parses the name of an SNS action. Case is ignored, and the `sns:` prefix is optional.
     pub fn of_topics(name: &str) -> Option<ExplainedAction> {
         sns::Action::named(name).map(|action| ExplainedAction(Service::Sns(action)))
     }
 
-    /// Returns false if the action applies to a whole account.
+    /// Returns `true` if the action applies to a specific queue or topic rather than to a whole
+    /// account.
     pub fn needs_name(self) -> bool {
         match self.0 {
             Service::Sqs(action) => action != sqs::Action::ListQueues,
@@ -48,7 +52,7 @@ impl ExplainedAction {
         }
     }
 
-    /// Explains the action on the queue or topic called `name`.
+    /// Explains the authorization decision for this action on the queue or topic called `name`.
     pub async fn explain(
         self,
         pipeline: &Pipeline,
@@ -103,7 +107,7 @@ impl ExplainedAction {
 
 impl ExplainError {
     fn missing(kind: &str, arn: &str) -> ExplainError {
-        let (status, message) = (404, format!("there is no {kind} {arn}"));
+        let (status, message) = (404, format!("{kind} {arn} does not exist"));
         ExplainError { status, message }
     }
 

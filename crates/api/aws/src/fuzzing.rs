@@ -1,6 +1,11 @@
-//! What the fuzz targets in `fuzz/` do with an input; the tests below do the same with the inputs that
-//! were kept. A function here panics when the front end breaks a promise: it answers whatever a client
-//! sends, in the protocol that the client speaks, and never answers a client's fault with 5xx.
+//! Entry points for the fuzz targets in `fuzz/`. The tests in this module replay the saved corpus
+//! through the same entry points.
+//!
+//! An entry point panics if the front end violates one of these invariants:
+//!
+//! - Every request gets a response, whatever it contains.
+//! - The response uses the same protocol as the request.
+//! - A client error never produces a 5xx status.
 
 mod iam;
 mod sns;
@@ -21,8 +26,9 @@ use crate::backend::Backend;
 use crate::port::FrontEnd;
 use crate::sqs::Action;
 
-/// A front end without connections, before a service that should answer at once.
-#[allow(missing_debug_implementations, reason = "only tests have one")]
+/// A front end that is called directly, without a network connection. Its backend is expected to
+/// respond immediately.
+#[allow(missing_debug_implementations, reason = "only used in tests")]
 pub struct Subject<S> {
     service: Arc<S>,
     front_end: FrontEnd<S>,
@@ -30,8 +36,8 @@ pub struct Subject<S> {
 }
 
 impl<S: Backend> Subject<S> {
-    /// With the queues `orders` and `orders.fifo`.
-    #[allow(clippy::expect_used, reason = "only tests get here")]
+    /// Creates a harness with two queues, `orders` and `orders.fifo`.
+    #[allow(clippy::expect_used, reason = "only used in tests")]
     pub fn new(service: S, entropy: Arc<dyn Entropy>) -> Subject<S> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
@@ -41,7 +47,7 @@ impl<S: Backend> Subject<S> {
         let subject = Subject {
             front_end: FrontEnd::new(Arc::clone(&service), pipeline, entropy, None),
             service,
-            runtime: runtime.expect("a runtime"),
+            runtime: runtime.expect("failed to build the runtime"),
         };
         subject.call("CreateQueue", &json!({"QueueName": "orders"}));
         let fifo = json!({"QueueName": "orders.fifo", "Attributes": {"FifoQueue": "true"}});
@@ -49,7 +55,7 @@ impl<S: Backend> Subject<S> {
         subject
     }
 
-    /// A body of AWS JSON 1.0. The first byte says for which action.
+    /// Sends the input as an AWS JSON 1.0 request body. The first byte selects the action.
     pub fn json(&self, input: &[u8]) {
         let Some((first, body)) = input.split_first() else {
             return;
@@ -58,7 +64,8 @@ impl<S: Backend> Subject<S> {
         self.json_is_answered(action.as_str(), body);
     }
 
-    /// A form of the Query protocol. The first byte says how it is sent.
+    /// Sends the input as a Query protocol request. The first byte selects the path, the `Accept`
+    /// header and the HTTP method.
     pub fn query(&self, input: &[u8]) {
         let Some((first, form)) = input.split_first() else {
             return;
@@ -88,10 +95,14 @@ impl<S: Backend> Subject<S> {
         };
         assert!(status < 500, "{status}: {}", String::from_utf8_lossy(&body));
         let is_json = serde_json::from_slice::<Value>(&body).is_ok();
-        assert!(is_json || body.starts_with(b"<"), "neither XML nor JSON");
+        assert!(
+            is_json || body.starts_with(b"<"),
+            "the response is neither XML nor JSON"
+        );
     }
 
-    /// The text of a queue's policy, to which a statement is added then.
+    /// Sets the input as a queue's policy, then adds a permission to the policy and removes it
+    /// again.
     pub fn policy(&self, input: &[u8]) {
         let text = String::from_utf8_lossy(input);
         self.call("SetQueueAttributes", &attributes("Policy", &text));
@@ -106,7 +117,7 @@ impl<S: Backend> Subject<S> {
         );
     }
 
-    /// The text of a redrive policy and of a redrive allow policy.
+    /// Sets the input as both the redrive policy and the redrive allow policy of a queue.
     pub fn redrive_policy(&self, input: &[u8]) {
         let text = String::from_utf8_lossy(input);
         self.call("SetQueueAttributes", &attributes("RedrivePolicy", &text));
@@ -135,10 +146,11 @@ impl<S: Backend> Subject<S> {
         };
         assert!(status < 500, "{action}: {status}");
         let is_json = answer.is_empty() || serde_json::from_slice::<Value>(&answer).is_ok();
-        assert!(is_json, "{action}: no JSON");
+        assert!(is_json, "{action}: the response is not JSON");
     }
 
-    /// `None` if the request waits, as a long poll does: then its client hangs up.
+    /// Returns the status and body of the response. If the request would block, as a long poll
+    /// does, drops it to simulate a client disconnect and returns `None`.
     fn answer(&self, head: &Parts, body: Bytes) -> Option<(u16, Bytes)> {
         let _context = self.runtime.enter();
         let answer = self.front_end.respond_locally(head, &body);
@@ -153,7 +165,8 @@ fn attributes(name: &str, value: &str) -> Value {
     json!({"QueueUrl": "orders", "Attributes": {name: value}})
 }
 
-/// A receipt handle's text: a handle that is accepted is written again as it was.
+/// Decodes the input as a receipt handle and checks that a valid handle encodes back to the same
+/// string.
 pub fn receipt_handle(input: &[u8]) {
     let key = ReceiptHandleKey([5; 32]);
     let Ok(text) = std::str::from_utf8(input) else {
@@ -173,7 +186,7 @@ mod tests {
     use super::*;
     use crate::fake::{Counting, Fake};
 
-    /// Runs a target with every input that is kept for it.
+    /// Runs a fuzz target on every input in its saved corpus.
     fn replay(target: &str, run: impl Fn(&Subject<Fake>, &[u8])) {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("fuzz/corpus")
@@ -187,7 +200,7 @@ mod tests {
             );
             count += 1;
         }
-        assert!(count > 10, "{count} inputs in {}", corpus.display());
+        assert!(count > 10, "only {count} inputs in {}", corpus.display());
     }
 
     #[test]

@@ -1,5 +1,7 @@
-//! Lower-case hexadecimal, as MD5s and ids are shown. Written by hand, because each message has
-//! two or three of them and formatting them through `fmt` costs more than parsing the request.
+//! Lowercase hexadecimal encoding for MD5 digests and IDs.
+//!
+//! This module avoids `fmt` for speed. Each message has two or three such values, and formatting
+//! them with `fmt` takes longer than parsing the request.
 
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 
@@ -14,7 +16,7 @@ fn text(ascii: Vec<u8>) -> String {
     String::from_utf8(ascii).expect("digits and hyphens are ASCII")
 }
 
-/// Lower-case, as MD5s are shown.
+/// Encodes `bytes` as lowercase hexadecimal, the format used for MD5 digests.
 pub fn hex(bytes: &[u8]) -> String {
     let mut ascii = Vec::with_capacity(bytes.len() * 2);
     for byte in bytes {
@@ -23,7 +25,7 @@ pub fn hex(bytes: &[u8]) -> String {
     text(ascii)
 }
 
-/// A UUID's text.
+/// Formats `bytes` as a hyphenated UUID.
 pub(crate) fn uuid(bytes: &[u8; 16]) -> String {
     let mut ascii = Vec::with_capacity(36);
     for (position, byte) in bytes.iter().enumerate() {

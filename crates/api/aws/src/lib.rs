@@ -1,15 +1,16 @@
-//! The SQS port, which serves the APIs of Amazon SQS, SNS, IAM and STS.
+//! The SQS port, which serves the Amazon SQS, SNS, IAM and STS APIs.
 //!
 //! ```text
-//! port                 reads a request, and routes it to a service
+//! port                 reads a request and routes it to a service
 //!    │
-//! sqs, sns, iam, sts   one folder per service: its actions, their permissions, its errors
+//! sqs, sns, iam, sts   one folder per service, with its actions, permissions and errors
 //!    │
-//! protocol, shape      AWS JSON 1.0 and the Query protocol
+//! protocol, shape      the AWS JSON 1.0 and Query protocols
 //! ```
 //!
-//! Each service implements an operation of `squorum-pipeline`, which authenticates, authorizes and
-//! audits every request. Queues, topics and records are behind the [`Backend`] trait.
+//! Each service implements the `Operation` trait of `squorum-pipeline`, which authenticates,
+//! authorizes and audits every request. The services access queues, topics and records through the
+//! [`Backend`] trait.
 
 mod backend;
 mod explain;
@@ -17,7 +18,7 @@ mod explain;
 #[allow(
     dead_code,
     clippy::unwrap_used,
-    reason = "shared with the tests over connections"
+    reason = "shared with the integration tests"
 )]
 #[path = "../tests/it/fake.rs"]
 mod fake;

@@ -1,4 +1,4 @@
-//! Keeps long computations from delaying other requests.
+//! Utilities that prevent long computations from delaying other requests.
 
 use std::num::NonZero;
 use std::pin::Pin;
@@ -12,12 +12,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::{JoinError, block_in_place, spawn_blocking, yield_now};
 use tokio::time::{Instant, timeout};
 
-/// A job waits at most this long for a thread.
+/// Maximum time that a job waits for a thread.
 const WAIT_MAX: Duration = Duration::from_secs(10);
-/// A request runs about this long before it lets other requests use its thread.
+/// Approximate time that a request may run before it yields to other requests on the same thread.
 const SLICE: Duration = Duration::from_millis(2);
 
-/// Runs jobs outside the request threads: a limited number at a time, in the order of arrival.
+/// Runs jobs outside the request threads. Only a limited number of jobs run concurrently, and they
+/// start in order of arrival.
 #[derive(Debug)]
 pub(crate) struct Offload {
     threads: Arc<Semaphore>,
@@ -25,14 +26,14 @@ pub(crate) struct Offload {
 
 #[derive(Debug, Error)]
 pub(crate) enum OffloadError {
-    #[error("no thread became available")]
+    #[error("timed out waiting for a worker thread")]
     Busy,
     #[error(transparent)]
     Failed(#[from] JoinError),
 }
 
 impl Offload {
-    /// Uses one thread for every `divisor` cores.
+    /// Creates a pool with one thread for every `divisor` CPU cores.
     pub(crate) fn with_share_of_cores(divisor: usize) -> Offload {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         let threads = Arc::new(Semaphore::new(cores.div_ceil(divisor)));
@@ -44,7 +45,7 @@ impl Offload {
         job: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
         let permit = self.reserve().await?;
-        // The job keeps the permit, because it continues if the client disconnects.
+        // Move the permit into the job, because the job keeps running if the client disconnects.
         let done = spawn_blocking(move || {
             let _permit = permit;
             job()
@@ -59,17 +60,18 @@ impl Offload {
     }
 }
 
-/// The right to use one thread of an [`Offload`].
+/// A permit to use one thread of an [`Offload`].
 #[derive(Debug)]
 pub(crate) struct Reservation {
     _permit: OwnedSemaphorePermit,
 }
 
 impl Reservation {
-    /// Runs a future that borrows its input until it first waits. Meanwhile, another thread takes over the
-    /// other tasks of this one. Returns `None` if the future has not finished.
+    /// Polls `future` once on the current thread, so the future may borrow its input. The runtime
+    /// moves this thread's other tasks to another thread for the duration of the poll. Returns
+    /// `None` if the future did not complete.
     pub(crate) async fn start<F: Future>(self, mut future: Pin<&mut F>) -> Option<F::Output> {
-        // A runtime with a single thread cannot hand over its tasks.
+        // A single-threaded runtime has no other thread to move its tasks to.
         if Handle::current().runtime_flavor() != RuntimeFlavor::MultiThread {
             return None;
         }
@@ -81,7 +83,8 @@ impl Reservation {
     }
 }
 
-/// Divides a loop on a request thread into slices, between which other requests run.
+/// Splits a long loop on a request thread into time slices, so that other requests can run in
+/// between.
 #[derive(Debug)]
 pub(crate) struct Pacer {
     slice_started: Instant,

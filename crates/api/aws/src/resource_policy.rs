@@ -1,13 +1,14 @@
-//! The normalized form of queue and topic policies.
+//! Normalization of queue and topic policies.
 //!
-//! Policies are stored as they were written and normalized when they are returned or compared.
+//! Policies are stored exactly as submitted, and are normalized when they are returned or compared.
 
 use serde_json::Value;
 use squorum_identities::named_principals::{aws_principals, one_or_more};
 use squorum_types::{AccountId, Region};
 
-/// Returns a policy as AWS does: `Statement` is a list, and account ids in principals are root ARNs.
-/// The text is unchanged if it already has that form.
+/// Returns a policy in the form that AWS returns, where `Statement` is a list and account IDs in
+/// principals are expanded to root ARNs. A policy that is already in this form is returned
+/// unchanged.
 pub(crate) fn normalized(text: String, region: &Region) -> String {
     let Ok(written) = serde_json::from_str::<Value>(&text) else {
         return text;
@@ -21,7 +22,7 @@ pub(crate) fn normalized(text: String, region: &Region) -> String {
     }
 }
 
-/// Whether two policies differ only in notation and statement ids.
+/// Returns `true` if two policies are the same apart from their notation and statement IDs.
 pub(crate) fn are_equivalent(one: &str, other: &str, region: &Region) -> bool {
     let meaning = |text| {
         let mut document: Value = serde_json::from_str(text).ok()?;
@@ -46,7 +47,8 @@ fn normalize(document: &mut Value, region: &Region) {
     }
 }
 
-/// Replaces every list of one element with that element. The parser limits the depth.
+/// Recursively replaces each single-element list with its element. The recursion depth is bounded
+/// by the JSON parser's nesting limit.
 fn unwrap_single_elements(value: &mut Value) {
     match value {
         Value::Array(elements) => {

@@ -1,4 +1,4 @@
-//! Forms of IAM and STS.
+//! Fuzzes form-encoded IAM and STS requests.
 
 #![no_main]
 

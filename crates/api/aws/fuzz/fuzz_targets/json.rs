@@ -1,4 +1,4 @@
-//! Bodies of AWS JSON 1.0.
+//! Fuzzes SQS request bodies in the AWS JSON 1.0 protocol.
 
 #![no_main]
 

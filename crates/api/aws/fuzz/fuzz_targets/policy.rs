@@ -1,4 +1,4 @@
-//! Policies of queues.
+//! Fuzzes the `Policy` attribute of queues.
 
 #![no_main]
 

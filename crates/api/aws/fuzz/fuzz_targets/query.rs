@@ -1,4 +1,4 @@
-//! Forms of the Query protocol.
+//! Fuzzes SQS requests in the Query protocol.
 
 #![no_main]
 

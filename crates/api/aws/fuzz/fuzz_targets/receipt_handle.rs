@@ -1,4 +1,4 @@
-//! Receipt handles.
+//! Fuzzes the receipt handle decoder.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Redrive policies and redrive allow policies.
+//! Fuzzes the `RedrivePolicy` and `RedriveAllowPolicy` attributes of queues.
 
 #![no_main]
 

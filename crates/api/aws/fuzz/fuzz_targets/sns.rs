@@ -1,4 +1,4 @@
-//! Forms of SNS, and filter policies.
+//! Fuzzes form-encoded SNS requests and filter policies.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-#![allow(clippy::expect_used, reason = "only tests get here")]
+#![allow(clippy::expect_used, reason = "only used in tests")]
 
 use squorum_identities::{close, prepare};
 use squorum_sigv4::{Credentials, sign};
@@ -7,10 +7,10 @@ use super::Subject;
 use crate::backend::Backend;
 use crate::{iam, sts};
 
-/// Lines of one input that are answered.
+/// Maximum number of lines of an input that are sent as requests.
 const LINES_MAX: usize = 16;
 
-/// What each input finds.
+/// Setup requests that run before each input.
 const BEFORE: [&str; 4] = [
     "Action=CreateUser&UserName=ana",
     "Action=CreateAccessKey&UserName=ana",
@@ -21,20 +21,21 @@ const BEFORE: [&str; 4] = [
 ];
 
 impl<S: Backend> Subject<S> {
-    /// Forms of IAM and STS, one per line, in an account that has a user, a role and a policy.
+    /// Sends each line of the input as an IAM or STS request. The account starts with one user, one
+    /// role and one managed policy.
     pub fn iam_query(&self, input: &[u8]) {
         self.runtime.block_on(self.answer_iam(input));
     }
 
     async fn answer_iam(&self, input: &[u8]) {
         let keys = prepare(&*self.service, Default::default()).await;
-        let key = keys.expect("root keys").remove(0);
+        let key = keys.expect("failed to create the root keys").remove(0);
         close(&*self.service).await.expect("authentication");
         let root = credentials(&key.access_key_id, &key.secret);
         let mut ana = None;
         let before = BEFORE.iter().map(|form| form.as_bytes());
         for form in before.chain(input.split(|byte| *byte == b'\n').take(LINES_MAX)) {
-            // The root cannot assume roles.
+            // STS requests are signed as a user, because the root user cannot assume roles.
             let (service, version, accept, signer) = match (form.first(), &ana) {
                 (Some(b's'), Some(ana)) => (sts::SERVICE, sts::VERSION, "*/*", ana),
                 (Some(b'j'), _) => (iam::SERVICE, iam::VERSION, "application/json", &root),
@@ -45,7 +46,10 @@ impl<S: Backend> Subject<S> {
                 .header("Host", "localhost")
                 .header("Accept", accept)
                 .header("Content-Type", "application/x-www-form-urlencoded");
-            let (mut head, ()) = request.body(()).expect("a request").into_parts();
+            let (mut head, ()) = request
+                .body(())
+                .expect("failed to build the request")
+                .into_parts();
             sign(
                 &mut head,
                 &body,
@@ -57,12 +61,15 @@ impl<S: Backend> Subject<S> {
             let response = self.front_end.respond_locally(&head, &body.into()).await;
             let text = String::from_utf8_lossy(&response.body);
             assert!(response.status < 500, "{}: {text}", response.status);
-            assert!(text.starts_with(['<', '{']), "neither XML nor JSON");
+            assert!(
+                text.starts_with(['<', '{']),
+                "the response is neither XML nor JSON"
+            );
             let element = |name| Some(text.split_once(name)?.1.split_once('<')?.0);
             let key = element("<AccessKeyId>").zip(element("<SecretAccessKey>"));
             ana = ana.or(key.map(|(id, secret)| credentials(id, secret)));
         }
-        assert!(ana.is_some(), "the initial forms were rejected");
+        assert!(ana.is_some(), "the setup requests were rejected");
     }
 }
 

@@ -1,4 +1,4 @@
-#![allow(clippy::expect_used, reason = "only tests get here")]
+#![allow(clippy::expect_used, reason = "only used in tests")]
 
 use std::sync::LazyLock;
 
@@ -10,9 +10,10 @@ use squorum_topics::{FilterPolicy, Filterable, Signer, records};
 use super::Subject;
 use crate::backend::Backend;
 
-/// Lines of one input that are answered.
+/// Maximum number of lines that are used from each input.
 const LINES_MAX: usize = 8;
-/// What each input finds, and what its forms mean unless they say something else.
+/// Setup requests that run before each input. Parameters that a request omits are taken from
+/// `DEFAULTS`.
 const BEFORE: [&str; 2] = [
     "Action=CreateTopic&Name=t&Attributes.entry.1.key=SignatureVersion&Attributes.entry.1.value=2",
     "Action=Subscribe&Attributes.entry.1.key=RawMessageDelivery&Attributes.entry.1.value=true",
@@ -20,10 +21,12 @@ const BEFORE: [&str; 2] = [
 const DEFAULTS: &str = "Version=2010-03-31&TopicArn=arn:aws:sns:us-east-1:000000000000:t&Protocol=sqs&\
     Endpoint=arn:aws:sqs:us-east-1:000000000000:orders&ResourceArn=arn:aws:sns:us-east-1:000000000000:t";
 
-static KEY: LazyLock<SigningKey> = LazyLock::new(|| Signer::generate().expect("a key"));
+static KEY: LazyLock<SigningKey> =
+    LazyLock::new(|| Signer::generate().expect("failed to generate a signing key"));
 
 impl<S: Backend> Subject<S> {
-    /// A filter policy and bodies, one a line; or forms of SNS, one a line.
+    /// Sends each line of the input as an SNS request. If the input starts with `{`, the first line
+    /// is instead parsed as a filter policy and matched against the remaining lines.
     pub fn sns(&self, input: &[u8]) {
         let lines: Vec<_> = input.split(|byte| *byte == b'\n').take(LINES_MAX).collect();
         match input.first() {
@@ -34,10 +37,16 @@ impl<S: Backend> Subject<S> {
 
     async fn answer_forms(&self, forms: &[&[u8]]) {
         let key = Change::default().overwrite(&records::signing_key(), &*KEY);
-        self.service.commit(key).await.expect("a record");
+        self.service
+            .commit(key)
+            .await
+            .expect("failed to store the signing key");
         let request =
             Request::post("/").header("Content-Type", "application/x-www-form-urlencoded");
-        let (head, ()) = request.body(()).expect("a request").into_parts();
+        let (head, ()) = request
+            .body(())
+            .expect("failed to build the request")
+            .into_parts();
         let mut subscription = String::new();
         for form in BEFORE.map(str::as_bytes).iter().chain(forms) {
             let body = [
@@ -60,13 +69,17 @@ impl<S: Backend> Subject<S> {
     }
 }
 
-/// What is stored of a policy takes the same messages.
+/// Checks that the compact, stored form of a filter policy matches the same messages as the
+/// original.
 fn filter(text: &str, bodies: &[&[u8]]) {
     let Ok(Some(policy)) = FilterPolicy::parse(text) else {
         return;
     };
     let stored = FilterPolicy::parse(&FilterPolicy::compact(text));
-    let stored = stored.ok().flatten().expect("the same policy");
+    let stored = stored
+        .ok()
+        .flatten()
+        .expect("the compact policy should parse");
     for body in bodies.iter().map(|body| Filterable::of_body(body)) {
         assert_eq!(policy.takes(&body), stored.takes(&body));
     }

@@ -1,5 +1,8 @@
-//! What Squorum does not have: groups, instance profiles, passwords, second factors. Terraform asks for it before
-//! it deletes users and roles, and goes on when there is none.
+//! Stubs for IAM features that Squorum does not support, such as groups, instance profiles,
+//! passwords and MFA devices.
+//!
+//! Terraform queries these features before it deletes a user or role, and proceeds if the results
+//! are empty.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -17,7 +20,7 @@ pub(super) struct Of {
     role_name: Option<String>,
 }
 
-/// An empty list, if whom it is about exists.
+/// Returns an empty list. Fails if the request specifies a user or role that does not exist.
 pub(super) fn list(
     context: &Context<'_, impl Records>,
     name: &str,

@@ -11,7 +11,7 @@ use super::paging::Paging;
 use super::shown;
 use super::users::UserNamed;
 
-/// Inactive ones count.
+/// Maximum number of access keys per user, including inactive keys.
 const KEYS_MAX: usize = 2;
 
 #[derive(Debug, Deserialize)]
@@ -30,7 +30,7 @@ pub(super) struct ListKeys {
     paging: Paging,
 }
 
-/// Whoever has access keys.
+/// The owner of an access key, which is either an IAM user or the account's root user.
 enum Owner {
     Root(Record<Root>),
     User(Record<User>),
@@ -69,7 +69,7 @@ impl Owner {
         found.ok_or_else(|| IamError::NoSuchAccessKey { id: id.to_owned() })
     }
 
-    /// Empty: the account's root.
+    /// Returns the user name, or an empty string for the root user.
     fn name(&self) -> &str {
         match self {
             Owner::Root(_) => "",
@@ -204,7 +204,7 @@ fn shown(user: &str, key: &AccessKey) -> Value {
     })
 }
 
-/// The account's root has no name.
+/// Returns the user name as JSON, or null for the root user, which has no name.
 fn name_or_null(user: &str) -> Value {
     match user {
         "" => Value::Null,

@@ -1,4 +1,4 @@
-//! Managed policies of users and roles, and the one that is their boundary.
+//! Actions that attach managed policies to users and roles, or set a permissions boundary.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -38,7 +38,7 @@ pub(super) struct Boundary {
     permissions_boundary: String,
 }
 
-/// Attaches a policy; nothing changes if it is attached already.
+/// Attaches a managed policy to a user or role. Does nothing if the policy is already attached.
 pub(super) async fn attach<H: Holder>(
     context: &Context<'_, impl Records>,
     request: Attachment,
@@ -97,7 +97,8 @@ pub(super) fn list<H: Holder>(
     request.paging.page_of_short("AttachedPolicies", attached)
 }
 
-/// Sets the boundary of a user or a role, or removes it if the request has none.
+/// Sets the permissions boundary of a user or role, or removes the boundary if the request does not
+/// specify one.
 pub(super) async fn set_boundary<H: Holder>(
     context: &Context<'_, impl Records>,
     request: Boundary,

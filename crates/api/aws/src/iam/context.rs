@@ -1,4 +1,4 @@
-//! The context in which an action's handler runs.
+//! The request context that is passed to IAM and STS action handlers.
 
 use prost::Message;
 use serde_json::Value;
@@ -28,12 +28,13 @@ impl<'a, I: Identities> Context<'a, I> {
 }
 
 impl<I: Records> Context<'_, I> {
-    /// Returns true if the caller uses temporary credentials, including those of a role.
+    /// Returns `true` if the caller uses temporary credentials, including those of a role session.
     pub(crate) fn is_session(&self) -> bool {
         self.credential.principal.token_issued_at_ms.is_some()
     }
 
-    /// Sessions from `GetSessionToken` may use IAM only with MFA, which Squorum does not support.
+    /// Rejects credentials that were issued by `GetSessionToken`. AWS lets such sessions call IAM
+    /// only after multi-factor authentication, which Squorum does not support.
     pub(super) fn refuse_plain_session(&self) -> Result<(), IamError> {
         let is_of_role = matches!(self.credential.principal.identity, Identity::Session { .. });
         match self.is_session() && !is_of_role {
@@ -42,7 +43,7 @@ impl<I: Records> Context<'_, I> {
         }
     }
 
-    /// Whatever a request names by a name is of this account.
+    /// Returns the caller's account. User and role names in a request are resolved in this account.
     pub(crate) fn account(&self) -> &AccountId {
         &self.credential.account
     }
@@ -55,7 +56,8 @@ impl<I: Records> Context<'_, I> {
         Ok(self.identities.get(key)?.map(|found| found.value))
     }
 
-    /// The user that a request means: the caller, if it names none. `None`: the account's root.
+    /// Returns the name of the user that the request applies to. If `name` is `None`, the request
+    /// applies to the caller. Returns `None` for the account's root user.
     pub(crate) fn user_name<'n>(
         &'n self,
         name: Option<&'n str>,
@@ -70,7 +72,7 @@ impl<I: Records> Context<'_, I> {
         }
     }
 
-    /// A user or a role.
+    /// Looks up a user or role by name, and returns its key and record.
     pub(crate) fn find<H: Holder>(&self, name: &str) -> Result<(RecordKey, Record<H>), IamError> {
         let key = RecordKey::named(H::KIND, self.account(), name);
         let found = self.identities.get::<H>(&key)?;
@@ -81,7 +83,7 @@ impl<I: Records> Context<'_, I> {
         Ok((key, found))
     }
 
-    /// Changes one user or role, and nothing else.
+    /// Applies `edit` to a single user or role and commits the result.
     pub(crate) async fn edit<H: Holder>(
         &self,
         name: &str,

@@ -1,16 +1,17 @@
-//! Policy documents, as they come and as they are kept.
+//! Validation and compaction of policy documents.
 
 use squorum_policy::{Policy, PolicyKind};
 
 use super::error::IamError;
 
-/// Checks a document. What is kept has no blanks between its parts: AWS's limits do not count them.
+/// Validates a policy document and returns the form to store. Whitespace between tokens is removed,
+/// because it does not count toward AWS's size limits.
 pub(crate) fn checked(document: &str, kind: PolicyKind) -> Result<String, IamError> {
     Policy::parse(document, kind)?;
     Ok(without_blanks(document))
 }
 
-/// As `checked`, for a document with a limit of its own.
+/// Like [`validate`], but also fails if the compacted document is longer than `limit` characters.
 pub(crate) fn checked_of_size(
     document: &str,
     kind: PolicyKind,
@@ -28,7 +29,7 @@ pub(crate) fn size(document: &str) -> usize {
     document.chars().count()
 }
 
-/// JSON without the blanks that are not in its texts.
+/// Removes all whitespace outside string literals from a JSON document.
 fn without_blanks(json: &str) -> String {
     let (mut is_text, mut is_escaped) = (false, false);
     let is_kept = |character: &char| {

@@ -1,4 +1,4 @@
-//! What users and roles have in common: how they are made, listed and deleted.
+//! Shared code for creating, listing and deleting users and roles.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ pub(super) struct Listing {
     paging: Paging,
 }
 
-/// Makes a user or a role; `complete` adds what only one of them has.
+/// Creates a user or role. `complete` fills in the fields that are specific to the entity type.
 pub(super) async fn create<H: Holder>(
     context: &Context<'_, impl Records>,
     new: &NewEntity,
@@ -70,7 +70,8 @@ pub(super) async fn create<H: Holder>(
     created.await
 }
 
-/// A page of those below a path. `show` writes one without what AWS leaves out of lists.
+/// Returns one page of the users or roles under a path prefix. `render` converts each entity to the
+/// summary form that AWS uses in lists.
 pub(super) fn list<H: Holder>(
     context: &Context<'_, impl Records>,
     listing: &Listing,
@@ -90,7 +91,8 @@ pub(super) fn list<H: Holder>(
     listing.paging.page(name, shown)
 }
 
-/// Deletes one that nothing hangs on any more. `check` adds what is in the way of only one of them.
+/// Deletes a user or role. Fails if it still has attached or inline policies, or if `check` reports
+/// a conflict that is specific to the entity type.
 pub(super) async fn delete<H: Holder>(
     context: &Context<'_, impl Records>,
     name: &str,
@@ -117,7 +119,7 @@ pub(super) async fn delete<H: Holder>(
     deleted.await
 }
 
-/// The members of `User` and `Role` that have the same names.
+/// Renders the response fields that `User` and `Role` have in common.
 pub(super) fn shown<H: Holder>(entity: &Entity) -> Value {
     let title = H::TITLE;
     json!({
@@ -129,7 +131,7 @@ pub(super) fn shown<H: Holder>(entity: &Entity) -> Value {
     })
 }
 
-/// As `shown`, with what AWS leaves out of lists.
+/// Like [`render`], but adds the permissions boundary and the tags, which AWS omits from lists.
 pub(super) fn shown_whole<H: Holder>(entity: &Entity) -> Value {
     let mut value = shown::<H>(entity);
     value["PermissionsBoundary"] = shown::boundary(&entity.permissions_boundary);

@@ -1,4 +1,5 @@
-//! Every error that a client of IAM and STS can get, with AWS's words.
+//! Errors returned to IAM and STS clients. Messages use AWS's wording where AWS has an equivalent
+//! error.
 
 use squorum_identities::CredentialError;
 use squorum_identities::named_principals::BindError;
@@ -11,7 +12,7 @@ use crate::protocol::{Fault, ResponseClass, echo};
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum IamError {
-    // What is not there
+    // Missing resources
     #[error("The {kind} with name {name} cannot be found.")]
     NoSuchEntity { kind: &'static str, name: String },
     #[error("The Access Key with id {id} cannot be found.")]
@@ -27,12 +28,12 @@ pub(crate) enum IamError {
     #[error("Policy {arn} version {version} does not exist or is not attachable.")]
     NoSuchVersion { arn: String, version: String },
     #[error(
-        "Squorum does not support the AWS managed policy {arn}. ListPolicies shows the ones that \
-         it provides."
+        "Squorum does not support the AWS managed policy {arn}. Call ListPolicies to see \
+         the supported policies."
     )]
     UnsupportedPolicy { arn: String },
 
-    // What is in the way
+    // Conflicts
     #[error("{kind} with name {name} already exists.")]
     EntityExists { kind: &'static str, name: String },
     #[error("A policy called {name} already exists. Duplicate names are not allowed.")]
@@ -79,17 +80,20 @@ pub(crate) enum IamError {
         version: &'static str,
     },
 
-    // The caller
+    // Authentication and authorization
     #[error(transparent)]
     Access(#[from] AccessError),
     #[error("{0}")]
     AccessDenied(String),
-    /// What only lasting keys may do.
+    /// The action requires a long-term access key, but the caller used temporary credentials.
     #[error("The security token included in the request is invalid.")]
     SessionRefused,
 
-    // This side
-    #[error("There are no sessions until the cluster is secured, by `squorum secure`.")]
+    // Server-side errors
+    #[error(
+        "Temporary credentials are not available until authentication is enabled. Run `squorum \
+         secure` to enable it."
+    )]
     NotSecured,
     #[error("{0}")]
     NotYet(ChangeError),
@@ -178,11 +182,11 @@ impl From<RecordError> for IamError {
     fn from(error: RecordError) -> IamError {
         match error {
             RecordError::Unavailable { reason } => {
-                tracing::debug!(reason, "identities are unavailable");
+                tracing::debug!(reason, "identity records are unavailable");
                 IamError::Unavailable
             }
             RecordError::Internal { reason } => {
-                tracing::error!(reason, "cannot use identities");
+                tracing::error!(reason, "could not access identity records");
                 IamError::Internal
             }
         }

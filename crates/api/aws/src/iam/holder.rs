@@ -3,13 +3,13 @@ use squorum_proto::identity::{Entity, Role, User};
 
 use super::records::Named;
 
-/// Whoever policies can be attached to: a user or a role.
+/// A type of IAM entity that can have policies, which is either a user or a role.
 pub(crate) trait Holder: Named {
     const WORD: &'static str;
     const TITLE: &'static str;
     const INLINE_POLICY: &'static str;
     const ID_PREFIX: &'static str;
-    /// Of all inline policies together.
+    /// Maximum combined size of the entity's inline policies, in characters.
     const INLINE_POLICIES_MAX: usize;
     const COUNT_QUOTA: &'static str;
     const COUNT_MAX: usize;

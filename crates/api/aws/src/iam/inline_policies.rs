@@ -1,4 +1,4 @@
-//! Policies that belong to one user or role.
+//! Actions on inline policies, which are embedded in a single user or role.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -25,7 +25,7 @@ pub(super) struct Inline {
     paging: Paging,
 }
 
-/// Adds a policy, in place of one with the same name.
+/// Adds an inline policy, replacing any existing policy with the same name.
 pub(super) async fn put<H: Holder>(
     context: &Context<'_, impl Records>,
     request: Inline,

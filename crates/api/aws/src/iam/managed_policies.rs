@@ -1,4 +1,4 @@
-//! Managed policies as records, and how often they are used.
+//! Lookup and modification of managed policy records, including their usage counts.
 
 use serde_json::Value;
 use squorum_identities::{AwsManaged, policy_arn, policy_key};
@@ -9,16 +9,18 @@ use squorum_types::AccountId;
 use super::context::Context;
 use super::error::IamError;
 
-/// When AWS made the first of its own, 2015-02-06T18:40:00Z.
+/// The creation time reported for AWS managed policies. AWS created the first of them at
+/// 2015-02-06T18:40:00Z.
 const AWS_MADE_AT_MS: u64 = 1_423_248_000_000;
 
 impl<I: Records> Context<'_, I> {
-    /// A policy that the caller's account may use, by its whole ARN. AWS's own have no counts.
+    /// Looks up a managed policy that is available to the caller's account, given its full ARN. The
+    /// usage counts of AWS managed policies are left at zero.
     pub(crate) fn policy(&self, arn: &str) -> Result<ManagedPolicy, IamError> {
         self.policy_for(self.account(), arn)
     }
 
-    /// A policy that an account may use.
+    /// Looks up a managed policy that is available to `account`.
     pub(crate) fn policy_for(
         &self,
         account: &AccountId,
@@ -30,8 +32,9 @@ impl<I: Records> Context<'_, I> {
         }
     }
 
-    /// Fails if a record or a session may not refer to the policy yet, because a node that is not
-    /// upgraded or is rolled back would not know it.
+    /// Checks that the cluster's feature level allows records and sessions to refer to an AWS
+    /// managed policy. A node that runs an older version, or is rolled back to one, would not
+    /// recognize a newly added policy.
     pub(crate) fn check_referable(&self, arn: &str) -> Result<(), IamError> {
         match AwsManaged::find(arn) {
             Some(policy) if policy.feature_level > self.identities.feature_level() => {
@@ -41,13 +44,14 @@ impl<I: Records> Context<'_, I> {
         }
     }
 
-    /// A policy of the caller's account, which alone he can change.
+    /// Looks up a customer managed policy in the caller's account. These are the only policies that
+    /// the caller can modify.
     pub(super) fn own_policy(
         &self,
         arn: &str,
     ) -> Result<(RecordKey, Record<ManagedPolicy>), IamError> {
         if AwsManaged::find(arn).is_some() {
-            let text = format!("Policy {arn} is AWS's own and cannot be changed.");
+            let text = format!("Policy {arn} is an AWS managed policy and cannot be modified.");
             return Err(IamError::AccessDenied(text));
         }
         self.policy_of(self.account(), arn)
@@ -76,7 +80,7 @@ impl<I: Records> Context<'_, I> {
         Ok((key, found))
     }
 
-    /// Changes one policy, and nothing else.
+    /// Applies `edit` to a single managed policy and commits the result.
     pub(crate) async fn edit_policy(
         &self,
         arn: &str,
@@ -90,7 +94,8 @@ impl<I: Records> Context<'_, I> {
         edited.await
     }
 
-    /// Adds to a change that one more (1) or one less (-1) has a policy as his boundary.
+    /// Extends `change` to adjust the number of entities that use the policy as their permissions
+    /// boundary. `difference` is 1 or -1.
     pub(crate) fn count_boundary(
         &self,
         change: Change,
@@ -104,7 +109,8 @@ impl<I: Records> Context<'_, I> {
         })
     }
 
-    /// The same for those that it is attached to.
+    /// Extends `change` to adjust the number of entities that the policy is attached to.
+    /// `difference` is 1 or -1.
     pub(crate) fn count_attachment(
         &self,
         change: Change,

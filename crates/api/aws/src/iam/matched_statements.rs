@@ -1,21 +1,23 @@
-//! Describes the statement that decided a simulation: its policy and its position in the document.
+//! Reports which statement decided a policy simulation, including its policy and its position in
+//! the document.
 
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use squorum_policy::Reason;
 
-/// AWS's name for the `ResourcePolicy` parameter.
+/// The policy ID that AWS reports for the `ResourcePolicy` parameter.
 const RESOURCE_POLICY: &str = "ResourcePolicy";
 
-/// The positions of the statements in all documents of a simulation.
+/// The source positions of the statements in every policy document of a simulation.
 #[derive(Default)]
 pub(super) struct Sources {
-    /// By the name that the evaluator reports, which is `None` for the resource policy.
+    /// Statement positions, keyed by the policy name that the evaluator reports. The key is `None`
+    /// for the resource policy.
     spans: BTreeMap<Option<String>, Vec<Span>>,
 }
 
-/// The start and the end, each as a line and a column that count from 1.
+/// The start and end of a statement. Each position is a 1-based line and column.
 type Span = [(usize, usize); 2];
 
 impl Sources {
@@ -23,7 +25,7 @@ impl Sources {
         self.spans.insert(name.map(str::to_owned), spans(document));
     }
 
-    /// Returns an element of `MatchedStatements`.
+    /// Returns the `MatchedStatements` element for the statement that `reason` refers to.
     pub(super) fn describe(&self, reason: &Reason) -> Value {
         let (id, kind) = match &reason.policy {
             // AWS identifies a managed policy by its name, not by its ARN.
@@ -42,9 +44,11 @@ impl Sources {
     }
 }
 
-/// Finds the statements of a valid policy, which are the only objects directly inside the document.
+/// Returns the position of each statement in a valid policy document. Statements are the only
+/// objects nested directly inside the top-level object.
 ///
-/// As at AWS, a statement starts just after the preceding token and ends just after its brace.
+/// To match AWS, a statement starts just after the preceding token and ends just after its closing
+/// brace.
 fn spans(document: &str) -> Vec<Span> {
     let mut spans = Vec::new();
     let (mut next, mut after_token, mut start) = ((1, 1), (1, 1), (1, 1));
@@ -83,7 +87,7 @@ fn spans(document: &str) -> Vec<Span> {
 mod tests {
     use super::*;
 
-    /// The expected positions are those that AWS reports for `AdministratorAccess`.
+    /// The expected positions are the ones that AWS reports for the `AdministratorAccess` policy.
     #[test]
     fn positions_match_those_of_aws() {
         let document = "{\n  \"Version\": \"2012-10-17\",\n  \"Statement\": [\n    {\n      \

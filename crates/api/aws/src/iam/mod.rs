@@ -1,16 +1,17 @@
-//! Identity and Access Management: users, roles, their access keys and policies.
+//! The Identity and Access Management (IAM) API, which manages users, roles, access keys and
+//! policies.
 //!
 //! ```text
-//! operation        declares permissions, decodes a request and loads its `subject`, for the pipeline
+//! operation        declares permissions, decodes a request and loads its `subject`
 //! run              dispatches an action to its handler
 //!    │
-//! users, roles, access_keys, …     a file for the actions that belong together
+//! users, roles, access_keys, …     handlers, one file per group of related actions
 //!    │
-//! entities         what users and roles have in common
-//! context          reads records, changes them by compare and set
+//! entities         code shared by users and roles
+//! context          reads records and updates them with compare-and-set
 //!    │
-//! error            every error that a client can get, in AWS's words
-//! generated        actions and their members, made from AWS's model
+//! error            errors returned to clients
+//! generated        actions and their parameters, generated from the AWS service model
 //! ```
 
 mod absent;
@@ -49,7 +50,7 @@ pub(crate) use self::run::parse;
 pub(crate) use self::subject::Subject;
 use crate::protocol::query::Namespace;
 
-/// The service in the scope of a signature.
+/// The service name in the credential scope of a SigV4 signature.
 pub(crate) const SERVICE: &str = "iam";
 pub(crate) const NAMESPACE: Namespace = Namespace("https://iam.amazonaws.com/doc/2010-05-08/");
 pub(crate) const VERSION: &str = "2010-05-08";

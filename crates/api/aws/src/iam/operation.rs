@@ -1,4 +1,4 @@
-//! IAM as an operation of the pipeline.
+//! Connects IAM to the request pipeline.
 
 use std::sync::LazyLock;
 
@@ -12,7 +12,8 @@ use crate::protocol::Response;
 use crate::protocol::query::{Layout, Namespace, Notation, Parameter, model};
 
 impl Action {
-    /// Every action of IAM needs the permission of its own name.
+    /// Describes the action to the pipeline. Every IAM action requires the permission of the same
+    /// name.
     pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
         let name = self.as_str();
         let is_read = ["Get", "List", "Simulate"]
@@ -37,7 +38,8 @@ impl Action {
         &NAMES[self as usize]
     }
 
-    /// Returns the action that must also be allowed if a request to create something has tags.
+    /// Returns the tagging action that the caller also needs permission for if a create request
+    /// includes tags.
     fn tagging(self) -> Option<Action> {
         match self {
             Action::CreateUser => Some(Action::TagUser),
@@ -67,7 +69,7 @@ impl Operation {
 impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     type Input = Value;
     type Target = Subject;
-    /// Null if the action never has a result.
+    /// The result of the action, or null if the action does not return one.
     type Output = Value;
     type Error = IamError;
     type Response = Response;
@@ -113,7 +115,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         request: Value,
         subject: Authorized<Subject>,
     ) -> Result<Value, IamError> {
-        // Renaming a user needs the permission on both names.
+        // Renaming a user requires permission on both the old and the new name.
         if self.action == Action::UpdateUser {
             let mut renamed = subject.describe(&call.caller, &request);
             renamed.resource.arn = subject.renamed(&request);
@@ -137,7 +139,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     }
 }
 
-/// Encodes a result of IAM or STS.
+/// Encodes the result of an IAM or STS action as a response.
 pub(crate) fn encode(
     notation: Notation,
     namespace: Namespace,

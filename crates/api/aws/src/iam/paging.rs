@@ -5,17 +5,18 @@ use super::error::IamError;
 
 const COUNT_DEFAULT: usize = 100;
 
-/// Which part of a list a request asks for.
+/// The pagination parameters of a list request.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(crate) struct Paging {
-    /// The key of the last item that the client has.
+    /// The key of the last item on the previous page.
     pub(crate) marker: Option<String>,
     max_items: Option<usize>,
 }
 
 impl Paging {
-    /// A page of items, which come in the order of their keys, under the list's name.
+    /// Returns the requested page of `items` as a list called `name`. The items must be sorted by
+    /// key.
     pub(crate) fn page(
         &self,
         name: &str,
@@ -24,8 +25,8 @@ impl Paging {
         self.page_until(name, items, || false)
     }
 
-    /// Like [`Paging::page`], but the page also ends when `is_full` returns true after an item. IAM
-    /// documents that a page may have fewer items than requested.
+    /// Like [`Paging::page`], but calls `is_full` after each item and ends the page early if it
+    /// returns `true`. The IAM documentation allows a page to have fewer items than requested.
     pub(crate) fn page_until(
         &self,
         name: &str,
@@ -49,7 +50,7 @@ impl Paging {
             page.push(value);
             last = Some(key);
             if is_full() {
-                // The hint tells whether there are more items, without computing the next one.
+                // Use the size hint to detect remaining items without computing the next one.
                 is_truncated = items.size_hint().1 != Some(0);
                 break;
             }
@@ -60,7 +61,7 @@ impl Paging {
         Ok(result)
     }
 
-    /// A page of a short list, whose items have no keys but their places.
+    /// Returns the requested page of a short list, using each item's index as its key.
     pub(crate) fn page_of_short(
         &self,
         name: &str,

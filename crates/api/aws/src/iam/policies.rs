@@ -20,7 +20,8 @@ pub(super) const SIZE_QUOTA: &str = "PolicySize";
 pub(super) const SIZE_MAX: usize = 6_144;
 const COUNT_QUOTA: &str = "PoliciesPerAccount";
 const COUNT_MAX: usize = 1_500;
-/// Before the names of AWS's own policies: it puts them before all that the account can give.
+/// Prefix for the pagination keys of AWS managed policies. It sorts before every character that is
+/// allowed in a policy name.
 const OF_AWS: char = '!';
 
 #[derive(Debug, Deserialize)]
@@ -101,12 +102,12 @@ pub(super) fn get(
         uses_of_aws(context)?.write(&mut policy);
     }
     let mut shown = shown_whole(&policy);
-    // Unlike CreatePolicy, this returns the list even if it is empty.
+    // Unlike CreatePolicy, GetPolicy returns the list of tags even if it is empty.
     shown["Tags"] = policy.tags.iter().map(shown::tag).collect();
     Ok(json!({"Policy": shown}))
 }
 
-/// AWS's own policies come first.
+/// Lists managed policies. AWS managed policies are listed before the account's own policies.
 pub(super) fn list(
     context: &Context<'_, impl Records>,
     request: &ListPolicies,
@@ -166,7 +167,8 @@ pub(super) async fn delete(
     deleted.await
 }
 
-/// How often the account's users and roles use AWS's own policies: attached, and as boundaries.
+/// Usage counts of AWS managed policies in an account. Maps each policy ARN to its number of
+/// attachments and its number of uses as a permissions boundary.
 struct Uses(BTreeMap<String, (u32, u32)>);
 
 fn uses_of_aws(context: &Context<'_, impl Records>) -> Result<Uses, IamError> {
@@ -213,7 +215,7 @@ fn shown(policy: &ManagedPolicy) -> Value {
     })
 }
 
-/// With what AWS leaves out of lists.
+/// Like [`render`], but adds the description and the tags, which AWS omits from lists.
 fn shown_whole(policy: &ManagedPolicy) -> Value {
     let mut value = shown(policy);
     if !policy.description.is_empty() {

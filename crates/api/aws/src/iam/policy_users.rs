@@ -19,7 +19,7 @@ pub(super) struct ListEntities {
     paging: Paging,
 }
 
-/// The roles and users that a policy is attached to, or whose boundary it is.
+/// Lists the roles and users that have a policy attached or use it as their permissions boundary.
 pub(super) fn list(
     context: &Context<'_, impl Records>,
     request: &ListEntities,
@@ -56,7 +56,8 @@ impl ListEntities {
         })
     }
 
-    /// `None` unless the request asks for him.
+    /// Returns the pagination key and list item for an entity, or `None` if the entity does not
+    /// match the request's filters.
     fn shown<H: Holder>(&self, name: &str, entity: &Entity) -> Option<(String, Value)> {
         let is_attached = entity.attached_policies.contains(&self.policy_arn);
         let is_boundary = entity.permissions_boundary == self.policy_arn;

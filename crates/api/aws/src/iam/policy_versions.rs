@@ -58,7 +58,7 @@ pub(super) async fn create(
             policy.default_version = version.number;
         }
         let mut shown = shown(policy, &version);
-        // AWS does not repeat the document.
+        // AWS omits the document from this response.
         shown["Document"] = Value::Null;
         policy.versions.push(version);
         Ok(json!({"PolicyVersion": shown}))
@@ -76,7 +76,7 @@ pub(super) fn get(
     Ok(json!({"PolicyVersion": shown(&policy, version)}))
 }
 
-/// The newest come first.
+/// Lists the versions of a policy, newest first.
 pub(super) fn list(
     context: &Context<'_, impl Records>,
     request: &ListVersions,
@@ -119,7 +119,7 @@ pub(super) async fn delete(
 }
 
 impl VersionNamed {
-    /// AWS reports a missing policy as a missing version.
+    /// Converts a missing-policy error to a missing-version error, which is how AWS reports it.
     fn about_version(&self, error: IamError) -> IamError {
         match error {
             IamError::NoSuchPolicy { arn } => IamError::NoSuchVersion {

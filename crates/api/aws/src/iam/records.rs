@@ -6,10 +6,10 @@ use super::context::Context;
 use super::error::IamError;
 use super::holder::Holder;
 
-/// Records that are read at once. One of a managed policy can have 140 KiB.
+/// Number of records to read per batch. A single managed policy record can be as large as 140 KiB.
 const READ_AT_ONCE: usize = 50;
 
-/// A record that lies under its account and name.
+/// A type of record that is keyed by account and name.
 pub(crate) trait Named: Message + Default {
     const KIND: RecordKind;
 
@@ -41,8 +41,9 @@ impl Named for ManagedPolicy {
 }
 
 impl<I: Records> Context<'_, I> {
-    /// The account's records of a kind behind `after`, with their names in lower case, by which they are ordered.
-    /// Quotas bound their number.
+    /// Iterates over the account's records of type `N`, starting after the name `after`. Each
+    /// record is paired with its lowercase name, which determines the order. The number of records
+    /// is bounded by quotas.
     pub(crate) fn records<N: Named>(
         &self,
         after: Option<&str>,
@@ -69,7 +70,7 @@ impl<I: Records> Context<'_, I> {
         })
     }
 
-    /// Whether the account may have one more record of a kind.
+    /// Fails with a quota error if the account already has `limit` records of type `N`.
     pub(crate) fn check_count<N: Named>(
         &self,
         quota: &'static str,

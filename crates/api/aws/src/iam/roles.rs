@@ -56,7 +56,7 @@ pub(super) async fn create(
     };
     let role = entities::create::<Role>(context, &request.entity, complete).await?;
     let mut shown = shown_whole(context, role)?;
-    // AWS omits both from this response, even if the request sets them.
+    // AWS omits these two fields from the CreateRole response, even if the request sets them.
     shown["Description"] = Value::Null;
     shown["MaxSessionDuration"] = Value::Null;
     Ok(json!({"Role": shown}))
@@ -68,7 +68,8 @@ pub(super) fn get(
 ) -> Result<Value, IamError> {
     let (_, found) = context.find::<Role>(&request.role_name)?;
     let mut shown = shown_whole(context, found.value)?;
-    // Squorum does not track the use of roles, so this is always what AWS returns for an unused one.
+    // Squorum does not track role usage, so it always returns the value that AWS returns for an
+    // unused role.
     shown["RoleLastUsed"] = json!({});
     Ok(json!({"Role": shown}))
 }
@@ -83,7 +84,7 @@ pub(super) fn list(
     })
 }
 
-/// Members that the request leaves out stay as they are.
+/// Updates a role. Fields that the request omits are left unchanged.
 pub(super) async fn update(
     context: &Context<'_, impl Records>,
     request: &UpdateRole,
@@ -134,7 +135,7 @@ fn shown_whole(context: &Context<'_, impl Records>, mut role: Role) -> Result<Va
     with_details(context, &role, shown)
 }
 
-/// Adds what users do not have.
+/// Adds the role-specific fields to a rendered entity.
 fn with_details(
     context: &Context<'_, impl Records>,
     role: &Role,

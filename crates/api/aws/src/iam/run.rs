@@ -11,8 +11,8 @@ use super::{
     policy_versions, roles, simulation, tags, users,
 };
 
-/// The result of an action; null if it never has one.
-#[allow(clippy::too_many_lines, reason = "a line for each action")]
+/// Runs the handler for `action` and returns its result, or null if the action has no result.
+#[allow(clippy::too_many_lines, reason = "one match arm per action")]
 pub(crate) async fn run(
     context: &Context<'_, impl Records>,
     action: Action,
@@ -103,10 +103,10 @@ pub(crate) async fn run(
     }
 }
 
-/// A request whose members the model has checked.
+/// Deserializes a request that has already been validated against the service model.
 pub(crate) fn parse<T: DeserializeOwned>(request: Value) -> Result<T, IamError> {
     serde_json::from_value(request).map_err(|error| {
-        tracing::error!(%error, "a request that was checked cannot be read");
+        tracing::error!(%error, "could not deserialize a validated request");
         IamError::Internal
     })
 }

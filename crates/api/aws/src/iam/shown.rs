@@ -1,29 +1,31 @@
-//! Values as answers have them.
+//! Formatting of values for IAM and STS responses.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use squorum_proto::identity::Tag;
 use squorum_types::{Timestamp, calendar};
 
-/// RFC 3986. Terraform would read a plus sign as a blank.
+/// The characters to percent-encode, following RFC 3986. Plus signs must be encoded, or Terraform
+/// would decode them as spaces.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
 
-/// A policy document, which travels percent-encoded.
+/// Percent-encodes a policy document for a response.
 pub(crate) fn document(text: &str) -> Value {
     utf8_percent_encode(text, ENCODED).to_string().into()
 }
 
-/// `2026-01-02T03:04:05Z`. Null for times that no calendar has.
+/// Formats a timestamp in the form `2026-01-02T03:04:05Z`. Returns null if the timestamp is out of
+/// range.
 pub(crate) fn time(milliseconds: u64) -> Value {
     let time = Timestamp(milliseconds).to_utc();
     time.map_or(Value::Null, |time| calendar::iso_8601(time).into())
 }
 
-/// Null if there is no such policy.
+/// Formats a permissions boundary. Returns null if `arn` is empty.
 pub(crate) fn boundary(arn: &str) -> Value {
     match arn {
         "" => Value::Null,
@@ -35,7 +37,7 @@ pub(crate) fn boundary(arn: &str) -> Value {
     }
 }
 
-/// Null if there are none.
+/// Formats a list of tags. Returns null if the list is empty.
 pub(crate) fn tags(tags: &[Tag]) -> Value {
     match tags {
         [] => Value::Null,

@@ -16,7 +16,8 @@ pub(super) struct ContextEntry {
     context_key_type: String,
 }
 
-/// The entries by their lower-case names. Of two with the same name, the first is used.
+/// Context entries indexed by lowercase name. If two entries have the same name, the first one is
+/// used.
 pub(super) struct ContextIndex<'a>(BTreeMap<String, &'a ContextEntry>);
 
 impl<'a> ContextIndex<'a> {
@@ -26,7 +27,8 @@ impl<'a> ContextIndex<'a> {
     }
 }
 
-/// The keys that a simulation has, and those that its policies looked for in vain.
+/// The condition keys available to a simulation. Also records the keys that policies referenced but
+/// the request did not provide.
 pub(super) struct SimulatedKeys<'a> {
     entries: &'a ContextIndex<'a>,
     missing: RefCell<BTreeSet<String>>,

@@ -1,4 +1,4 @@
-//! What policies would allow, without doing it.
+//! The IAM policy simulator, which evaluates policies without performing any action.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -21,13 +21,15 @@ use super::matched_statements::Sources;
 use super::paging::Paging;
 use super::simulated_keys::{ContextEntry, ContextIndex, SimulatedKeys};
 
-/// Of all policies of a simulation together.
+/// Maximum combined size of the input policies and the resource policy of a simulation.
 const POLICIES_BYTES_MAX: usize = 131_072;
-/// A page ends early once its results have cost this many steps of a [`Budget`].
+/// Maximum number of [`Budget`] steps to spend on one page of results. The page ends early once
+/// this is exceeded.
 const PAGE_STEPS_MAX: usize = Budget::STEPS_MAX / 2;
-/// The cost of a byte of a result's names, so that a page holds less than a mebibyte of them.
+/// Steps charged for each byte of the resource and key names in a result. This keeps the names on a
+/// page below 1 MiB in total.
 const RESULT_BYTE_STEPS: usize = 16;
-/// The memory that a missing key takes in a result, in addition to its name.
+/// Memory overhead of each missing context key in a result, excluding its name.
 const MISSING_KEY_BYTES: usize = 32;
 
 #[derive(Debug, Deserialize)]
@@ -50,7 +52,7 @@ pub(super) struct Simulation {
     paging: Paging,
 }
 
-/// Judges every action on every resource, as far as the page goes.
+/// Evaluates each combination of action and resource until the requested page is full.
 pub(super) fn run(
     context: &Context<'_, impl Records>,
     mut request: Simulation,
@@ -73,7 +75,7 @@ pub(super) fn run(
     let (actions, resources) = (&request.action_names, &request.resource_arns);
     let numbers = request.first_number()?..actions.len() * resources.len();
     let (index, steps) = (ContextIndex::new(&request.context_entries), Cell::new(0));
-    // The budget does not count the comparison of principals.
+    // Charge for matching principals separately, because the budget does not track that work.
     let principal_steps = request.resource_policy.as_ref().map_or(0, String::len) / 4;
     let results = numbers.map(|number| {
         let resource = &resources[number % resources.len()];
@@ -128,8 +130,8 @@ fn result_steps(resource: &str, missing: &[String]) -> usize {
     (resource.len() + keys.sum::<usize>()) * RESULT_BYTE_STEPS
 }
 
-/// Returns a trust policy that leaves the decision to the caller's own policies. A simulation does
-/// not read the role's real one.
+/// Returns a trust policy that trusts the whole account, which leaves the decision to the caller's
+/// identity policies. A simulation does not read the role's actual trust policy.
 fn trusts_account(account: &str) -> Result<Policy, IamError> {
     let principal = json!({"AWS": account});
     let statement = json!({"Effect": "Allow", "Action": "sts:*", "Principal": principal});
@@ -139,7 +141,8 @@ fn trusts_account(account: &str) -> Result<Policy, IamError> {
     )
 }
 
-/// Returns the principal with its permissions boundary as its only policy, if it has a boundary.
+/// Returns a copy of the principal whose only policy is its permissions boundary, or `None` if it
+/// has no boundary.
 fn boundary_alone(principal: &Principal) -> Option<Principal> {
     let boundary = principal.boundary.clone()?;
     Some(Principal {
@@ -160,8 +163,9 @@ impl Simulation {
         }
     }
 
-    /// Returns the number of the page's first result. Any marker other than a result's key is rejected,
-    /// because paging would evaluate and then skip all results that sort before it.
+    /// Returns the index of the first result on the page. A marker that is not a valid result key
+    /// is rejected, because pagination would otherwise evaluate and discard every result that sorts
+    /// before it.
     fn first_number(&self) -> Result<usize, IamError> {
         let Some(marker) = &self.paging.marker else {
             return Ok(0);
@@ -181,7 +185,7 @@ impl Simulation {
     }
 }
 
-/// Whom the policies are taken from and added to.
+/// Builds the principal to simulate, and adds the policies from the request to it.
 fn principal(
     context: &Context<'_, impl Records>,
     request: &Simulation,
@@ -209,7 +213,8 @@ fn principal(
     Ok(principal)
 }
 
-/// A user or a role of the account with his own policies.
+/// Loads the principal for an existing user or role in the caller's account, including its
+/// policies.
 fn existing(
     context: &Context<'_, impl Records>,
     arn: &str,
@@ -239,7 +244,8 @@ fn existing(
     Err(invalid())
 }
 
-/// Records the entity's documents, and renames its inline policies as AWS does in simulations.
+/// Adds the entity's policy documents to `sources`, and renames its inline policies to match the
+/// names that AWS reports in simulations.
 fn add_sources<H: Holder>(
     context: &Context<'_, impl Records>,
     entity: &mut Entity,
@@ -260,7 +266,7 @@ fn add_sources<H: Holder>(
     Ok(())
 }
 
-/// A user who need not exist.
+/// Builds a principal for a hypothetical user with no policies. The user does not have to exist.
 fn imagined(account: &AccountId, arn: Option<&str>) -> Result<Principal, IamError> {
     let entity = Entity {
         account: account.to_string(),
@@ -315,7 +321,7 @@ fn shown(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) ->
     })
 }
 
-/// Adds the members that AWS returns when the request names a resource.
+/// Adds the fields that AWS returns when the request specifies a resource.
 fn add_resource_results(result: &mut Value) {
     result["EvalDecisionDetails"] = json!({});
     result["ResourceSpecificResults"] = json!([{

@@ -1,4 +1,4 @@
-//! Finds the user, role or policy that a request names, and describes the access to it.
+//! Loads the user, role or policy that a request refers to, and builds the access request for it.
 
 use serde_json::Value;
 use squorum_identities::policy_arn;
@@ -13,7 +13,7 @@ use super::generated::Action;
 use super::holder::Holder;
 use crate::protocol::query::model;
 
-/// A user, role or policy, which does not have to exist.
+/// The user, role or policy that an action applies to. It does not have to exist.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subject {
     pub(crate) arn: String,
@@ -49,7 +49,7 @@ impl Subject {
         resource.tags = Some(Box::new(move || Ok(self.tags.iter().map(pair).collect())));
         let mut access = AccessRequest::from(resource);
         access.keys = model::tag_condition_keys(request);
-        // This is the boundary that the request sets, or else the current one.
+        // Use the boundary that the request sets, falling back to the current one.
         let boundary = text(request, "PermissionsBoundary").unwrap_or(&self.permissions_boundary);
         if !boundary.is_empty() {
             access.keys.add("iam:permissionsboundary", boundary);
@@ -60,7 +60,7 @@ impl Subject {
         access
     }
 
-    /// Returns the ARN that a user has after `UpdateUser`.
+    /// Returns the ARN that the user will have after `UpdateUser`.
     pub(super) fn renamed(&self, request: &Value) -> String {
         let arn = &self.arn;
         let name = arn.rfind('/').map_or(arn.len(), |slash| slash + 1);
@@ -117,7 +117,7 @@ fn subject(
     })
 }
 
-/// Describes the user or role whose policies a simulation reads.
+/// Returns the subject for the user or role whose policies a simulation reads.
 fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let found = match arn.split([':', '/']).nth(5) {
@@ -129,7 +129,7 @@ fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, 
     Ok(found.unwrap_or_else(|| Subject::of_arn(arn.to_owned())))
 }
 
-/// Describes a user or role that does not exist yet.
+/// Returns the subject for a user or role that does not exist yet.
 fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> Subject {
     Subject::of_arn(H::arn(&Entity {
         account: account.to_owned(),
@@ -139,7 +139,8 @@ fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> 
     }))
 }
 
-/// Describes a user or role. Only an authorized caller learns whether it exists.
+/// Looks up the subject for a user or role. A missing entity is not an error at this stage, so that
+/// unauthorized callers cannot find out whether it exists.
 fn existing<H: Holder>(
     context: &Context<'_, impl Records>,
     name: &str,

@@ -21,7 +21,7 @@ pub(crate) struct NewTag {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(super) struct Tagging {
-    /// The name of a user or a role, the ARN of a policy.
+    /// The name of the user or role, or the ARN of the policy.
     #[serde(alias = "UserName", alias = "RoleName", alias = "PolicyArn")]
     subject: String,
     #[serde(default)]
@@ -95,14 +95,14 @@ fn page(tags: &[Tag], paging: &Paging) -> Result<Value, IamError> {
     paging.page_of_short("Tags", tags.iter().map(shown::tag))
 }
 
-/// Tags of something new.
+/// Validates and returns the initial tags of a new user, role or policy.
 pub(crate) fn checked(new: &[NewTag], quota: &'static str) -> Result<Vec<Tag>, IamError> {
     let mut tags = Vec::new();
     add(&mut tags, new, quota)?;
     Ok(tags)
 }
 
-/// Adds tags in place of those with the same keys. Keys that differ in case alone are the same.
+/// Adds tags, replacing any existing tags with the same keys. Keys are compared case-insensitively.
 fn add(tags: &mut Vec<Tag>, new: &[NewTag], quota: &'static str) -> Result<(), IamError> {
     for (place, tag) in new.iter().enumerate() {
         let is_same = |other: &NewTag| other.key.eq_ignore_ascii_case(&tag.key);

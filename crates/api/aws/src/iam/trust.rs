@@ -1,4 +1,4 @@
-//! Trust policies, which say who may assume a role.
+//! Trust policies, which specify the principals that may assume a role.
 
 use squorum_identities::named_principals;
 use squorum_policy::PolicyKind;
@@ -11,7 +11,7 @@ use super::error::IamError;
 const SIZE_QUOTA: &str = "ACLSizePerRole";
 const SIZE_MAX: usize = 2_048;
 
-/// Gives a role a trust policy.
+/// Validates a trust policy and stores it in `role`.
 pub(super) fn set(
     identities: &impl Records,
     role: &mut Role,
@@ -24,7 +24,8 @@ pub(super) fn set(
     Ok(())
 }
 
-/// The policy as it counts now.
+/// Returns the role's effective trust policy, in which deleted principals appear as their unique
+/// IDs.
 pub(crate) fn current(identities: &impl Records, role: &Role) -> Result<String, IamError> {
     Ok(named_principals::effective(
         identities,

@@ -1,4 +1,6 @@
-//! What the front end costs per message, without sockets and without a queue behind it:
+//! Benchmarks the per-message cost of the front end, without sockets or a real queue.
+//!
+//! Run it with
 //! `cargo test --release -p squorum-aws cost -- --ignored --nocapture`.
 
 #![allow(clippy::unwrap_used)]
@@ -27,7 +29,8 @@ use squorum_types::{
 
 use super::FrontEnd;
 
-/// Answers at once. What is not measured is refused.
+/// A backend that responds immediately. Operations that the benchmark does not measure return an
+/// error.
 struct Instantly {
     queue: Arc<QueueInfo>,
     message: ReceivedMessage,
@@ -318,7 +321,7 @@ fn service() -> Instantly {
 }
 
 #[tokio::test]
-#[ignore = "a measurement"]
+#[ignore = "benchmark"]
 async fn per_message() {
     let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
     let front_end = FrontEnd::new(

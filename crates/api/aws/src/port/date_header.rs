@@ -1,14 +1,14 @@
-//! The `Date` of responses. It says the time by which signatures are judged, so that clients can set theirs
-//! right by it.
+//! The `Date` header of responses. It reports the clock that signatures are verified against, so
+//! that clients can correct for clock skew.
 
 use http::HeaderValue;
 use parking_lot::Mutex;
 use squorum_types::Timestamp;
 
-/// Written once a second.
+/// A cached `Date` header value that is formatted at most once per second.
 #[derive(Debug, Default)]
 pub(crate) struct DateHeader {
-    // Held for a comparison, and once a second for a line of text.
+    // The lock is held only to compare the timestamp and, once per second, to format the date.
     written: Mutex<Option<(u64, HeaderValue)>>,
 }
 
@@ -37,7 +37,7 @@ mod tests {
     #[test]
     fn dates_are_those_of_http() {
         let header = DateHeader::default();
-        // The example of RFC 9110.
+        // This is the example date from RFC 9110.
         let date = header.at(Timestamp(784_111_777_999)).unwrap();
         assert_eq!(date, "Sun, 06 Nov 1994 08:49:37 GMT");
         assert_eq!(

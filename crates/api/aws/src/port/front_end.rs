@@ -1,4 +1,4 @@
-//! Passes the requests of the SQS port to the pipeline.
+//! Passes requests that arrive on the SQS port to the request pipeline.
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -22,29 +22,31 @@ use crate::sns::Sns;
 use crate::sqs::ApiError;
 use crate::{iam, sns, sqs, sts};
 
-/// The longest DNS name with a port. A response can repeat the host in 1,000 URLs.
+/// Maximum length of a `Host` header that is used in queue URLs, which is the longest DNS name plus
+/// a port. The limit matters because one response can repeat the host in 1,000 URLs.
 const HOST_BYTES_MAX: usize = 255 + ":65535".len();
-/// A request with a longer body, or a longer User-Agent for policies to match, can take tens of
-/// milliseconds to verify, decode and authorize. That is not done on a thread that others wait for.
+/// Size limits for requests that are processed directly on a request thread. A request with a
+/// longer body, or a longer `User-Agent` for policies to match, can take tens of milliseconds to
+/// verify, decode and authorize, which would delay other requests.
 const INLINE_BODY_BYTES_MAX: usize = 512 * 1024;
 const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
 
-/// The state of the SQS port that does not depend on a connection.
+/// State that is shared by all connections to the SQS port.
 pub(crate) struct FrontEnd<S> {
     service: Arc<S>,
     entropy: Arc<dyn Entropy>,
-    /// The scheme and host of queue URLs. `None` means the host that each client used.
+    /// The scheme and host to use in queue URLs. If `None`, the request's `Host` header is used.
     public_url: Option<String>,
     pipeline: Arc<Pipeline>,
     pub(super) sns: Arc<Sns>,
     large_requests: Offload,
 }
 
-/// The properties of the connection on which a request arrived.
+/// Properties of the connection that a request arrived on.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Arrival {
     pub(super) local: SocketAddr,
-    /// True if the request came over plain HTTP to a node that requires TLS.
+    /// Whether the request used plain HTTP although the node requires TLS.
     pub(super) lacks_tls: bool,
 }
 
@@ -65,7 +67,7 @@ impl<S: Backend> FrontEnd<S> {
         }
     }
 
-    /// Returns the time according to the clocks of all members.
+    /// Returns the current cluster time, which is derived from the clocks of all members.
     pub(super) fn now(&self) -> Timestamp {
         self.service.now()
     }
@@ -76,7 +78,7 @@ impl<S: Backend> FrontEnd<S> {
         uuid(&MessageId::from_random(random).0)
     }
 
-    /// Responds to a request, and records its action in `open`.
+    /// Handles a request, and records its action in `pending` for the request metrics.
     pub(super) async fn respond(
         &self,
         request: Request<'_>,
@@ -104,7 +106,7 @@ impl<S: Backend> FrontEnd<S> {
         serving.await
     }
 
-    /// Responds to a request as if it had come from this machine.
+    /// Handles a request as if it had come from the loopback interface.
     #[cfg(any(test, fuzzing))]
     pub(crate) async fn respond_locally(
         &self,
@@ -127,7 +129,7 @@ impl<S: Backend> FrontEnd<S> {
     fn base_url(&self, request: Request<'_>, local: SocketAddr) -> String {
         let is_secure = request.origin.is_secure;
         if let Some(url) = &self.public_url {
-            // A client that follows the URL must not leave TLS.
+            // Do not downgrade a TLS client to plain HTTP when it follows the URL.
             return match url.strip_prefix("http://") {
                 Some(host) if is_secure => format!("https://{host}"),
                 _ => url.clone(),
@@ -156,14 +158,14 @@ impl<S> fmt::Debug for FrontEnd<S> {
     }
 }
 
-/// One request of the SQS port.
+/// A single request on the SQS port.
 struct Exchange<'a, S> {
     front_end: &'a FrontEnd<S>,
     request: Request<'a>,
     protocol: Protocol,
     arrival: Arrival,
     open: Option<&'a mut OpenRequest>,
-    /// True if the request is large and no thread became available for it.
+    /// Whether the request is large and timed out waiting for a thread.
     is_overloaded: bool,
 }
 

@@ -1,8 +1,8 @@
-//! What clients asked for, how it was answered and how long that took, counted for operators.
+//! Request counts and latencies, broken down by action and response class.
 //!
-//! A request counts once, when its answer is ready or its client has gone. Its time runs from the
-//! last byte of its body, so that it says how long this side took: a long poll's waiting is in it, a
-//! slow upload is not.
+//! Each request is counted once, either when its response is ready or when the client disconnects.
+//! Latency is measured from the last byte of the request body, so it reflects only server-side
+//! time. It includes the wait of a long poll, but not a slow upload.
 
 use std::sync::Arc;
 
@@ -14,31 +14,33 @@ use crate::protocol::ResponseClass;
 use crate::sns;
 use crate::sqs::Action;
 
-/// Where the actions of SNS begin.
+/// The index of the first SNS action in `RequestMetrics::actions`.
 const FIRST_OF_SNS: usize = Action::ALL.len() + 1;
 
-/// The counters of a server.
+/// The request metrics of one server.
 #[derive(Debug)]
 pub(crate) struct RequestMetrics {
-    /// In the order of [`Action::ALL`], then one for requests that name no action, then those of SNS.
+    /// Metrics for each SQS action in the order of [`Action::ALL`], followed by one slot for
+    /// requests with no known action, and then by the SNS actions.
     actions: [ActionMetrics; FIRST_OF_SNS + sns::Action::ALL.len()],
 }
 
 #[derive(Debug, Default)]
 struct ActionMetrics {
-    /// In the order of [`ResponseClass::ALL`].
+    /// Response counts, in the order of [`ResponseClass::ALL`].
     responses: [Counter; ResponseClass::ALL.len()],
     durations: DurationHistogram,
 }
 
-/// A reading of what one action's requests came to.
+/// A snapshot of the request metrics for one action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionCounts {
-    /// `unknown` stands for requests that name no action. Those of SNS begin with `sns:`.
+    /// The action name, or `unknown` for requests with no known action. SNS actions have the prefix
+    /// `sns:`.
     pub action: &'static str,
-    /// The number of responses of each class that occurred.
+    /// The number of responses in each class. Classes with no responses are omitted.
     pub responses: Vec<(ResponseClass, u64)>,
-    /// How long the answered requests took.
+    /// The latency histogram of completed requests.
     pub durations: DurationCounts,
 }
 
@@ -49,7 +51,7 @@ impl RequestMetrics {
         }
     }
 
-    /// A request has come.
+    /// Starts tracking a new request.
     pub(crate) fn begin(self: &Arc<Self>, action: Option<Action>) -> OpenRequest {
         OpenRequest {
             metrics: Arc::clone(self),
@@ -59,7 +61,7 @@ impl RequestMetrics {
         }
     }
 
-    /// The actions that were asked for.
+    /// Returns the metrics of every action that has been requested at least once.
     pub(crate) fn read(&self) -> Vec<ActionCounts> {
         let names = Action::ALL.iter().map(|action| action.as_str());
         let actions = names
@@ -85,7 +87,8 @@ impl ActionMetrics {
     }
 }
 
-/// A request under way. Counts it when dropped: as abandoned unless it was answered.
+/// A pending request, which is counted when this value is dropped. The request is counted as
+/// abandoned unless [`PendingRequest::complete`] was called.
 #[derive(Debug)]
 pub(crate) struct OpenRequest {
     metrics: Arc<RequestMetrics>,
@@ -95,7 +98,7 @@ pub(crate) struct OpenRequest {
 }
 
 impl OpenRequest {
-    /// Records the action, which a request may name only in its body.
+    /// Records the action after routing, because some requests specify it only in the body.
     pub(super) fn set_route(&mut self, route: &Route) {
         match route {
             Route::Sqs(action, _) => self.slot = *action as usize,
@@ -104,7 +107,7 @@ impl OpenRequest {
         }
     }
 
-    /// The request's body has arrived: its time begins.
+    /// Starts the latency timer. Called once the whole request body has been received.
     pub(crate) fn has_arrived(&mut self) {
         self.begun = Instant::now();
     }

@@ -1,7 +1,7 @@
-//! The SQS port.
+//! The HTTP layer of the SQS port.
 //!
 //! ```text
-//! server      reads the body and writes the response; `squorum-http` handles the sockets
+//! server      reads the body and writes the response (`squorum-http` handles the sockets)
 //!    │
 //! front_end   passes the request to the pipeline
 //! route       determines the service and the action

@@ -1,4 +1,4 @@
-//! Determines which action of which service a request asks for.
+//! Determines the service and action of a request.
 
 use bytes::Bytes;
 use http::request::Parts;
@@ -11,7 +11,8 @@ use crate::{iam, sns, sqs, sts};
 
 #[derive(Debug)]
 pub(super) enum Route {
-    /// Contains the parameters as AWS JSON, whichever protocol the client used.
+    /// An SQS action and its parameters. The parameters are in AWS JSON, regardless of the protocol
+    /// that the client used.
     Sqs(sqs::Action, Bytes),
     Sns(sns::Action, Parameter),
     Iam(iam::Action, Notation, Parameter),
@@ -20,7 +21,8 @@ pub(super) enum Route {
 }
 
 impl Route {
-    /// Returns the error response if the request names no known action.
+    /// Determines the route of a request. Returns an error response if the request does not specify
+    /// a known action.
     pub(super) fn of(
         protocol: Protocol,
         head: &Parts,

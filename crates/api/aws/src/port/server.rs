@@ -1,4 +1,4 @@
-//! The SQS port.
+//! The HTTP server for the SQS port.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -27,7 +27,7 @@ use crate::sqs::{Action, ApiError, action_of};
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
 const QUERY_ERROR: HeaderName = HeaderName::from_static("x-amzn-query-error");
 
-/// Limits that unmodified SDKs can live with.
+/// Default HTTP limits, chosen to work with unmodified AWS SDKs.
 pub const LIMITS: Limits = Limits {
     connections_max: 10_000,
     connections_per_address_max: None,
@@ -45,14 +45,15 @@ pub const LIMITS: Limits = Limits {
     shutdown_grace: Duration::from_secs(10),
 };
 
-/// A server that has its port and serves once it [runs](Server::run).
+/// A server that is bound to its port. It starts serving requests when [`Server::run`] is called.
 #[derive(Debug)]
 pub struct Server<S> {
     http: squorum_http::Server,
     handler: Arc<SqsHandler<S>>,
 }
 
-/// Knows a server whether it runs or not.
+/// A handle for reading a server's address and metrics. It can be used whether or not the server is
+/// running.
 #[derive(Clone, Debug)]
 pub struct ServerHandle {
     http: squorum_http::ServerHandle,
@@ -61,7 +62,7 @@ pub struct ServerHandle {
 }
 
 impl ServerHandle {
-    /// Where the server listens, with the port that it got.
+    /// Returns the address that the server is bound to, including the assigned port.
     pub fn local_address(&self) -> SocketAddr {
         self.http.local_address()
     }
@@ -71,7 +72,7 @@ impl ServerHandle {
         self.http.connection_count()
     }
 
-    /// Maximum number of open connections.
+    /// Returns the maximum number of open connections.
     pub fn connections_max(&self) -> usize {
         self.http.connections_max()
     }
@@ -80,20 +81,23 @@ impl ServerHandle {
         self.http.limit_counts()
     }
 
-    /// What clients have asked for so far, by action.
+    /// Returns the request metrics for each action.
     pub fn requests(&self) -> Vec<ActionCounts> {
         self.requests.read()
     }
 
-    /// What was published through this server, and what became of it.
+    /// Returns publish and delivery counts for the messages published through this server.
     pub fn topics(&self) -> TopicCounters {
         self.sns.metrics.read()
     }
 }
 
 impl<S: Backend> Server<S> {
-    /// Takes the ports. `public_url` is the scheme and host of the queue URLs in responses, for a server behind
-    /// a proxy that clients know by another name; `None` takes each request's own `Host`.
+    /// Binds the listening sockets.
+    ///
+    /// `public_url` sets the scheme and host of the queue URLs in responses. Use it when clients
+    /// reach the server through a proxy under a different name. If it is `None`, each request's
+    /// `Host` header is used.
     pub async fn bind(
         ingress: impl Into<Ingress>,
         limits: Limits,
@@ -120,8 +124,8 @@ impl<S: Backend> Server<S> {
         }
     }
 
-    /// Serves until `shutdown` is ready; see [`squorum_http::Server::run`]. Receives that are cut off take no
-    /// message with them.
+    /// Serves requests until `shutdown` completes. See [`squorum_http::Server::run`] for details. A
+    /// receive request that is interrupted by the shutdown does not consume any messages.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
         self.http.run(self.handler, shutdown).await;
     }
@@ -148,7 +152,8 @@ impl<S: Backend> Handler for SqsHandler<S> {
         let body = loop {
             match body_of(&mut response, connection) {
                 Ok(body) => break body,
-                // The delivery is undone, and the messages go to somebody else. An error always has room.
+                // Dropping the response undoes the delivery, so other consumers can receive the
+                // messages. An error response always fits in memory, so the loop terminates.
                 Err(_) => {
                     let error = ApiError::NoMemoryForResponse;
                     response = error.response(protocol_of(&head), &request_id);
@@ -188,7 +193,7 @@ impl<S: Backend> SqsHandler<S> {
                 };
                 let served = self.front_end.respond(request, arrival, Some(open)).await;
                 drop(body);
-                // Even a sleep of zero lasts until the timer's next tick.
+                // Skip a zero delay, because even that would sleep until the next timer tick.
                 if !served.delay.is_zero() {
                     connection.delay(served.delay).await;
                 }
@@ -199,7 +204,8 @@ impl<S: Backend> SqsHandler<S> {
     }
 }
 
-/// The response's body. The delivery is confirmed when the client has all of it.
+/// Builds the HTTP body of a response. If the response delivers messages, the delivery is confirmed
+/// once the whole body has been sent.
 fn body_of(
     response: &mut protocol::Response,
     connection: &Connection,
@@ -228,7 +234,7 @@ fn http_response(
         headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
     }
     if from.status == StatusCode::SERVICE_UNAVAILABLE {
-        // The client's next try takes a new connection, and with it perhaps a node that can serve.
+        // Close the connection so that the client's retry may reach a healthy node.
         headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
     }
     if let Ok(request_id) = HeaderValue::from_maybe_shared(Bytes::from(request_id)) {
@@ -240,7 +246,8 @@ fn http_response(
     response
 }
 
-/// AWS's error for a body that is too large depends on the action.
+/// Converts a failure to read the request body into an API error. AWS reports an oversized body
+/// with a different error depending on the action.
 fn body_error(head: &Parts, error: RequestBodyError) -> ApiError {
     match error {
         RequestBodyError::Broken => ApiError::Serialization {

@@ -2,26 +2,26 @@ use squorum_pipeline::AccessError;
 
 use super::ResponseClass;
 
-/// An error as its client gets it, whatever service it is of.
+/// A service-independent description of an error response.
 #[derive(Clone, Debug)]
 pub(crate) struct Fault {
-    /// `__type` of AWS JSON.
+    /// The value of `__type` in the AWS JSON protocol.
     pub(crate) json_type: &'static str,
-    /// `Code` of the Query protocol.
+    /// The value of `Code` in the Query protocol.
     pub(crate) query_code: &'static str,
     pub(crate) status: u16,
     pub(crate) class: ResponseClass,
     pub(crate) message: String,
-    /// The Query protocol's text, where it differs.
+    /// The message to use in the Query protocol, if it differs from `message`.
     pub(crate) query_message: Option<&'static str>,
-    /// Whether AWS JSON calls the text `Message`, not `message`.
+    /// Whether the AWS JSON field is spelled `Message` rather than `message`.
     pub(crate) has_capital_message: bool,
-    /// Whether the client has to come again for its next request.
+    /// Whether the connection is closed after the response is sent.
     pub(crate) closes_connection: bool,
 }
 
 impl Fault {
-    /// Returns the error that AWS gives for a region that an organization has disabled.
+    /// Returns the error that AWS uses for a region that an organization has disabled.
     pub(crate) fn access_denied(message: String) -> Fault {
         Fault {
             json_type: "com.amazon.coral.service#AccessDeniedException",
@@ -35,7 +35,8 @@ impl Fault {
         }
     }
 
-    /// Who is to blame, as both protocols write it.
+    /// Returns `Sender` for a client error and `Receiver` for a server error. Both protocols use
+    /// these values.
     pub(crate) fn party(&self) -> &'static str {
         match self.status < 500 {
             true => "Sender",
@@ -43,7 +44,8 @@ impl Fault {
         }
     }
 
-    /// Returns the message without the canonical request, whose query may contain a message body.
+    /// Returns the message to record in the audit log. The canonical request is removed, because
+    /// its query string may contain a message body.
     pub(super) fn audit_message(&self) -> &str {
         let parts = self.message.split_once(squorum_sigv4::EXPLANATION_START);
         parts.map_or(&self.message, |(message, _)| message)

@@ -1,20 +1,22 @@
-//! AWS JSON 1.0: how a request's body is read.
+//! Parsing of AWS JSON 1.0 request bodies.
 
 use memchr::memchr3_iter;
 use serde::Deserialize;
 
 use super::{Unreadable, echo};
 
-/// A valid request has fewer than a thousand values. Skipping millions of them would take too long.
+/// Maximum number of JSON values in a request. A valid request has fewer than a thousand, and
+/// skipping over millions of values would take too long.
 const VALUES_MAX: usize = 1_000_000;
 
-/// Reads a request's structure. An empty body counts as a structure without members.
+/// Deserializes a request body. An empty body is treated as an empty object.
 pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Unreadable> {
     let body = match body.trim_ascii_start() {
         [] => b"{}",
         body => body,
     };
-    // Derived structures would also take a list of their members.
+    // Check for an object explicitly, because a derived `Deserialize` also accepts an array of
+    // fields.
     if body[0] != b'{' {
         let message = "Request body is not a JSON object".to_owned();
         return Err(Unreadable::Malformed(message));
@@ -26,10 +28,12 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Unreada
     serde_json::from_slice(body).map_err(|error| parse_error(&error))
 }
 
-/// Counts the brackets and commas outside strings, each of which precedes a value.
+/// Returns `true` if the body has more than `VALUES_MAX` values. Values are counted by the opening
+/// brackets and commas that precede them, ignoring any inside strings.
 fn has_too_many_values(body: &[u8]) -> bool {
     let precedes_value = |byte: &&u8| matches!(byte, b'[' | b'{' | b',');
-    // This count includes the content of strings, but it is much faster and usually suffices.
+    // Fast path. This overcounts by including the contents of strings, but the upper bound is
+    // usually enough.
     if body.len() <= VALUES_MAX
         || memchr3_iter(b'[', b'{', b',', body)
             .nth(VALUES_MAX)
@@ -51,7 +55,8 @@ fn has_too_many_values(body: &[u8]) -> bool {
 
 fn parse_error(error: &serde_json::Error) -> Unreadable {
     let text = error.to_string();
-    // Half of a surrogate pair is no character at all; serde_json calls it a bad end of the escape.
+    // An unpaired surrogate is not a valid character. serde_json reports it as a malformed hex
+    // escape.
     if text.contains("hex escape") {
         return Unreadable::InvalidCharacters;
     }

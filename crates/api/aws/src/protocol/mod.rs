@@ -1,9 +1,9 @@
-//! What goes over the wire, whatever service is asked: AWS JSON 1.0, and the older Query protocol in front
-//! of it.
+//! The wire protocols shared by all services: AWS JSON 1.0 and the older Query protocol.
 //!
-//! Handlers know JSON alone. A request of the Query protocol is translated to JSON before its handler sees it
-//! and the response translated back, by [tables](query::Layout) generated from the service's model; so both
-//! protocols have the same rules, in one place.
+//! Action handlers work only with JSON. A Query protocol request is translated to JSON before it
+//! reaches its handler, and the response is translated back. The translation uses
+//! [tables](query::Layout) generated from the service model. As a result, both protocols share a
+//! single implementation of the validation rules.
 
 mod fault;
 mod json;
@@ -21,17 +21,19 @@ pub use self::response::ResponseClass;
 pub(crate) use self::response::{Response, Unwritable};
 pub(crate) use self::unreadable::{Unreadable, echo, start_of};
 
-/// Longest request body. A message of one mebibyte may take six in JSON, where an escape makes six
-/// characters of one; the seventh is for the rest of the request. No valid request is longer.
+/// Maximum size of a request body. A 1 MiB message can take up to 6 MiB in JSON, because an escape
+/// sequence turns one character into six. Another 1 MiB is allowed for the rest of the request, so
+/// every valid request fits.
 pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
 
-/// What a request's head says about its protocol.
+/// The protocol of a request, as determined from its method, URL and headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Protocol {
     Json,
-    /// Requests are forms; responses are in the notation that the client accepts.
+    /// The Query protocol. Requests are form-encoded, and the response format depends on the
+    /// `Accept` header.
     Query(query::Notation),
-    /// Neither: a browser or a probe.
+    /// No AWS protocol, as with a request from a browser or a health probe.
     None,
 }
 
@@ -49,8 +51,8 @@ impl Protocol {
     }
 }
 
-/// The content type decides before everything else: some clients of the Query protocol send a target
-/// header too.
+/// Determines the protocol of a request. The content type is checked first, because some Query
+/// protocol clients also send an `X-Amz-Target` header.
 pub(crate) fn protocol_of(head: &Parts) -> Protocol {
     let is_post = head.method == Method::POST;
     let query = Protocol::Query(notation_of(head));

@@ -11,19 +11,20 @@ use super::Fault;
 const JSON: HeaderValue = HeaderValue::from_static("application/x-amz-json-1.0");
 const XML: HeaderValue = HeaderValue::from_static("text/xml");
 
-/// How a request ended.
+/// The outcome category of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResponseClass {
     Success,
-    /// The request was wrong, or what it is about is not there.
+    /// The request was invalid or referred to a resource that does not exist.
     ClientError,
-    /// Refused for now; SDKs retry it.
+    /// The request was throttled. SDKs retry it automatically.
     Throttled,
-    /// No quorum, no leader in time, or no memory; SDKs retry it.
+    /// The request failed because there was no quorum, no leader was available in time, or there
+    /// was not enough memory. SDKs retry it automatically.
     Unavailable,
-    /// This side failed.
+    /// An internal server error occurred.
     Internal,
-    /// The client went before its answer was ready.
+    /// The client disconnected before the response was ready.
     Abandoned,
 }
 
@@ -49,28 +50,29 @@ impl ResponseClass {
     }
 }
 
-/// A result that cannot be written as JSON, which is a fault of this side.
+/// An internal error indicating that a result could not be encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Unwritable;
 
-/// What goes back to the client. `delivery` is confirmed when the client has all of it.
+/// A response to a client. If `delivery` is set, it is confirmed once the whole response has been
+/// sent.
 #[derive(Debug)]
 pub(crate) struct Response {
     pub(crate) status: u16,
-    /// The class that the response counts as.
+    /// The class under which the response is counted in the request metrics.
     pub(crate) class: ResponseClass,
     pub(crate) content_type: HeaderValue,
-    /// `x-amzn-query-error`.
+    /// The value of the `x-amzn-query-error` header.
     pub(crate) query_error: Option<HeaderValue>,
     pub(crate) body: Bytes,
     pub(crate) delivery: Option<Delivery>,
     pub(crate) closes_connection: bool,
-    /// Code and text of an error.
+    /// The error code and message, if this is an error response.
     pub(crate) error: Option<(&'static str, String)>,
 }
 
 impl Response {
-    /// A success without members.
+    /// Returns a success response with an empty body.
     pub(crate) fn empty() -> Response {
         Response::success(JSON, Bytes::new())
     }
@@ -79,7 +81,8 @@ impl Response {
         Response::json_of_size(result, 256)
     }
 
-    /// As [`json`](Self::json), with a guess of the size to save copies.
+    /// Like [`json`](Self::json), but preallocates `size_hint` bytes to avoid copying the body as
+    /// it grows.
     pub(crate) fn json_of_size(
         result: &impl Serialize,
         size_hint: usize,
@@ -88,7 +91,7 @@ impl Response {
         match serde_json::to_writer(&mut body, result) {
             Ok(()) => Ok(Response::success(JSON, Bytes::from(body))),
             Err(error) => {
-                tracing::error!(%error, "cannot write a response");
+                tracing::error!(%error, "could not serialize a response");
                 Err(Unwritable)
             }
         }
@@ -107,7 +110,7 @@ impl Response {
         }
     }
 
-    /// An error as AWS JSON 1.0 has it.
+    /// Encodes an error as an AWS JSON 1.0 response.
     pub(super) fn json_fault(fault: &Fault) -> Response {
         #[derive(Serialize)]
         struct ErrorBody<'a> {
@@ -123,7 +126,7 @@ impl Response {
             message: (!fault.has_capital_message).then_some(message),
             capital_message: fault.has_capital_message.then_some(message),
         };
-        // Two texts can always be written.
+        // Serializing two strings cannot fail.
         let body = serde_json::to_vec(&body).unwrap_or_default();
         let query_error = format!("{};{}", fault.query_code, fault.party());
         Response {
@@ -132,7 +135,7 @@ impl Response {
         }
     }
 
-    /// An error whose body has been written.
+    /// Builds an error response from a body that is already encoded.
     pub(crate) fn failure(fault: &Fault, content_type: HeaderValue, body: Bytes) -> Response {
         Response {
             status: fault.status,
@@ -143,7 +146,8 @@ impl Response {
         }
     }
 
-    /// The response to a request that names no action, for example a GET of a queue's URL.
+    /// Returns the response to a request that does not specify an action, such as a plain GET of a
+    /// queue URL.
     pub(crate) fn unknown_operation() -> Response {
         Response {
             status: 404,

@@ -1,25 +1,25 @@
 use thiserror::Error;
 
-/// Longest part of a client's own value that an error repeats, in bytes.
+/// Maximum number of bytes of a client-supplied value that are echoed in an error message.
 const ECHO_BYTES_MAX: usize = 1024;
 
-/// Why a request cannot be read.
+/// An error that occurred while decoding a request.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum Unreadable {
     #[error("{0}")]
     Malformed(String),
-    /// Half of a surrogate pair, which is no character at all.
-    #[error("the request has invalid characters")]
+    /// The request contains an unpaired surrogate, which is not a valid character.
+    #[error("the request contains invalid characters")]
     InvalidCharacters,
 }
 
-/// A client's value as an error repeats it: whole unless it is very long.
+/// Copies a client-supplied value for use in an error message, truncating it if it is very long.
 pub(crate) fn echo(value: &str) -> String {
     start_of(value).to_owned()
 }
 
-/// Returns the first kibibyte of a value. Names and tags are never valid if they are longer, so policies
-/// and the audit log need no more of one that has not been validated yet.
+/// Truncates a value to at most 1 KiB. No valid name or tag is longer than that, so policies and
+/// the audit log do not need the rest of an unvalidated value.
 pub(crate) fn start_of(value: &str) -> &str {
     &value[..value.floor_char_boundary(ECHO_BYTES_MAX)]
 }

@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 
 use super::text::Text;
 
-/// Bytes that travel as base64.
+/// Binary data that is base64-encoded on the wire.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Blob<'a>(pub(crate) Cow<'a, [u8]>);
 

@@ -1,6 +1,7 @@
-//! Limits the error for a string in the place of a structure.
+//! Bounds the size of the error message when a request has a string where a structure is expected.
 //!
-//! A derived `Deserialize` quotes the whole string with escapes, in up to six times its length.
+//! A derived `Deserialize` quotes and escapes the entire string in its error, which can make the
+//! message six times as long as the input.
 
 use std::fmt;
 
@@ -17,7 +18,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Element<T> {
     }
 }
 
-/// Wraps a deserializer, and the visitor of a structure.
+/// A wrapper for a deserializer or a struct visitor that truncates strings in type errors.
 struct Brief<T>(T);
 
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Brief<D> {

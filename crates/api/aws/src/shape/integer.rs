@@ -5,12 +5,13 @@ use serde::{Serialize, Serializer};
 
 use super::{LIST_UNEXPECTED, MAP_UNEXPECTED};
 
-/// A whole number, also one that comes as a text. Ranges are checked by who knows the parameter.
+/// An integer parameter, which clients may send as either a number or a string. The code that uses
+/// the parameter is responsible for checking its range.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Integer(pub(crate) i64);
 
 impl From<u64> for Integer {
-    /// Values that are too large become the largest one.
+    /// Converts the value, saturating at `i64::MAX`.
     fn from(value: u64) -> Integer {
         Integer(i64::try_from(value).unwrap_or(i64::MAX))
     }
@@ -41,7 +42,8 @@ impl<'de> Visitor<'de> for IntegerVisitor {
         Ok(Integer(value))
     }
 
-    /// Beyond every range anyway, so it need not be kept exactly.
+    /// Saturates at `i64::MAX`. A larger value is out of range for every parameter, so the exact
+    /// value does not matter.
     fn visit_u64<E: de::Error>(self, value: u64) -> Result<Integer, E> {
         Ok(Integer(i64::try_from(value).unwrap_or(i64::MAX)))
     }

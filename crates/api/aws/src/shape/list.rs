@@ -7,11 +7,11 @@ use serde::{Serialize, Serializer};
 use super::element::Element;
 use super::{ELEMENTS_MAX, MAP_UNEXPECTED};
 
-/// A list of which at most `KEPT` elements are kept.
+/// A list that stores at most `CAPACITY` elements and only counts the rest.
 #[derive(Clone, Debug)]
 pub(crate) struct List<T, const KEPT: usize = ELEMENTS_MAX> {
     pub(crate) items: Vec<T>,
-    /// Elements that the request had.
+    /// The number of elements in the request, including those that were not stored.
     pub(crate) total: usize,
 }
 

@@ -8,12 +8,12 @@ use super::element::Element;
 use super::text::Text;
 use super::{ELEMENTS_MAX, LIST_UNEXPECTED};
 
-/// A map in the request's order, of which at most [`ELEMENTS_MAX`] entries are kept. The last of
-/// equal keys counts.
+/// A map that preserves the order of the request and stores at most [`ELEMENTS_MAX`] entries. If a
+/// key is repeated, the last value wins.
 #[derive(Clone, Debug)]
 pub(crate) struct Map<'a, V> {
     pub(crate) entries: Vec<(Text<'a>, V)>,
-    /// Entries that the request had.
+    /// The number of entries in the request, including those that were not stored.
     pub(crate) total: usize,
 }
 
@@ -62,7 +62,8 @@ impl<'de: 'a, 'a, V: Deserialize<'de> + 'a> Visitor<'de> for MapVisitor<'a, V> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Map<'a, V>, A::Error> {
         let mut map: Map<'a, V> = Map::default();
-        // The positions of the entries in the order of their keys, which may be long and similar.
+        // Indexes of the entries, sorted by key. Keys can be long and similar, so a binary search
+        // is used to limit comparisons.
         let mut sorted = [0_u8; ELEMENTS_MAX];
         for _ in 0..ELEMENTS_MAX {
             let Some((key, Element(value))) = access.next_entry::<Text<'a>, Element<V>>()? else {

@@ -1,7 +1,8 @@
-//! The building blocks of the generated structures: texts that borrow from the request, numbers as
-//! clients send them, and collections that are bounded however long the request's are.
+//! Field types for the generated request and response structures.
 //!
-//! What JSON calls wrong here gets AWS's words, because clients show them.
+//! Strings borrow from the request, integers accept every form that clients send, and collections
+//! are bounded regardless of the size of the request. Type errors use AWS's wording, because
+//! clients display these messages.
 
 mod blob;
 mod element;
@@ -16,14 +17,14 @@ pub(crate) use self::list::List;
 pub(crate) use self::map::Map;
 pub(crate) use self::text::Text;
 
-/// Serializes the placeholder that the audit log shows instead of message content.
+/// Serializes the placeholder that replaces message content in the audit log.
 pub(crate) fn hidden<T, S: serde::Serializer>(_: &T, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(squorum_audit::HIDDEN)
 }
 
-/// Elements of one collection that are kept; the rest is only counted. Above every limit of the
-/// protocol. Lists that contain other collections, or are nested in them, keep fewer, because the
-/// limits multiply.
+/// Maximum number of elements stored per collection. Further elements are only counted. This is
+/// higher than any limit in the protocol. Lists that contain other collections, or are nested
+/// inside them, use a lower capacity because the limits multiply.
 const ELEMENTS_MAX: usize = 128;
 
 const LIST_UNEXPECTED: &str = "Start of list found where not expected";

@@ -8,8 +8,8 @@ use serde::{Serialize, Serializer};
 
 use super::{LIST_UNEXPECTED, MAP_UNEXPECTED};
 
-/// A text, borrowed from the request where it has no escapes. Numbers and booleans count as texts,
-/// as on AWS.
+/// A string that borrows from the request unless it contains escapes. As on AWS, numbers and
+/// booleans are also accepted as strings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Text<'a>(Cow<'a, str>);
 
@@ -18,7 +18,7 @@ impl<'a> Text<'a> {
         &self.0
     }
 
-    /// The text as a part of `source`, without a copy if it borrows from there.
+    /// Converts the string to `Bytes`. This does not copy if the string borrows from `source`.
     pub(crate) fn into_bytes(self, source: &Bytes) -> Bytes {
         let borrowed = match self.0 {
             Cow::Borrowed(text) => text.as_bytes(),

@@ -1,4 +1,5 @@
-//! Topics as a publish needs them: with policy and filters parsed.
+//! A cache of topics with their access policies and filter policies already parsed, for use when
+//! publishing.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,30 +17,34 @@ use super::error::{SnsError, internal, throttled};
 use super::topic::Topic;
 use crate::offload::Offload;
 
-/// The records of the topics in memory have so many bytes, at most, and those of one more.
+/// Maximum total size of the cached topics' records. The most recently inserted topic may take the
+/// cache over this limit.
 const CACHED_BYTES_MAX: usize = 16 << 20;
-/// More bytes of filter policies than this are parsed outside the request threads.
+/// Maximum total size of a topic's filter policies that is parsed on a request thread. Larger
+/// topics are parsed on a separate thread.
 const INLINE_FILTER_BYTES_MAX: usize = 64 * 1024;
-/// A request waits at most this long for other requests that load large topics.
+/// Maximum time that a request waits for other requests to finish loading large topics.
 const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Catalog {
-    // Held for a lookup or an insertion.
+    // The lock is held only for a single lookup or insertion.
     cached: Mutex<Cached>,
-    /// Held while a topic with large filter policies is loaded, so that only one is in memory twice.
+    /// Serializes the loading of topics with large filter policies, so that only one such topic is
+    /// in memory in both raw and parsed form.
     large: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct Cached {
-    /// Of all records: what is here was read at this one, or later.
+    /// The revision of the record store. Every cached topic was read at this revision or a later
+    /// one.
     revision: u64,
     bytes: usize,
     topics: HashMap<TopicArn, Arc<Audience>>,
 }
 
-/// A topic and its confirmed subscriptions.
+/// A topic and its confirmed subscriptions, in parsed form.
 #[derive(Debug)]
 pub(super) struct Audience {
     pub(super) topic: Topic,
@@ -56,7 +61,7 @@ pub(super) struct Subscriber {
     pub(super) filters_body: bool,
 }
 
-/// The records of a topic and its confirmed subscriptions.
+/// The stored records of a topic and its confirmed subscriptions.
 struct Stored {
     topic: Topic,
     subscriptions: Vec<Subscription>,
@@ -130,14 +135,15 @@ impl Stored {
         }))
     }
 
-    /// Also returns the size of the records.
+    /// Parses the records, and returns the result together with their encoded size in bytes.
     fn parse(self) -> Result<(Audience, usize), SnsError> {
         let (topic, subscriptions) = (self.topic, self.subscriptions);
         let sizes = subscriptions.iter().map(Message::encoded_len);
         let bytes = topic.record.value.encoded_len() + sizes.sum::<usize>();
         let subscribers = subscriptions.into_iter().map(|it| Subscriber::of(&it));
         let subscribers: Option<_> = subscribers.collect();
-        let subscribers = subscribers.ok_or_else(|| internal("a subscription cannot be read"))?;
+        let subscribers =
+            subscribers.ok_or_else(|| internal("could not parse a stored subscription"))?;
         Ok((Audience { topic, subscribers }, bytes))
     }
 }

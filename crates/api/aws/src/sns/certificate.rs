@@ -1,4 +1,4 @@
-//! Serves the certificates with which subscribers verify the signatures of notifications.
+//! Serves the certificates that subscribers use to verify notification signatures.
 
 use http::request::Parts;
 use http::{HeaderValue, Method};
@@ -17,7 +17,7 @@ use crate::protocol::Response;
 
 const PEM: HeaderValue = HeaderValue::from_static("text/plain");
 
-/// The certificate is public, as it is on AWS.
+/// The operation that downloads a signing certificate. As on AWS, it requires no authentication.
 pub(crate) struct GetCertificate;
 
 impl GetCertificate {

@@ -1,4 +1,4 @@
-//! The context in which an action's handler runs.
+//! The request context that is passed to SNS action handlers.
 
 use squorum_pipeline::{Call, Permission};
 use squorum_proto::topic::Subscription;
@@ -16,10 +16,10 @@ pub(super) struct Context<'a, S> {
     pub(super) call: &'a Call<'a, S>,
     pub(super) service: &'a S,
     pub(super) caller: &'a Caller,
-    /// The resource as it was when the pipeline authorized the request.
+    /// The state of the resource at the time the pipeline authorized the request.
     pub(super) target: &'a Authorized<Target>,
     pub(super) sns: &'a Sns,
-    /// The scheme and host by which clients know this service.
+    /// The scheme and host that clients use to reach this service.
     pub(super) base_url: &'a str,
 }
 
@@ -35,7 +35,7 @@ impl<S: Backend> Context<'_, S> {
         arn.ok_or_else(|| internal("the action has no topic"))
     }
 
-    /// Returns the request's topic as it is now.
+    /// Returns the current state of the request's topic.
     pub(super) fn topic(&self) -> Result<Topic, SnsError> {
         self.find_topic()?.ok_or(SnsError::NotFound("Topic"))
     }
@@ -44,13 +44,14 @@ impl<S: Backend> Context<'_, S> {
         Ok(self.current()?.topic)
     }
 
-    /// Returns the request's subscription and its topic as they are now.
+    /// Returns the current state of the request's subscription and its topic.
     pub(super) fn find_subscription(&self) -> Result<Option<(Topic, Subscription)>, SnsError> {
         let target = self.current()?;
         Ok(target.topic.zip(target.subscription))
     }
 
-    /// Changes the request's topic and nothing else. Such actions have no result.
+    /// Applies `edit` to the request's topic and commits it. Returns an empty result, because
+    /// actions that only edit a topic have no output.
     pub(super) async fn edit(
         &self,
         edit: impl Fn(&mut Topic) -> Result<(), SnsError> + Send + Sync,
@@ -63,8 +64,8 @@ impl<S: Backend> Context<'_, S> {
         self.service.update(plan).await
     }
 
-    /// Reads the target again, and authorizes it again if it has changed. A change is therefore
-    /// always authorized against the revision that it replaces.
+    /// Reloads the target and repeats the authorization if the target has changed. This ensures
+    /// that an update is always authorized against the revision that it replaces.
     fn current(&self) -> Result<Target, SnsError> {
         let target = self.target.reload(self.service)?;
         if target.revision() != self.target.revision()

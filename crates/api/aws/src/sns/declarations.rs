@@ -1,4 +1,5 @@
-//! The permission and the resource of each action. An action that is missing here does not compile.
+//! Declares the permission and resource scope of each SNS action. The match is exhaustive, so an
+//! undeclared action is a compile error.
 
 use std::sync::LazyLock;
 
@@ -6,26 +7,27 @@ use squorum_pipeline::{Category, Permission, Signature};
 
 use super::{Action, SERVICE};
 
-/// The resource on which an action is authorized.
+/// The type of resource that an action is authorized against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Scope {
-    /// All topics of the caller's account.
+    /// All topics in the caller's account.
     Account,
-    /// A topic, whose policy can allow or deny the action.
+    /// A topic. The topic's policy can allow or deny the action.
     SharedTopic,
-    /// A topic, whose policy can only deny the action.
+    /// A topic. The topic's policy can deny the action, but cannot allow it.
     Topic,
-    /// The topic of a subscription. Its policy can only deny the action.
+    /// The topic of a subscription. The topic's policy can deny the action, but cannot allow it.
     Subscription,
 }
 
-/// Returns true if messages contain links to this action, which have no version and no signature.
+/// Returns `true` if SNS messages contain links to this action. Such links have no `Version`
+/// parameter and are not signed.
 pub(crate) fn is_link(action: &str) -> bool {
     Action::parse(action).is_some_and(|action| action.declaration().signature == Signature::Link)
 }
 
 impl Action {
-    /// Parses a name in any case, with or without `sns:`.
+    /// Parses an action name. Case is ignored, and the `sns:` prefix is optional.
     pub(crate) fn named(name: &str) -> Option<Action> {
         Action::ALL.into_iter().find(|action| {
             let names = [action.as_str(), action.qualified()];
@@ -50,7 +52,7 @@ impl Action {
         }
     }
 
-    /// Returns the name that policies and metrics use, such as `sns:Publish`.
+    /// Returns the name that is used in policies and metrics, such as `sns:Publish`.
     pub(crate) fn qualified(self) -> &'static str {
         static NAMES: LazyLock<[String; Action::ALL.len()]> =
             LazyLock::new(|| Action::ALL.map(|action| format!("{SERVICE}:{}", action.as_str())));
@@ -65,7 +67,7 @@ impl Action {
         self.scope() != Scope::Account
     }
 
-    /// Returns true if a topic's policy can name the action.
+    /// Returns `true` if the action may appear in a topic's policy.
     pub(super) fn is_shared(self) -> bool {
         self.scope() == Scope::SharedTopic && self != Action::PublishBatch
     }

@@ -1,4 +1,5 @@
-//! Which queues get a message. All of it is decided before anything is proposed.
+//! Selects the queues that receive a published message. The selection is complete before the
+//! message is proposed to the Raft log.
 
 use std::sync::Arc;
 
@@ -22,21 +23,25 @@ use crate::offload::Pacer;
 
 const SEND: &str = "sqs:SendMessage";
 
-/// Why a queue does not get a message. Nothing is tried again, as on AWS.
+/// The reason why a message cannot be delivered to a queue. As on AWS, these failures are not
+/// retried.
 #[derive(Clone, Copy, Debug, Error)]
 pub(super) enum Obstacle {
     #[error("the queue does not exist")]
     NoQueue,
-    #[error("the queue's policy does not let the topic send")]
+    #[error("the queue's policy does not allow the topic to send messages")]
     Forbidden,
-    /// This obstacle never drops a copy: without a usable dead-letter queue, the publish fails.
-    #[error("the KMS rejects the queue's key")]
+    /// The KMS denied access to the queue's key. This failure never causes a message to be dropped.
+    /// If there is no usable dead-letter queue, the publish request fails instead.
+    #[error("the KMS denied access to the queue's key")]
     KeyDenied(KeyDenial),
-    #[error("the message has more than 10 attributes, or characters that queues do not take")]
+    #[error(
+        "the message has more than 10 attributes or contains characters that SQS does not allow"
+    )]
     Content,
 }
 
-/// What becomes of one message.
+/// The delivery outcome of one published message across all subscriptions.
 #[derive(Debug, Default)]
 pub(super) struct Fate {
     counts: TopicCounts,
@@ -44,7 +49,8 @@ pub(super) struct Fate {
 }
 
 impl<S: Backend> Context<'_, S> {
-    /// Gives the message its recipients, and its signature if any of them sees it.
+    /// Adds the recipient queues to a message. Also signs the message if any recipient gets the
+    /// JSON envelope rather than a raw delivery.
     pub(super) async fn address(
         &self,
         audience: &Arc<Audience>,
@@ -97,7 +103,7 @@ impl<S: Backend> Context<'_, S> {
         Ok(fate)
     }
 
-    /// Adds what only the JSON document shows.
+    /// Fills in the fields that appear only in the JSON envelope, such as the signature.
     async fn complete_document(
         &self,
         topic: &Topic,
@@ -122,8 +128,9 @@ impl<S: Backend> Context<'_, S> {
         Ok(())
     }
 
-    /// The queue, if it accepts the message from the topic. As on AWS, its `MaximumMessageSize` does not
-    /// apply. `is_valid` says whether an SQS message can hold the content.
+    /// Returns the queue if it accepts the message from the topic, or the reason why it does not.
+    /// As on AWS, the queue's `MaximumMessageSize` is not enforced. `is_valid` indicates whether
+    /// the content is valid for an SQS message.
     pub(super) async fn recipient(
         &self,
         topic: &TopicArn,
@@ -148,7 +155,8 @@ impl<S: Backend> Context<'_, S> {
         Ok(self.check_key(&queue).await?.map(|()| queue))
     }
 
-    /// Transient KMS errors fail the request, so that the client retries it.
+    /// Checks that the queue's KMS key is usable. A transient KMS error fails the whole request, so
+    /// that the client retries it.
     async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), Obstacle>, SnsError> {
         match self.service.check_key(queue).await {
             Err(ServiceError::KeyDenied { rejection, .. }) if rejection != KeyDenial::Throttled => {
@@ -158,19 +166,20 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Counts a message that was published. The log tells of drops whenever their number has doubled.
+    /// Updates the metrics for a published message. Logs a warning each time the topic's number of
+    /// dropped messages doubles.
     pub(super) fn note(&self, topic: &TopicArn, fate: &Fate) {
         let dropped = self.sns.metrics.add(topic, &fate.counts).dropped;
         if let Some((queue, reason)) = &fate.last_dropped
             && dropped.checked_ilog2() > (dropped - fate.counts.dropped).checked_ilog2()
         {
-            tracing::warn!(%topic, %queue, %reason, dropped, "a subscription's message is dropped");
+            tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
         }
     }
 }
 
-/// Returns whether a queue would accept a topic's messages with authentication on. `revision` is the
-/// current revision of the records.
+/// Returns `true` if the queue would accept messages from the topic when authentication is enabled.
+/// `revision` is the current revision of the record store.
 pub fn may_deliver(
     pipeline: &Pipeline,
     backend: &impl Backend,
@@ -185,7 +194,8 @@ pub fn may_deliver(
     }
 }
 
-/// A topic sends as a service, regardless of who published, so only the queue's policy can allow it.
+/// Returns the service principal that a topic delivers messages as, regardless of who published
+/// them. Only the queue's policy can grant access to this principal.
 fn sender(topic: &TopicArn) -> Principal {
     let service = Identity::Service {
         name: SERVICE_PRINCIPAL.to_owned(),

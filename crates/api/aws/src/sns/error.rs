@@ -1,4 +1,4 @@
-//! Every error that a client can get, in AWS's words.
+//! Errors returned to SNS clients. Messages use AWS's wording where AWS has an equivalent error.
 
 use std::fmt::Display;
 
@@ -16,15 +16,16 @@ use crate::protocol::{Fault, ResponseClass, echo};
 pub(crate) enum SnsError {
     #[error("Invalid parameter: {0}")]
     InvalidParameter(String),
-    /// The same code without those words.
+    /// An `InvalidParameter` error whose message does not have the usual prefix.
     #[error("{0}")]
     Invalid(&'static str),
-    /// Only CreateTopic and Subscribe show the name: see [`SnsError::among_attributes`].
+    /// An unknown attribute name. Only `CreateTopic` and `Subscribe` include the name in the
+    /// message. See [`SnsError::in_attributes_parameter`].
     #[error("Invalid parameter: AttributeName")]
     UnknownAttribute(String),
     #[error("{0}")]
     MessageAttribute(String),
-    /// The service's model does not allow the request.
+    /// The request violates a constraint of the service model.
     #[error("{0}")]
     Validation(String),
     #[error("Could not find operation {0} for version 2010-03-31")]
@@ -58,12 +59,13 @@ pub(crate) enum SnsError {
     #[error(transparent)]
     Access(#[from] AccessError),
     #[error(
-        "Topics need this version on all nodes: finish the update first, by `squorum upgrade finish`"
+        "Topics are not available until the cluster upgrade is complete. Upgrade all \
+         nodes, then run `squorum upgrade finish`."
     )]
     UpdateUnfinished,
     #[error(
-        "The message was not delivered, because the KMS rejects the key of the subscribed queue \
-         {queue} or of its subscription's dead-letter queue"
+        "The message was not delivered because the KMS denied access to the key of the \
+         subscribed queue {queue} or of the subscription's dead-letter queue"
     )]
     KeyDenied { rejection: KeyDenial, queue: String },
     #[error("{0}")]
@@ -72,13 +74,14 @@ pub(crate) enum SnsError {
     Internal,
 }
 
-/// A reason may repeat what the client sent: it is cut.
+/// Returns an `InvalidParameter` error. The reason is truncated, because it may contain client
+/// input.
 pub(super) fn invalid(reason: impl Display) -> SnsError {
     SnsError::InvalidParameter(echo(&reason.to_string()))
 }
 
 pub(super) fn internal(error: impl Display) -> SnsError {
-    tracing::error!(%error, "a request of SNS has failed");
+    tracing::error!(%error, "internal error in an SNS request");
     SnsError::Internal
 }
 
@@ -87,7 +90,8 @@ pub(super) fn throttled() -> SnsError {
 }
 
 impl SnsError {
-    /// As CreateTopic and Subscribe say what is wrong with one of their attributes.
+    /// Rewords an attribute error in the form that `CreateTopic` and `Subscribe` use for their
+    /// `Attributes` parameter.
     pub(super) fn among_attributes(self) -> SnsError {
         match self {
             SnsError::InvalidParameter(reason) => {
@@ -167,9 +171,10 @@ impl From<ServiceError> for SnsError {
             E::DiskFull { reason } => SnsError::Throttled(reason),
             E::Quota(error) => SnsError::Quota(error),
             E::Unsupported { reason } => invalid(reason),
-            // A key was refused after its queue was chosen: the next attempt goes round that queue.
+            // `KeyDenied` means that access to a key was denied after its queue had been selected.
+            // A retry detects the denial during selection and avoids that queue.
             E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyDenied { .. } => {
-                tracing::debug!(%error, "a request of SNS cannot be served now");
+                tracing::debug!(%error, "could not serve an SNS request because the backend is unavailable");
                 AccessError::Unavailable.into()
             }
             other => internal(other),

@@ -1,7 +1,7 @@
 //! Applies the filter policies of a topic's subscriptions to a message.
 //!
-//! Each policy reads the message once, so the work is the size of the message times the number of
-//! policies. Unless that is small, it is done outside the request threads.
+//! Each policy reads the message once, so the cost is proportional to the message size times the
+//! number of policies. Filtering runs outside the request threads unless this cost is small.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,9 +13,11 @@ use super::catalog::{Audience, Subscriber};
 use super::error::SnsError;
 use crate::offload::Offload;
 
-/// The most bytes that policies read on a request thread. The slowest input takes about 3 ms.
+/// Maximum total number of bytes that filter policies may scan on a request thread. In the worst
+/// case, this takes about 3 ms.
 const INLINE_BYTES_MAX: usize = 64 * 1024;
-/// After this time, a message waits for a thread again, so that it does not delay smaller ones.
+/// Time that a filtering job may run before it gives up its thread and rejoins the queue. This
+/// keeps large messages from delaying small ones.
 const TURN: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
@@ -31,7 +33,7 @@ impl Default for Filtering {
 }
 
 impl Filtering {
-    /// Returns the subscribers whose filters accept the message.
+    /// Returns the subscribers whose filter policies match the message.
     pub(super) async fn select<'a>(
         &self,
         audience: &'a Arc<Audience>,
@@ -61,7 +63,7 @@ impl Filtering {
             parsed: Parsed::default(),
             accepted: Vec::new(),
         };
-        // Every turn decides for at least one subscriber.
+        // The loop terminates because every slice evaluates at least one subscriber.
         while job.accepted.len() < audience.subscribers.len() {
             job = self.threads.run(move || job.take_turn()).await?;
         }
@@ -84,7 +86,7 @@ struct Job {
     audience: Arc<Audience>,
     message: Notification,
     parsed: Parsed,
-    /// The decisions so far, in the order of the subscribers.
+    /// The results computed so far, in subscriber order.
     accepted: Vec<bool>,
 }
 
@@ -102,7 +104,7 @@ impl Job {
     }
 }
 
-/// The parts of a message that a filter has needed so far.
+/// The body and attributes of a message, each parsed when a filter first needs it.
 #[derive(Default)]
 struct Parsed {
     body: Option<Filterable>,

@@ -1,23 +1,25 @@
-//! What was published through this node, and what became of it.
+//! Publish and delivery counters for the messages published through this node.
 
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use squorum_topics::TopicArn;
 
-/// Topics with counters of their own: the first ones that are published to.
+/// Maximum number of topics that have their own counters. Counters are assigned to the first topics
+/// that receive a message.
 const NAMED_MAX: usize = 500;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TopicCounts {
-    /// Messages, without duplicates.
+    /// The number of messages published, excluding duplicates.
     pub published: u64,
     pub published_bytes: u64,
-    /// Each message counts for each subscription as one of these four.
+    /// The number of deliveries to subscribed queues. For each subscription, a message increments
+    /// exactly one of `delivered`, `filtered_out`, `dead_letters` and `dropped`.
     pub delivered: u64,
     pub filtered_out: u64,
     pub dead_letters: u64,
-    /// Neither the queue nor a dead-letter queue has taken it.
+    /// The number of deliveries that neither the subscribed queue nor a dead-letter queue accepted.
     pub dropped: u64,
 }
 
@@ -35,7 +37,7 @@ impl TopicMetrics {
         self.0.lock().clone()
     }
 
-    /// Adds one message's counts, and answers the sums.
+    /// Adds the counts for one message and returns the updated totals.
     pub(super) fn add(&self, topic: &TopicArn, counts: &TopicCounts) -> TopicCounts {
         let TopicCounters { named, rest } = &mut *self.0.lock();
         if named.len() < NAMED_MAX && !named.contains_key(topic) {

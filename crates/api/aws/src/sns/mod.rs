@@ -1,20 +1,20 @@
-//! Amazon SNS: topics that fan out to queues.
+//! The Amazon SNS API, which provides topics that fan out messages to queues.
 //!
 //! ```text
-//! declarations the permission that each action needs
-//! operation    decodes a request and loads its `target`, for the pipeline
+//! declarations the permission that each action requires
+//! operation    decodes a request and loads its `target`
 //!    │
-//! actions      one file for the actions on one subject
+//! actions      handlers, one file per group of related actions
 //!    │
-//! delivery     which queues get a message
+//! delivery     selects the queues that receive a message
 //! filtering    applies filter policies
-//! catalog      topics with their policies and filters, parsed
-//! signing      the cluster's key
+//! catalog      caches topics with their parsed policies and filters
+//! signing      signs notifications with the cluster's key
 //! metrics      counts deliveries
 //!    │
-//! validation   the rules, without effects
-//! error, xml   responses, in AWS's words and form
-//! generated    members of requests, made from AWS's model
+//! validation   validation rules, free of side effects
+//! error, xml   errors and responses in AWS's format
+//! generated    actions and their parameters, generated from the AWS service model
 //! ```
 
 mod actions;
@@ -46,11 +46,11 @@ pub use self::metrics::{TopicCounters, TopicCounts};
 pub(crate) use self::operation::{Operation, unknown_action};
 use self::signing::Signing;
 
-/// The service in the scope of a signature.
+/// The service name in the credential scope of a SigV4 signature.
 pub(crate) const SERVICE: &str = "sns";
 pub(crate) const VERSION: &str = "2010-03-31";
 
-/// The state that a node keeps between requests.
+/// SNS state that is shared by all requests on a node.
 #[derive(Debug, Default)]
 pub(crate) struct Sns {
     catalog: Catalog,

@@ -1,4 +1,4 @@
-//! SNS as an operation of the pipeline.
+//! Connects SNS to the request pipeline.
 
 use serde_json::Value;
 use squorum_pipeline::{AccessRequest, Call, Category};
@@ -15,7 +15,7 @@ use crate::protocol::query::{Parameter, model};
 pub(crate) struct Operation<'r> {
     action: Action,
     parameters: Parameter,
-    /// Replaces `parameters` in a simulated request.
+    /// The decoded request, which simulated requests provide instead of `parameters`.
     decoded: Option<Value>,
     sns: &'r Sns,
     base_url: &'r str,
@@ -37,7 +37,8 @@ impl<'r> Operation<'r> {
         }
     }
 
-    /// Returns an operation whose parameters are not validated. It must only be explained.
+    /// Creates an operation from a request that is already decoded. The request is not validated,
+    /// so the operation must only be explained and never executed.
     pub(crate) fn decoded(action: Action, request: Value, sns: &'r Sns) -> Self {
         Operation {
             decoded: Some(request),
@@ -46,7 +47,7 @@ impl<'r> Operation<'r> {
     }
 }
 
-/// Returns the response to an action that Squorum does not have.
+/// Returns the error response for an unknown or unsupported action.
 pub(crate) fn unknown_action(name: &str, request_id: &str) -> Response {
     xml::failure(&actions::unknown_action(name), request_id)
 }
@@ -73,14 +74,16 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         }
         let missing = |_| invalid("SubscriptionArn Reason: no value for required parameter");
         let mut request = request.map_err(missing)?;
-        // The token of an UnsubscribeURL is not part of AWS's model.
+        // Copy the `Token` parameter of an `UnsubscribeURL` explicitly, because it is not in the
+        // AWS service model.
         if let Some(token) = parameters.text("Token") {
             request["Token"] = token.into();
         }
         Ok(request)
     }
 
-    /// Published content stays out of the log.
+    /// Returns the parameters to record in the audit log. Publish requests are omitted to keep
+    /// message content out of the log.
     fn parameters(&self, request: &Value) -> Option<Value> {
         (self.action.declaration().category != Category::Messages).then(|| request.clone())
     }

@@ -1,4 +1,4 @@
-//! Finds the topic or subscription that a request names, and describes the access to it.
+//! Loads the topic or subscription that a request refers to, and builds the access request for it.
 
 use std::sync::Arc;
 
@@ -24,20 +24,21 @@ use crate::protocol::start_of;
 const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;
 
-/// The resource of a request. It does not have to exist: only an authorized caller learns whether it does.
+/// The resource that a request applies to. A missing resource is not an error at this stage, so
+/// that unauthorized callers cannot find out whether it exists.
 #[derive(Debug)]
 pub(crate) struct Target {
     pub(super) action: Action,
-    /// `None` if the action applies to the caller's whole account.
+    /// The ARN of the topic, or `None` if the action applies to the caller's whole account.
     pub(super) topic_arn: Option<TopicArn>,
     pub(super) subscription_arn: Option<SubscriptionArn>,
     pub(super) topic: Option<Topic>,
     pub(super) subscription: Option<Subscription>,
-    /// A publish uses the cached topic instead of `topic`.
+    /// The cached topic and its subscribers. Publish requests use this field instead of `topic`.
     pub(super) audience: Option<Arc<Audience>>,
     keys: ConditionKeys,
     has_tags: bool,
-    /// The token of an `UnsubscribeURL`.
+    /// The `Token` parameter from an `UnsubscribeURL`.
     token: Option<String>,
 }
 
@@ -73,7 +74,8 @@ impl Target {
         target.reload(call.backend)
     }
 
-    /// Reads the current records. The topic is read first, so that its revision covers the subscription.
+    /// Reads the current topic and subscription records. The topic is read first, so that any later
+    /// change to the subscription also shows up as a newer topic revision.
     pub(super) fn reload(&self, records: &impl Records) -> Result<Target, SnsError> {
         let topic = self.topic_arn.as_ref().map(|arn| Topic::read(records, arn));
         let topic = topic.transpose()?.flatten();
@@ -99,7 +101,7 @@ impl Target {
         })
     }
 
-    /// Returns the revision of the topic's record, or `None` if there is no topic.
+    /// Returns the revision of the topic's record, or `None` if the topic does not exist.
     pub(super) fn revision(&self) -> Option<u64> {
         self.topic.as_ref().map(|topic| topic.record.revision)
     }
@@ -125,7 +127,7 @@ impl Target {
         access.keys = self.keys.clone();
         let is_anonymous = call.requester().credential().is_none();
         access.requirement = match (self.action, scope) {
-            // The handler verifies the token of a confirmation.
+            // The handler authorizes a confirmation by verifying its token.
             (Action::ConfirmSubscription, _) if is_anonymous => Requirement::NotDenied,
             (Action::Unsubscribe, _) if is_anonymous => match self.may_unsubscribe_unsigned(call) {
                 true => Requirement::NotDenied,
@@ -153,8 +155,12 @@ impl Target {
         is_same_secret(token, &expected) || call.options().allows_unsigned_unsubscribe
     }
 
-    /// A subscription belongs to the accounts of its queue and its creator, as well as to the topic's.
-    /// A confirmation is authorized in the caller's account, because its token proves the rest.
+    /// Returns `true` if the request should be authorized as if the caller's account owned the
+    /// resource.
+    ///
+    /// A subscription belongs to the accounts of its queue and its creator, as well as to the
+    /// topic's account. A confirmation is always authorized in the caller's account, because its
+    /// token proves access to the subscription.
     fn belongs_to(&self, caller: &Caller) -> bool {
         let is_own = |subscription: &Subscription| {
             let queue = QueueArn::parse(&subscription.endpoint);
@@ -166,7 +172,7 @@ impl Target {
     }
 }
 
-/// Returns the topic and the subscription that a request names.
+/// Returns the ARNs of the topic and subscription that a request refers to.
 fn names(
     caller: &Caller,
     action: Action,
@@ -184,7 +190,7 @@ fn names(
             let arn = text("TopicArn").or(text("ResourceArn")).unwrap_or_default();
             return Ok((Some(topic_arn(caller, arn)?), None));
         }
-        // Only a simulated confirmation has no token.
+        // The token is required, so it can be missing only from a simulated request.
         (Action::ConfirmSubscription, _) if text("Token").is_some() => {
             topic_arn(caller, text("TopicArn").unwrap_or_default())
                 .map_err(|_| invalid("Topic"))?;
@@ -199,7 +205,8 @@ fn names(
     Ok((Some(subscription.topic.clone()), Some(subscription)))
 }
 
-/// Parses the ARN of a topic in the caller's region. An unsigned request names no region.
+/// Parses a topic ARN and checks that it is in the caller's region. The region is not checked for
+/// unsigned requests, because they do not specify one.
 fn topic_arn(caller: &Caller, text: &str) -> Result<TopicArn, SnsError> {
     check_arn("TopicArn", text)?;
     let is_here = |arn: &TopicArn| arn.region == caller.region || !caller.is_signed();

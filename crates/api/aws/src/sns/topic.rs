@@ -10,15 +10,17 @@ use squorum_topics::{SignatureVersion, TopicArn};
 use super::error::SnsError;
 
 const MESSAGE_BYTES_DEFAULT: usize = 262_144;
-/// Subscriptions of a FIFO topic, and of one that takes larger messages.
+/// Maximum number of subscriptions for a FIFO topic, or for a topic whose message size limit is
+/// above the default.
 const FEW_SUBSCRIPTIONS_MAX: usize = 100;
 
-/// A topic's record, and what its attributes mean.
+/// A topic record, with typed accessors for its attributes.
 #[derive(Debug)]
 pub(super) struct Topic {
     pub(super) arn: TopicArn,
     pub(super) record: Record<proto::Topic>,
-    /// As it was read; `None` of a topic that is being made.
+    /// The parsed access policy at the time the record was read, or `None` if the topic is being
+    /// created.
     pub(super) policy: Option<Arc<Policy>>,
 }
 
@@ -38,7 +40,8 @@ impl Topic {
         Ok(Some(topic))
     }
 
-    /// Writes the topic as it is now, unless it or one of its subscriptions was changed since it was read.
+    /// Returns a change that writes this topic's record. The change fails with a conflict if the
+    /// topic or any of its subscriptions has been modified since the record was read.
     pub(super) fn change(&self) -> Change {
         Change::default().put(&records::topic(&self.record.value.arn), &self.record)
     }
@@ -48,7 +51,7 @@ impl Topic {
         u128::from_be_bytes(bytes.unwrap_or_default())
     }
 
-    /// Empty if it is not set.
+    /// Returns the value of an attribute, or an empty string if it is not set.
     pub(super) fn attribute(&self, name: &str) -> &str {
         self.record
             .value
@@ -57,7 +60,8 @@ impl Topic {
             .map_or("", String::as_str)
     }
 
-    /// With the unique ids of users and roles that are gone.
+    /// Returns the topic's effective policy, in which deleted users and roles appear as their
+    /// unique IDs.
     pub(super) fn current_policy(&self, records: &impl Records) -> Result<String, SnsError> {
         let principals = &self.record.value.principals;
         Ok(named_principals::effective(

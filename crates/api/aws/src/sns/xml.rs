@@ -1,4 +1,5 @@
-//! Responses. SNS indents its XML, declares nothing, and has an order of its own for elements.
+//! XML encoding of SNS responses. Unlike the other services, SNS indents its XML, omits the XML
+//! declaration and uses its own element order.
 
 use http::HeaderValue;
 use serde_json::{Map, Value};
@@ -18,7 +19,7 @@ pub(crate) enum Element<'a> {
     Nested(&'a str, Vec<Element<'a>>),
 }
 
-/// The members of an action's result.
+/// The child elements of an action's result.
 pub(super) type ResultElements = Vec<Element<'static>>;
 
 pub(super) fn text(name: &'static str, value: impl ToString) -> Element<'static> {
@@ -44,7 +45,8 @@ pub(super) fn map(
     Element::Nested(name, entries.into_iter().map(entry).collect())
 }
 
-/// Returns the scalar members of a result, which are all that a write returns, or `None` if it has none.
+/// Converts the scalar elements of a result to JSON, or returns `None` if there are none. Actions
+/// that modify state return only scalar elements.
 pub(super) fn to_json(members: &ResultElements) -> Option<Value> {
     let texts = members.iter().filter_map(|member| match member {
         Element::Text(name, text) => Some(((*name).to_owned(), Value::from(text.as_str()))),
@@ -58,7 +60,7 @@ pub(super) fn to_json(members: &ResultElements) -> Option<Value> {
 pub(super) fn success(action: Action, members: ResultElements, request_id: &str) -> Response {
     let [result, response] = ["Result", "Response"].map(|end| [action.as_str(), end].concat());
     let mut elements = Vec::new();
-    // Of the actions that have nothing to say, two say it with an empty element.
+    // The two tagging actions return an empty result element. Other actions with no output omit it.
     if !members.is_empty() || matches!(action, Action::TagResource | Action::UntagResource) {
         elements.push(Element::Nested(&result, members));
     }

@@ -1,8 +1,8 @@
-//! Which attempt of a call a request is.
+//! Identifies requests that are retries of the same SDK call.
 //!
-//! An SDK that gets no answer sends its request again, with the same id and the next number in two
-//! headers. Calls on messages are left out: they have receipt handles and deduplication ids for
-//! that.
+//! When an SDK gets no response, it resends the request with the same invocation ID and an
+//! incremented attempt number, each in its own header. Message actions are not tracked this way,
+//! because receipt handles and deduplication IDs serve the same purpose.
 
 use http::request::Parts;
 use serde::Deserialize;
@@ -16,13 +16,15 @@ use crate::sqs::generated::Action;
 use crate::sqs::validation::QueueAddress;
 
 const ID: &str = "amz-sdk-invocation-id";
-/// As in `attempt=2; max=3`, in any order.
+/// The header that carries the attempt number, as in `attempt=2; max=3`. Its fields can appear in
+/// any order.
 const REQUEST: &str = "amz-sdk-request";
-/// No SDK writes a longer valid request that changes a queue, so a longer one is not parsed twice.
+/// Maximum size of a request body that is parsed a second time to identify its queue. SDKs never
+/// send a larger valid request to modify a queue.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
-/// The parameter by which a request names the queue that it changes. No request has more than one of
-/// these.
+/// The parameters that can identify the queue that a request modifies. Each action uses at most one
+/// of them.
 #[derive(Default, Deserialize)]
 struct Subject<'a> {
     #[serde(borrow, rename = "QueueUrl")]
@@ -35,7 +37,8 @@ struct Subject<'a> {
     task_handle: Option<Text<'a>>,
 }
 
-/// `None` unless the action changes queues and the client numbers its attempts.
+/// Returns the call ID and attempt number of a request. Returns `None` if the action does not
+/// modify a queue or the client did not send the retry headers.
 pub(crate) fn of_request(
     action: Action,
     head: &Parts,
@@ -56,7 +59,7 @@ pub(crate) fn of_request(
         id.as_bytes(),
         subject.as_bytes(),
     ];
-    // No part but the last can have a zero in it.
+    // A zero byte is an unambiguous separator, because only the last part can contain one.
     let digest: [u8; 32] = Sha256::digest(parts.join(&0)).into();
     let mut call = [0; 16];
     call.copy_from_slice(&digest[..16]);
@@ -71,7 +74,7 @@ fn number(head: &Parts) -> Option<u32> {
 }
 
 impl Subject<'_> {
-    /// The same whatever host and form a queue's URL has.
+    /// Returns a string that identifies the queue, independent of the host and format of its URL.
     fn text(self, head: &Parts, caller: &Caller) -> String {
         let given = self.queue_name.or(self.source_arn).or(self.task_handle);
         if let Some(given) = given {

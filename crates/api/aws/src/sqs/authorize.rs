@@ -1,4 +1,5 @@
-//! Authorization beyond the queue that a request names, which the pipeline has already authorized.
+//! Additional authorization checks for SQS actions. The pipeline has already authorized access to
+//! the request's main queue by the time these checks run.
 
 use std::sync::Arc;
 
@@ -13,11 +14,12 @@ use super::generated::Action;
 use crate::backend::Backend;
 use crate::offload::Pacer;
 
-/// Maximum number of queues that a move task stores as destinations, apart from current sources.
+/// Maximum number of allowed destinations stored with a move task. Current source queues are always
+/// stored, even beyond this limit.
 const DESTINATIONS_MAX: usize = 20_000;
-const TAG_CASE: &str = "Tag keys of a queue must differ in more than their case.";
+const TAG_CASE: &str = "A queue cannot have tag keys that differ only in case.";
 
-/// The queue that gets a redrive policy.
+/// The queue on which a redrive policy is being set.
 #[derive(Clone, Copy)]
 pub(super) enum Source<'a> {
     Existing(&'a QueueInfo),
@@ -25,15 +27,18 @@ pub(super) enum Source<'a> {
 }
 
 impl<S: Backend> Context<'_, S> {
-    /// Checks that the caller may send to the destination of a move task.
+    /// Checks that the caller is allowed to send messages to the destination of a move task.
     pub(super) async fn authorize_destination(&self, arn: &QueueArn) -> Result<(), ApiError> {
         let queue = self.destination(arn).await?;
         queue.map_or(Ok(()), |queue| self.authorize_send(&queue))
     }
 
-    /// Checks that the caller may send to a dead-letter queue, and that the redrive policy does not let
-    /// it read there what its own policies deny it in the source. The source's policy does not count,
-    /// because the caller is allowed to replace it.
+    /// Authorizes setting a redrive policy.
+    ///
+    /// The caller must be allowed to send to the dead-letter queue. In addition, a caller that can
+    /// receive from the dead-letter queue must not be denied receiving from the source queue by its
+    /// identity policies, or the redrive policy would bypass that denial. The source queue's own
+    /// policy is ignored, because the caller is allowed to replace it.
     pub(super) async fn authorize_redrive(
         &self,
         source: Source<'_>,
@@ -65,8 +70,8 @@ impl<S: Backend> Context<'_, S> {
         Ok(self.call.authorize(receive, &access)?)
     }
 
-    /// Returns `None` if there is nothing to authorize. A queue that does not exist is reported later, by
-    /// the command that names it.
+    /// Looks up a destination queue, or returns `None` if no authorization is needed. A missing
+    /// queue also returns `None`, because the command that refers to it reports the error later.
     async fn destination(&self, arn: &QueueArn) -> Result<Option<Arc<QueueInfo>>, ApiError> {
         if !self.call.requester().has_policies() || arn.region != self.caller.region {
             return Ok(None);
@@ -80,10 +85,12 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Checks that the caller may send to every current source of a dead-letter queue.
+    /// Checks that the caller is allowed to send to every current source queue of a dead-letter
+    /// queue.
     ///
-    /// The queue can also hold messages of former sources, which only the running task discovers. This
-    /// therefore returns all queues that the caller may send to, or `None` if the task is not restricted.
+    /// The dead-letter queue can also hold messages from former sources, which are discovered only
+    /// while the move task runs. For that reason, this method returns every queue that the caller
+    /// may send to, or `None` if the task is unrestricted.
     pub(super) async fn authorize_sources(
         &self,
         queue: &Queue,
@@ -96,7 +103,8 @@ impl<S: Backend> Context<'_, S> {
         loop {
             let (prefix, count_max) = (String::new(), LIST_QUEUES_MAX);
             let page = Page { after, count_max };
-            // Only the owning account can start a task, and sources are in the same account and region.
+            // Listing the caller's queues is sufficient, because only the owning account can start
+            // a task and all sources are in the same account and region.
             let list = queue.as_ref().map(|_| ListQueues { prefix, page });
             let listed = self.service.list_queues(self.caller, list).await?;
             let mut pacer = Pacer::start();
@@ -121,8 +129,8 @@ impl<S: Backend> Context<'_, S> {
         Ok(is_restricted.then_some(allowed))
     }
 
-    /// Authorizes a receive again after it has waited, because the caller's access key or the
-    /// queue's policy may have changed.
+    /// Authorizes a receive request again after a long poll, because the caller's access key or the
+    /// queue's policy may have changed during the wait.
     pub(super) async fn reauthorize_receive(&self, queue: &QueueInfo) -> Result<(), ApiError> {
         let call = self.call.reauthenticate().await?;
         let queue = self
@@ -133,7 +141,8 @@ impl<S: Backend> Context<'_, S> {
         Ok(call.authorize(Action::ReceiveMessage.permission(), &access)?)
     }
 
-    /// Conditions ignore the case of tag keys, so one of two keys that differ only in case would be hidden.
+    /// Rejects tag keys that differ only in case from another key. Policy conditions ignore the
+    /// case of tag keys, so one such tag would hide the other.
     pub(super) fn check_tag_case(
         &self,
         tags: &QueueTags,

@@ -1,4 +1,4 @@
-//! The context in which an action's handler runs.
+//! The request context that is passed to SQS action handlers.
 
 use std::sync::Arc;
 
@@ -9,16 +9,16 @@ use squorum_types::service::{Authorized, QueueInfo};
 
 use super::message_attributes::trace_header_of;
 
-/// The queue on which the pipeline has authorized the action.
+/// A queue for which the pipeline has authorized the action.
 pub(super) type Queue = Authorized<Arc<QueueInfo>>;
 
 pub(super) struct Context<'a, S> {
     pub(super) call: &'a Call<'a, S>,
     pub(super) service: &'a S,
     pub(super) caller: &'a Caller,
-    /// The parameters as AWS JSON, from which the request's strings borrow.
+    /// The request parameters as AWS JSON. Strings in the decoded request borrow from this buffer.
     pub(super) source: &'a Bytes,
-    /// The scheme and host by which clients know this service.
+    /// The scheme and host that clients use to reach this service.
     pub(super) base_url: &'a str,
 }
 
@@ -28,7 +28,7 @@ impl<S> Context<'_, S> {
         [self.base_url, "/", account, "/", queue.name.as_str()].concat()
     }
 
-    /// Returns the request's trace header if it can be stored.
+    /// Returns the request's `X-Amzn-Trace-Id` header, if it is present and valid.
     pub(super) fn trace_header(&self) -> Option<&str> {
         trace_header_of(self.call.request.head)
     }

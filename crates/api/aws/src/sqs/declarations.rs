@@ -1,4 +1,5 @@
-//! The permission that each action needs. An action that is missing here does not compile.
+//! Declares the permission that each SQS action requires. The match is exhaustive, so an undeclared
+//! action is a compile error.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,7 @@ pub fn queue_permission(name: &str) -> Option<&'static str> {
 }
 
 impl Action {
-    /// Parses a name in any case, with or without `sqs:`.
+    /// Parses an action name. Case is ignored, and the `sqs:` prefix is optional.
     pub(crate) fn named(name: &str) -> Option<Action> {
         let name = name.to_ascii_lowercase();
         let name = name.strip_prefix("sqs:").unwrap_or(&name);
@@ -41,7 +42,8 @@ impl Action {
         self.permission_and_category().0
     }
 
-    /// A batch needs the same permission as a single message.
+    /// Returns the action's permission and category. A batch action requires the same permission as
+    /// its single-message counterpart.
     const fn permission_and_category(self) -> (&'static str, Category) {
         use Action as A;
         use Category::{Messages, Read, Write};

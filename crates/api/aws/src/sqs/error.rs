@@ -1,5 +1,5 @@
-//! Every error that a client can get, with AWS's words, and the one place that says which error
-//! shape each is. Texts are recorded from AWS where a recording exists.
+//! Errors returned to SQS clients, and their mapping to the error shapes of the service model.
+//! Messages match responses recorded from AWS wherever a recording exists.
 
 use std::borrow::Cow;
 
@@ -69,7 +69,7 @@ pub(crate) enum ApiError {
     #[error("Submitted policy is over max allowed size.")]
     PolicyTooLong,
 
-    // Attributes of queues
+    // Queue attributes
     #[error("Unknown Attribute {name}.")]
     UnknownAttribute { name: String },
     #[error("You can specify the {name} only when FifoQueue is set to true.")]
@@ -90,7 +90,8 @@ pub(crate) enum ApiError {
     // Parameters
     #[error("The request must contain the parameter {parameter}.")]
     MissingParameter { parameter: String },
-    /// The same text under another code: what a batch answers for its entries.
+    /// A parameter is missing from a batch entry. This has the same message as `MissingParameter`,
+    /// but a different error code.
     #[error("The request must contain the parameter {parameter}.")]
     MissingEntryParameter { parameter: &'static str },
     #[error("Value {value} for parameter {parameter} is invalid. Reason: {reason}")]
@@ -111,7 +112,7 @@ pub(crate) enum ApiError {
         u32::from(*.character)
     )]
     InvalidBody { character: char },
-    /// Half of a surrogate pair, somewhere in the request.
+    /// The request contains an unpaired surrogate.
     #[error(
         "Invalid characters found. Valid unicode characters are #x9 | #xA | #xD | #x20 to #xD7FF | \
          #xE000 to #xFFFD | #x10000 to #x10FFFF"
@@ -121,7 +122,7 @@ pub(crate) enum ApiError {
         "One or more parameters are invalid. Reason: Message must be shorter than {bytes_max} bytes."
     )]
     MessageTooLong { bytes_max: u32 },
-    /// As an entry of a batch answers.
+    /// The equivalent of `MessageTooLong` for a batch entry, which AWS words differently.
     #[error(
         "One or more parameters cannot be validated. Reason: Message must be shorter than \
          {bytes_max} bytes."
@@ -157,7 +158,7 @@ pub(crate) enum ApiError {
     // Receipt handles
     #[error("The input receipt handle \"{handle}\" is not a valid receipt handle.")]
     ReceiptHandleInvalid { handle: String },
-    /// It has characters that no handle of AWS has.
+    /// The receipt handle contains characters that never appear in an AWS receipt handle.
     #[error("The input receipt handle is invalid.")]
     ReceiptHandleUnreadable,
     #[error("The receipt handle \"{handle}\" is not valid for this queue.")]
@@ -168,7 +169,7 @@ pub(crate) enum ApiError {
     #[error(transparent)]
     Quota(QuotaError),
 
-    /// In the words of the service that keeps the queue's key.
+    /// The KMS denied access to the queue's key. The message is passed through from the KMS.
     #[error("{message}")]
     KeyDenied {
         rejection: KeyDenial,
@@ -181,11 +182,11 @@ pub(crate) enum ApiError {
     #[error("Task does not exist.")]
     TaskDoesNotExist,
 
-    /// Who makes the request is not known, or may not.
+    /// The request failed authentication or authorization.
     #[error(transparent)]
     Access(#[from] AccessError),
 
-    // The request as such
+    // Malformed or unsupported requests
     #[error("{message}")]
     Serialization { message: String },
     #[error("The request is larger than {bytes_max} bytes.")]
@@ -195,27 +196,27 @@ pub(crate) enum ApiError {
     #[error("{reason}")]
     Unsupported { reason: String },
 
-    // This side
+    // Server-side errors
     #[error("Rate exceeded")]
     Throttled,
     #[error(
-        "The message was not taken: {reason}. Receive and delete messages to make room, or enlarge the \
-         disk. Please retry your request."
+        "The message was not accepted: {reason}. Receive and delete messages to free disk \
+         space, or enlarge the disk. Please retry your request."
     )]
     DiskFull { reason: String },
     #[error(
-        "This address already has {limit} connections to the node, which is the limit set by \
-         --max-connections-per-address. Please retry your request."
+        "Your IP address has reached the limit of {limit} connections to this node \
+         (--max-connections-per-address). Please retry your request."
     )]
     TooManyConnections { limit: usize },
     #[error(
-        "The node has no buffer memory for this request (--connection-memory-mib). Please retry \
-         your request."
+        "The node does not have enough buffer memory for this request \
+         (--connection-memory-mib). Please retry your request."
     )]
     NoMemoryForRequest,
     #[error(
-        "The node has no buffer memory for the response (--connection-memory-mib). Please retry \
-         your request."
+        "The node does not have enough buffer memory for the response \
+         (--connection-memory-mib). Please retry your request."
     )]
     NoMemoryForResponse,
     #[error("The service is unavailable. Please retry your request.")]
@@ -253,7 +254,8 @@ impl ApiError {
         ApiError::invalid(attempt_id, "ReceiveRequestAttemptId", reason)
     }
 
-    /// What failed for the message with this receipt handle.
+    /// Converts the backend's error for one message into an API error. `handle` and
+    /// `visibility_timeout` are quoted in the error message.
     pub(crate) fn of_message(error: MessageError, handle: &str, visibility_timeout: i64) -> Self {
         match error {
             MessageError::ReceiptHandleInvalid if !is_base64(handle) => {
@@ -286,8 +288,8 @@ impl ApiError {
                 retention_seconds,
             } => {
                 let reason = format!(
-                    "The message would be gone by then: the queue's MessageRetentionPeriod is \
-                     {retention_seconds} seconds."
+                    "The message would expire before its delivery time, because the \
+                     queue's MessageRetentionPeriod is {retention_seconds} seconds."
                 );
                 ApiError::invalid(deliver_at, DELIVER_AT, reason)
             }
@@ -296,12 +298,12 @@ impl ApiError {
         }
     }
 
-    /// What failed for a message that was to be sent.
+    /// Converts the backend's error for a `SendMessage` request into an API error.
     pub(crate) fn of_send(error: MessageError) -> ApiError {
         ApiError::of_message(error, "", 0)
     }
 
-    /// What failed for a message of a batch that was to be sent.
+    /// Converts the backend's error for a `SendMessageBatch` entry into an API error.
     pub(crate) fn of_sent_entry(error: MessageError) -> ApiError {
         match ApiError::of_send(error) {
             ApiError::MessageTooLong { bytes_max } => ApiError::EntryTooLong { bytes_max },
@@ -309,7 +311,7 @@ impl ApiError {
         }
     }
 
-    /// Why a queue's policy could not be changed.
+    /// Converts a failure to add or remove a permission into an API error.
     fn of_permission(label: &str, rejection: PermissionError) -> ApiError {
         match rejection {
             PermissionError::LabelExists => ApiError::invalid(label, "Label", "Already exists."),
@@ -324,7 +326,8 @@ impl ApiError {
         }
     }
 
-    /// The shape in AWS's model; the nearest one where that has none.
+    /// Returns the error's shape in the AWS service model, or the closest shape if there is no
+    /// exact match.
     fn shape(&self) -> ErrorShape {
         use ApiError as E;
         use ErrorShape as S;
@@ -392,7 +395,7 @@ impl ApiError {
         }
     }
 
-    /// The code of an entry that failed alone.
+    /// Returns the error code to report for a failed batch entry.
     pub(crate) fn entry_code(&self) -> &'static str {
         match self {
             ApiError::EmptyBody { .. } => "EmptyValue",
@@ -400,12 +403,13 @@ impl ApiError {
         }
     }
 
-    /// Whether the client is to blame.
+    /// Returns `true` if the error was caused by the client.
     pub(crate) fn is_sender_fault(&self) -> bool {
         self.shape().http_status() < 500
     }
 
-    /// Encodes the error. Requests that belong to no service also get the errors of SQS.
+    /// Encodes the error as a response. SQS errors are also used for requests that cannot be
+    /// attributed to any service.
     pub(crate) fn response(&self, protocol: Protocol, request_id: &str) -> Response {
         protocol.refuse(super::NAMESPACE, &self.fault(), request_id)
     }
@@ -442,7 +446,7 @@ fn is_base64(text: &str) -> bool {
 }
 
 impl ErrorShape {
-    /// What an answer of this shape counts as.
+    /// Returns the class under which this error is counted in the request metrics.
     pub(crate) fn class(self) -> ResponseClass {
         match (self, self.http_status()) {
             (
@@ -517,11 +521,11 @@ impl From<ServiceError> for ApiError {
                 ApiError::KeyDenied { rejection, message }
             }
             ServiceError::Unavailable { reason } | ServiceError::KeyUnavailable { reason } => {
-                tracing::debug!(reason, "service is unavailable");
+                tracing::debug!(reason, "the backend is unavailable");
                 ApiError::Unavailable
             }
             ServiceError::Internal { reason } => {
-                tracing::error!(reason, "internal error");
+                tracing::error!(reason, "internal error in an SQS request");
                 ApiError::Internal
             }
         }

@@ -1,15 +1,15 @@
-//! Amazon SQS.
+//! The Amazon SQS API.
 //!
 //! ```text
-//! request            determines the action, and translates the Query protocol to JSON
-//! declarations       the permission that each action needs
-//! operation, target  decode a request and load its queue, for the pipeline
+//! request            determines the action and translates the Query protocol to JSON
+//! declarations       the permission that each action requires
+//! operation, target  decode a request and load its queue
 //!    │
-//! actions            one file per action: validation, the call to the backend, the response
+//! actions            one handler per action, which validates, calls the backend and responds
 //!    │
-//! validation, message_attributes     the rules, without effects
-//! error              every error that a client can get, in AWS's words
-//! generated          structures and names, made from AWS's model
+//! validation, message_attributes     validation rules, free of side effects
+//! error              errors returned to clients
+//! generated          structures and names, generated from the AWS service model
 //! ```
 
 mod actions;
@@ -38,6 +38,6 @@ pub(crate) use self::request::{action_of, of_query};
 pub(crate) use self::validation::{has_only_valid_characters, is_identifier};
 use crate::protocol::query::Namespace;
 
-/// The service in the scope of a signature.
+/// The service name in the credential scope of a SigV4 signature.
 pub(crate) const SERVICE: &str = "sqs";
 const NAMESPACE: Namespace = Namespace("http://queue.amazonaws.com/doc/2012-11-05/");

@@ -1,4 +1,4 @@
-//! SQS as an operation of the pipeline.
+//! Connects SQS to the request pipeline.
 
 use bytes::Bytes;
 use serde_json::Value;
@@ -16,7 +16,7 @@ use crate::protocol::{Protocol, Response};
 pub(crate) struct Operation<'r> {
     action: Action,
     protocol: Protocol,
-    /// The parameters as AWS JSON. The decoded request borrows from them.
+    /// The request parameters as AWS JSON. The decoded request borrows from this buffer.
     body: &'r Bytes,
     base_url: &'r str,
 }
@@ -40,7 +40,7 @@ impl<'r> Operation<'r> {
 impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
     type Input = Request<'r>;
     type Target = Target;
-    /// A response in AWS JSON.
+    /// The response, encoded as AWS JSON.
     type Output = Response;
     type Error = ApiError;
     type Response = Response;

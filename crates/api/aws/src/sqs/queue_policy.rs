@@ -1,4 +1,4 @@
-//! Binds the users and roles that a queue's policy names.
+//! Binds the users and roles in a queue's policy to their unique IDs.
 
 use squorum_identities::named_principals::{self, BindError};
 use squorum_pipeline::{AccessError, Resource};
@@ -12,12 +12,12 @@ use super::context::Context;
 use super::error::ApiError;
 use crate::backend::Backend;
 
-/// Maximum number of principals that are kept from earlier policies.
+/// Maximum number of principals retained from a queue's earlier policies.
 const PRINCIPALS_KEPT_MAX: usize = 256;
 const INVALID: ApiError = ApiError::AttributeValueInvalid { name: "Policy" };
 
 impl<S: Backend> Context<'_, S> {
-    /// Validates a queue's new policy, and returns the principals to store with it.
+    /// Validates a queue's new policy and returns the principals to store with it.
     pub(super) async fn bind_principals(
         &self,
         account: &AccountId,
@@ -28,7 +28,8 @@ impl<S: Backend> Context<'_, S> {
         let Some(policy) = policy.filter(|_| requester.has_policies()) else {
             return Ok(Vec::new());
         };
-        // If it were stored, an unreadable statement would allow nothing or deny everything.
+        // Reject a policy that does not parse. Once stored, a malformed statement would either
+        // allow nothing or deny everything.
         if requester.is_enforced() && Policy::parse(policy, PolicyKind::Resource).is_err() {
             return Err(INVALID);
         }
@@ -45,7 +46,8 @@ impl<S: Backend> Context<'_, S> {
             .collect())
     }
 
-    /// Like `bind_principals`, but does nothing if the queue exists, which CreateQueue never changes.
+    /// Like `bind_principals`, but does nothing if the queue already exists, because `CreateQueue`
+    /// never modifies an existing queue.
     pub(super) async fn bind_principals_of_new(
         &self,
         name: &QueueName,
@@ -64,8 +66,9 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Stores the principals where older nodes read them. The record remains if the command that sets
-    /// the policy is rejected; it is removed after the upgrade has finished.
+    /// Stores the principals in a separate record, where nodes running an older version expect
+    /// them. The record remains even if the command that sets the policy is rejected. It is removed
+    /// after the upgrade has finished.
     async fn store_separately(&self, queue: &str, policy: &str) -> Result<(), ApiError> {
         let key = RecordKey::queue_principals(queue);
         let updated = self.service.update(|| {
@@ -76,7 +79,8 @@ impl<S: Backend> Context<'_, S> {
                 return Ok((Change::default(), ()));
             }
             let mut record = known.unwrap_or_else(|| Record::new(QueuePrincipals::default()));
-            // The previous policy applies until the new one is stored.
+            // Retain the previous policy's principals, because that policy applies until the new
+            // one is stored.
             let before = std::mem::replace(&mut record.value.principals, named);
             let is_new = |arn: &str| record.value.principals.iter().all(|new| new.arn != arn);
             let before: Vec<_> = before.into_iter().filter(|old| is_new(&old.arn)).collect();

@@ -1,4 +1,4 @@
-//! Which action a request asks for.
+//! Determines the action of an SQS request.
 
 use bytes::Bytes;
 use http::request::Parts;
@@ -11,7 +11,7 @@ use crate::protocol::{BODY_BYTES_MAX, echo};
 
 const TARGET_PREFIX: &str = "AmazonSQS.";
 
-/// The action that the target header names.
+/// Returns the action specified in the `X-Amz-Target` header.
 pub(crate) fn action_of(head: &Parts) -> Result<Action, ApiError> {
     let target = head.headers.get("x-amz-target");
     let target = target.and_then(|value| value.to_str().ok()).unwrap_or("");
@@ -22,7 +22,7 @@ pub(crate) fn action_of(head: &Parts) -> Result<Action, ApiError> {
         })
 }
 
-/// The action that parameters of the Query protocol name, and the body that the request would have in AWS JSON.
+/// Parses the action of a Query protocol request and translates its parameters to an AWS JSON body.
 pub(crate) fn of_query(
     name: &str,
     parameters: &Parameter,
@@ -37,7 +37,8 @@ pub(crate) fn of_query(
     Ok((action, Bytes::from(json)))
 }
 
-/// A queue's own path takes only what concerns that queue (recorded from AWS).
+/// Returns `true` for actions that apply to the account rather than to a queue. AWS rejects these
+/// actions when they are sent to a queue's URL.
 fn is_of_account(action: Action) -> bool {
     matches!(action, Action::CreateQueue | Action::ListQueues)
 }

@@ -1,4 +1,4 @@
-//! Finds the queue that a request names, and describes the access to it.
+//! Loads the queue that a request refers to, and builds the access request for it.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::shape::{List, Map, Text};
 #[derive(Debug)]
 pub(crate) enum Target {
     Queue(Arc<QueueInfo>),
-    /// The caller's account, in which a queue is created or queues are listed.
+    /// The caller's account, which is the target of `CreateQueue` and `ListQueues`.
     Account,
     /// The queue no longer exists, but an earlier attempt of the same call has already taken effect.
     Replayed(Box<(AccountId, QueueName, Effect)>),
@@ -57,10 +57,11 @@ impl Target {
                 let name = request.queue_name.as_deref().unwrap_or_default();
                 Resource::queue_name(account, region, start_of(name))
             }
-            // ListQueues needs its permission on the queue with the empty name, as on AWS.
+            // As on AWS, ListQueues is authorized against a queue ARN with an empty name.
             (Target::Account, _) => Resource::queue_name(account, region, ""),
             (Target::Replayed(replayed), _) => {
-                // The attempt's id includes the principal, whose earlier attempt was authorized.
+                // The call ID includes the principal, so this caller was already authorized on the
+                // earlier attempt.
                 let (account, name, _) = &**replayed;
                 let mut access =
                     AccessRequest::from(Resource::queue_name(account, region, name.as_str()));
@@ -111,8 +112,8 @@ impl Target {
     }
 }
 
-/// AWS calls the KMS on behalf of the caller for these actions, so it rejects anonymous callers if the
-/// queue has a KMS key.
+/// Returns `true` if the action sends or receives message content. AWS calls the KMS on the
+/// caller's behalf for these actions, so it rejects anonymous callers if the queue has a KMS key.
 fn reads_or_writes_content(request: &Request<'_>) -> bool {
     use Request as R;
     matches!(
@@ -130,8 +131,8 @@ fn pairs<'a>(
         .map(|(key, value)| (start_of(key), start_of(value)))
 }
 
-/// Returns the queue that a request names, and the error to return if it does not exist. Parameters
-/// that AWS validates before it looks up the queue are validated here.
+/// Returns the address of the queue that a request refers to, and the error to use if that queue
+/// does not exist. Also validates the parameters that AWS checks before it looks up the queue.
 fn address<S>(
     call: &Call<'_, S>,
     request: &Request<'_>,

@@ -14,9 +14,9 @@ use super::session_tags::{self, SessionTags};
 use crate::iam::{Context, IamError, Subject, documents, trust};
 
 const SECONDS_DEFAULT: u32 = 3_600;
-/// Of a role that is assumed by a session.
+/// Maximum session duration when a role is assumed with temporary credentials (role chaining).
 const CHAINED_SECONDS_MAX: u32 = 3_600;
-/// Of a session's policies and the ARNs of managed ones together.
+/// Maximum combined size of a session's inline policy and managed policy ARNs.
 const POLICIES_MAX: usize = 2_048;
 const MANAGED_POLICIES_MAX: usize = 10;
 
@@ -44,8 +44,8 @@ struct ManagedArn {
     arn: String,
 }
 
-/// A request to assume a role, with the role if it exists. Callers whom it does not trust do not
-/// learn whether it does.
+/// An `AssumeRole` request, together with the role if it exists. A missing role is not an error at
+/// this stage, so that untrusted callers cannot find out whether it exists.
 pub(crate) struct AssumedRole {
     request: AssumeRole,
     account: String,
@@ -96,14 +96,15 @@ impl AssumedRole {
     }
 
     pub(super) fn assume(&self, context: &Context<'_, impl Records>) -> Result<Value, IamError> {
-        // Only a trust policy can allow the request, so the role exists.
+        // The role must exist, because only its trust policy could have authorized the request.
         let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
         let request = &self.request;
         if !request.provided_contexts.is_empty() {
             let text = "Squorum does not support provided contexts (sts:SetContext).";
             return Err(IamError::AccessDenied(text.to_owned()));
         }
-        // An older node would ignore the tags, and with them every Deny that depends on one.
+        // A node running an older version would ignore the tags, and therefore any Deny statement
+        // that depends on them.
         if !self.tags.is_empty()
             && !Feature::SessionTags.is_enabled_at(context.identities.feature_level())
         {
@@ -138,7 +139,7 @@ impl AssumedRole {
     }
 }
 
-/// Returns the size that counts towards `POLICIES_MAX`.
+/// Returns the size that counts toward `POLICIES_MAX`.
 fn size_of_policies(inline: &[String], managed_arns: &[String]) -> usize {
     let texts = inline.iter().chain(managed_arns);
     texts.map(|text| documents::size(text)).sum()
@@ -159,7 +160,7 @@ impl AssumeRole {
         }
     }
 
-    /// Returns the role with its account and its trust policy.
+    /// Loads the role, its account and its trust policy. Returns `None` if the role does not exist.
     fn role(
         &self,
         context: &Context<'_, impl Records>,
@@ -177,7 +178,7 @@ impl AssumeRole {
         };
         let trust_policy = trust::current(context.identities, &role)?;
         let trust_policy = Policy::parse(&trust_policy, PolicyKind::Trust).map_err(|error| {
-            tracing::error!(%error, role = self.role_arn, "a trust policy cannot be read");
+            tracing::error!(%error, role = self.role_arn, "could not parse a stored trust policy");
             IamError::Internal
         })?;
         Ok(Some((account, role, Arc::new(trust_policy))))
@@ -199,7 +200,7 @@ impl AssumeRole {
         }
     }
 
-    /// Adds the policies that the session is limited to.
+    /// Validates the request's session policies and adds them to `token`.
     fn limited(
         &self,
         context: &Context<'_, impl Records>,

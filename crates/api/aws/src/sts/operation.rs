@@ -1,4 +1,4 @@
-//! STS as an operation of the pipeline.
+//! Connects STS to the request pipeline.
 
 use serde_json::{Value, json};
 use squorum_identities::Identities;
@@ -11,7 +11,8 @@ use crate::iam::{self, Context, IamError, Subject, parse};
 use crate::protocol::Response;
 use crate::protocol::query::{Layout, Member, Notation, Parameter, model};
 
-/// The members of GetCallerIdentity's result, in the order in which AWS returns them.
+/// The layout of the `GetCallerIdentity` result, with its members in the order that AWS returns
+/// them.
 const CALLER_IDENTITY: Layout =
     Layout::Structure(&[scalar("Arn"), scalar("UserId"), scalar("Account")]);
 
@@ -21,7 +22,8 @@ const fn scalar(name: &'static str) -> Member {
 }
 
 impl Action {
-    /// An action that is missing here does not compile.
+    /// Describes the action to the pipeline. The match is exhaustive, so an undeclared action is a
+    /// compile error.
     pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
         use Signature::{AlwaysRequired, Required};
         let (permission, signature, category) = match self {
@@ -30,7 +32,7 @@ impl Action {
                 AlwaysRequired,
                 Category::Write,
             ),
-            // As on AWS, no policy can deny these two.
+            // As on AWS, no policy can deny these two actions.
             Action::GetCallerIdentity => (Permission::None, Required, Category::Read),
             Action::GetSessionToken => (Permission::None, AlwaysRequired, Category::Write),
         };
@@ -138,7 +140,8 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     }
 }
 
-/// Without authentication, every caller is the root of the account that it names.
+/// Returns the result of `GetCallerIdentity`. When authentication is disabled, every caller is
+/// reported as the root user of the account in its request.
 fn caller_identity(call: &Call<'_, impl Identities>) -> Value {
     let (account, region) = (&call.caller.account, &call.caller.region);
     let (arn, id) = match call.requester().credential() {

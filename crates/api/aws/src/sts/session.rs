@@ -1,4 +1,4 @@
-//! What the sessions of roles and of users have in common.
+//! Code shared by role sessions and user sessions.
 
 use serde_json::{Value, json};
 use squorum_identities::cluster_keys::{self, KeyPurpose};
@@ -9,7 +9,8 @@ use squorum_types::AccountId;
 
 use crate::iam::{Context, IamError, shown};
 
-/// Begins a session. `token` says whose it is and what limits it.
+/// Starts a session and returns its temporary credentials. `token` specifies the session's owner
+/// and restrictions.
 pub(super) fn begin(
     context: &Context<'_, impl Records>,
     account: &AccountId,
@@ -37,7 +38,7 @@ pub(super) fn begin(
     }))
 }
 
-/// Nobody has a second factor here.
+/// Rejects a request that includes MFA parameters, because Squorum does not support MFA devices.
 pub(super) fn refuse_second_factor(
     serial_number: Option<&str>,
     code: Option<&str>,

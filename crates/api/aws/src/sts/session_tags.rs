@@ -1,4 +1,5 @@
-//! The tags and the source identity of a role session, including those that it inherits.
+//! Session tags and source identity for role sessions, including values inherited from the calling
+//! session.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +10,11 @@ use squorum_proto::identity::{SessionToken, Tag};
 
 use crate::iam::IamError;
 
-/// Maximum total size of a session's tags. It keeps the session token within the limit for headers.
+/// Maximum total size of a session's tags. This keeps the session token within the HTTP header size
+/// limit.
 const BYTES_MAX: usize = 4_096;
 
-/// The members of an AssumeRole request that concern tags and the source identity.
+/// The parameters of an `AssumeRole` request that set tags and the source identity.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(super) struct Requested {
@@ -38,7 +40,7 @@ pub(super) struct SessionTags {
 }
 
 impl Requested {
-    /// Validates the request, and adds what the new session inherits from the calling one.
+    /// Validates the requested values and merges in those inherited from the calling session.
     pub(super) fn resolve(&self, caller: &Principal) -> Result<SessionTags, IamError> {
         let invalid = |text| Err(IamError::InvalidParameterValue(text));
         let keys: BTreeSet<_> = self.tags.iter().map(|tag| tag.key.to_lowercase()).collect();
@@ -107,7 +109,7 @@ impl SessionTags {
         self.source_identity.as_deref()
     }
 
-    /// Adds the permissions and the condition keys that the tags and the source identity involve.
+    /// Adds the permissions and condition keys for the tags and the source identity to `access`.
     pub(super) fn describe(&self, access: &mut AccessRequest<'_>) {
         if !self.tags.is_empty() {
             access
@@ -124,7 +126,7 @@ impl SessionTags {
         }
     }
 
-    /// Returns the percentage of the allowed size that the tags take, or `None` if there are none.
+    /// Returns the size of the tags as a percentage of the limit, or `None` if there are no tags.
     pub(super) fn packed_size(&self) -> Result<Option<usize>, IamError> {
         let tags = self.tags.iter().map(|tag| tag.key.len() + tag.value.len());
         let bytes: usize = tags

@@ -8,7 +8,8 @@ use super::session;
 use crate::iam::{Context, IamError};
 
 const SECONDS_DEFAULT: u32 = 43_200;
-/// A longer one of an account's root is made shorter, as on AWS.
+/// Maximum session duration for the root user. As on AWS, a longer duration is reduced to this
+/// value rather than rejected.
 const ROOT_SECONDS_MAX: u32 = 3_600;
 
 #[derive(Debug, Deserialize)]
@@ -19,7 +20,7 @@ pub(super) struct GetSessionToken {
     token_code: Option<String>,
 }
 
-/// A session of the caller himself, who needs no right for it.
+/// Issues temporary credentials for the caller's own identity. This action requires no permission.
 pub(super) fn get(
     context: &Context<'_, impl Records>,
     request: &GetSessionToken,

@@ -1,4 +1,4 @@
-//! A closed cluster: who is served, and in which order requests are refused.
+//! Tests for authentication and authorization, including the order in which errors are reported.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -12,7 +12,7 @@ use squorum_types::service::ServiceError;
 
 use crate::client::{Client, QUEUE, Reply, Running, eventually};
 
-/// 2026-01-02T03:04:05Z
+/// The test clock's time, 2026-01-02T03:04:05Z.
 const NOW_MS: u64 = 1_767_323_045_000;
 
 struct Closed {
@@ -22,7 +22,7 @@ struct Closed {
 }
 
 impl Closed {
-    /// With a queue of the root's.
+    /// Starts a server with authentication enabled and one queue owned by the root user.
     async fn start() -> Closed {
         let running = Running::start().await;
         let identities = &*running.fake;
@@ -81,7 +81,8 @@ fn rejection(reply: &Reply) -> (u16, String) {
     (reply.status, code.split(';').next().unwrap().to_owned())
 }
 
-/// Signature, queue, permission, values: AWS's order.
+/// Like AWS, the server checks the signature, the queue's existence, the permission and the
+/// parameter values, in that order.
 #[tokio::test]
 async fn what_is_wrong_first_is_said() {
     let mut closed = Closed::start().await;
@@ -120,7 +121,8 @@ async fn what_is_wrong_first_is_said() {
     assert_eq!(rejection(&reply), (400, "InvalidParameterValue".to_owned()));
 }
 
-/// A poll that waits when its key goes gets nothing, and what it would have got stays in the queue.
+/// If the access key is deleted during a long poll, the poll fails and the message stays in the
+/// queue.
 #[tokio::test]
 async fn who_waits_is_judged_again() {
     let mut closed = Closed::start().await;
@@ -133,12 +135,12 @@ async fn who_waits_is_judged_again() {
             .await
     });
     let fake = Arc::clone(&closed.running.fake);
-    eventually("the poll waits", || {
+    eventually("the long poll is waiting", || {
         fake.counts.parked.load(Ordering::SeqCst) == 1
     })
     .await;
     tokio::time::sleep(std::time::Duration::from_millis(150)).await;
-    // Of two keys the older one goes.
+    // A user can have only two keys, so creating two more deletes the original key.
     let account = AccountId::default();
     new_root_key(&*fake, account.clone()).await.unwrap();
     let latest = new_root_key(&*fake, account).await.unwrap();
@@ -158,7 +160,7 @@ async fn who_waits_is_judged_again() {
     assert_eq!(
         fake.counts.undone.load(Ordering::SeqCst),
         1,
-        "the message goes back"
+        "the message should be returned to the queue"
     );
 }
 
@@ -180,7 +182,7 @@ async fn tags_that_cannot_be_read_lift_no_deny() {
     assert_eq!(closed.signed("TagQueue", &tag).await.status, 200);
     assert_eq!(closed.signed("SendMessage", &send).await.status, 403);
 
-    let reason = "the disk fails".to_owned();
+    let reason = "disk failure".to_owned();
     closed.running.fake.state().tags_failure = Some(ServiceError::Internal { reason });
     assert_eq!(closed.signed("SendMessage", &send).await.status, 500);
 }

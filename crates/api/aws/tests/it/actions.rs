@@ -1,4 +1,5 @@
-//! Queues: creating, finding, listing, deleting; who the caller is; how a queue is named.
+//! Tests for creating, finding, listing and deleting queues, and for how requests identify the
+//! caller and the queue.
 
 use serde_json::json;
 
@@ -37,7 +38,7 @@ async fn queues_are_created_found_listed_and_deleted() {
     let none = client
         .call("ListQueues", r#"{"QueueNamePrefix":"x"}"#)
         .await;
-    assert_eq!(none.json(), json!({}), "an empty list is absent");
+    assert_eq!(none.json(), json!({}), "an empty list should be omitted");
     let some = client
         .call("ListQueues", r#"{"QueueNamePrefix":"b"}"#)
         .await;
@@ -76,7 +77,7 @@ async fn pages_follow_each_other() {
     }
     let url = |name: &str| format!("http://localhost:9324/000000000000/{name}");
     assert_eq!(seen, [url("a"), url("b"), url("c"), url("d")]);
-    // Who does not ask for pages gets no token.
+    // Without `MaxResults`, the response has no pagination token.
     let all = client.call("ListQueues", "").await.json();
     assert_eq!(all.get("NextToken"), None);
 }
@@ -99,7 +100,7 @@ async fn the_caller_is_who_signed() {
         created.header("x-amzn-requestid")
     );
     assert!(caller.source_address.is_loopback());
-    // Another account finds it by its URL and by its owner, but not by name.
+    // Another account can reach the queue by URL or by specifying the owner, but not by name alone.
     let stranger = authorization.replace("111122223333", "444455556666");
     let get =
         |owner: &str| json!({"QueueName": "mine", "QueueOwnerAWSAccountId": owner}).to_string();
@@ -122,7 +123,7 @@ async fn the_caller_is_who_signed() {
             .status,
         200
     );
-    // Queues of another region are others.
+    // The same URL refers to a different queue in another region.
     let elsewhere = authorization.replace("eu-west-1", "us-west-2");
     assert_eq!(
         client

@@ -1,4 +1,4 @@
-//! Calls that a client sends again because it got no answer.
+//! Tests for requests that a client retries after getting no response.
 
 use serde_json::json;
 use squorum_types::Timestamp;
@@ -31,7 +31,7 @@ async fn an_attempt_that_finds_no_queue_answers_what_another_has_done() {
     let mut client = running.client().await;
     let delete = json!({"QueueUrl": QUEUE}).to_string();
     let rejected = client.call_with("DeleteQueue", AGAIN, &delete).await;
-    assert_eq!(rejected.status, 400, "there was no other");
+    assert_eq!(rejected.status, 400, "no earlier attempt took effect");
     running.fake.state().effect = Some(Effect { task: None });
     assert_eq!(client.call("DeleteQueue", &delete).await.status, 400);
     let deleted = client.call_with("DeleteQueue", AGAIN, &delete).await;

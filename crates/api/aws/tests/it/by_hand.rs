@@ -7,7 +7,7 @@ use squorum_pipeline::Pipeline;
 
 use crate::fake::{Counting, Fake};
 
-/// Serves the service in memory for clients that a developer wants to try:
+/// Runs a server with the in-memory backend, for manual testing with real clients:
 /// `SQUORUM_LISTEN=127.0.0.1:9399 cargo nextest run -p squorum-aws --run-ignored only serve`.
 #[tokio::test]
 #[ignore = "runs until it is stopped"]

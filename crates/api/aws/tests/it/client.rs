@@ -1,4 +1,4 @@
-//! A running server and a client that speaks bare HTTP.
+//! A test server and a minimal raw HTTP client.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::fake::{Counting, Fake, LOCALHOST};
 pub(crate) const QUEUE: &str = "http://localhost/000000000000/orders";
 pub(crate) const FIFO: &str = "http://localhost/000000000000/orders.fifo";
 
-/// How long anything may take before a test gives up.
+/// Maximum time that a test waits for any single step.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) struct Running {
@@ -71,7 +71,7 @@ impl Running {
         }
     }
 
-    /// A client and the queues `orders` and `orders.fifo`.
+    /// Creates the queues `orders` and `orders.fifo`, and returns a connected client.
     pub(crate) async fn client_with_queues(&self) -> Client {
         let mut client = self.client().await;
         let created = client
@@ -130,7 +130,7 @@ impl Client {
         self.call_with(action, "", body).await
     }
 
-    /// `more` are further header lines, each with its end.
+    /// Sends a JSON request. `more` contains additional header lines, each terminated by CRLF.
     pub(crate) async fn call_with(
         &mut self,
         action: &str,
@@ -152,7 +152,8 @@ impl Client {
         reply
     }
 
-    /// The next reply; `None` if the connection ended before it was whole.
+    /// Reads the next response. Returns `None` if the connection closes before the response is
+    /// complete.
     pub(crate) async fn reply(&mut self) -> Option<Reply> {
         loop {
             if let Some(reply) = self.take_reply() {
@@ -161,7 +162,7 @@ impl Client {
             let read = self.stream.read_buf(&mut self.read);
             match tokio::time::timeout(PATIENCE, read)
                 .await
-                .expect("no reply")
+                .expect("timed out waiting for a response")
             {
                 Ok(0) | Err(_) => return None,
                 Ok(_) => {}
@@ -190,7 +191,7 @@ impl Client {
         Some(reply)
     }
 
-    /// Whether the server ends the connection, without a further reply.
+    /// Returns `true` if the server closes the connection without sending any more data.
     pub(crate) async fn is_ended(&mut self) -> bool {
         let mut byte = [0; 1];
         let read = self.stream.read(&mut byte);
@@ -201,11 +202,14 @@ impl Client {
     }
 }
 
-/// Waits until `condition` holds.
+/// Waits until `condition` returns `true`, and panics on timeout.
 pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
     let until = tokio::time::Instant::now() + PATIENCE;
     while !condition() {
-        assert!(tokio::time::Instant::now() < until, "never: {what}");
+        assert!(
+            tokio::time::Instant::now() < until,
+            "timed out waiting until {what}"
+        );
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }

@@ -1,4 +1,5 @@
-//! Connections: slow, half-open and greedy ones, and what becomes of a delivery.
+//! Tests for slow, half-open and memory-hungry connections, and for confirming or undoing message
+//! deliveries.
 
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -13,7 +14,8 @@ use crate::client::{Client, PATIENCE, QUEUE, Running, eventually, head};
 
 const MEBIBYTE: usize = 1_048_576;
 
-/// Deadlines short enough for tests. Those that a test does not mean are long.
+/// Returns limits with very long timeouts, after applying `change`. Each test shortens only the
+/// timeouts that it exercises.
 fn impatient(change: impl FnOnce(&mut Limits)) -> Limits {
     let long = Duration::from_secs(600);
     let mut limits = Limits {
@@ -41,7 +43,7 @@ async fn a_slow_head_is_cut_off() {
         .await
         .unwrap();
     assert!(slow.is_ended().await);
-    // Drop by drop is no better.
+    // Sending the headers one byte at a time does not extend the deadline.
     let mut drops = running.client().await;
     let dripping = async {
         while drops.stream.write_all(b"P").await.is_ok() {
@@ -49,7 +51,7 @@ async fn a_slow_head_is_cut_off() {
         }
     };
     tokio::time::timeout(PATIENCE, dripping).await.unwrap();
-    // The deadline is the head's: who is silent between requests stays.
+    // The header timeout does not apply to a connection that is idle between requests.
     assert_eq!(quick.call("ListQueues", "{}").await.status, 200);
     tokio::time::sleep(SHORT * 2).await;
     assert_eq!(quick.call("ListQueues", "{}").await.status, 200);
@@ -62,11 +64,11 @@ async fn a_silent_connection_is_closed() {
     assert!(fresh.is_ended().await);
     let mut used = running.client_with_queues().await;
     assert!(used.is_ended().await);
-    // A parked receive is not silence.
+    // A connection with a pending long poll is not idle.
     let mut parked = running.client().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 1}).to_string();
     assert_eq!(parked.call("ReceiveMessage", body).await.text(), "{}");
-    eventually("connections are gone", || {
+    eventually("the idle connections are closed", || {
         running.handle.connection_count() <= 1
     })
     .await;
@@ -88,7 +90,8 @@ async fn a_slow_body_is_cut_off() {
         .unwrap();
     client.stream.write_all(b"{").await.unwrap();
     let reply = client.reply().await.unwrap();
-    // Not the client's fault for certain: this process may have been stopped meanwhile.
+    // The status is 503 because the client may not be at fault. The server process could have been
+    // paused.
     assert_eq!(reply.status, 503);
     assert_eq!(
         reply.header("x-amzn-query-error"),
@@ -97,8 +100,8 @@ async fn a_slow_body_is_cut_off() {
     assert!(client.is_ended().await);
 }
 
-/// While one client holds all memory for large bodies, other large bodies get an error that SDKs
-/// retry, and small ones are served from the reserve.
+/// While one client holds all the memory for large bodies, other large requests get a retryable
+/// error. Small requests are still served from a reserve.
 #[tokio::test]
 async fn bodies_wait_for_their_share_of_memory() {
     let running = Running::start_with(impatient(|limits| limits.request_bytes_max = 0)).await;
@@ -113,7 +116,10 @@ async fn bodies_wait_for_their_share_of_memory() {
         if reply.status != 200 {
             break reply;
         }
-        assert!(tokio::time::Instant::now() < until, "never refused");
+        assert!(
+            tokio::time::Instant::now() < until,
+            "the large request was never rejected"
+        );
     };
     assert_eq!(
         (rejected.status, rejected.header("x-amzn-query-error")),
@@ -126,11 +132,11 @@ async fn bodies_wait_for_their_share_of_memory() {
     assert_eq!(client.call("ListQueues", &large).await.status, 200);
 }
 
-/// Nobody knows the length of a body that comes in chunks before its end. From then on it holds no
-/// more memory than it needs, however long its call waits.
+/// The length of a chunked body is unknown until it has been read. After that, the request must
+/// hold only the memory that it needs, even during a long poll.
 #[tokio::test]
 async fn long_polls_that_come_in_chunks_leave_room_for_others() {
-    // Room for one body of unknown length at a time.
+    // This is enough memory for only one body of unknown length at a time.
     let bytes_max = 8 * MEBIBYTE;
     let limits = impatient(|limits| limits.request_bytes_max = bytes_max);
     let running = Running::start_with(limits).await;
@@ -147,7 +153,7 @@ async fn long_polls_that_come_in_chunks_leave_room_for_others() {
         let mut poll = running.client().await;
         let request = request.concat();
         poll.stream.write_all(request.as_bytes()).await.unwrap();
-        eventually("poll is parked", || {
+        eventually("the long poll is waiting", || {
             running.fake.counts.parked.load(SeqCst) == count
         })
         .await;
@@ -179,14 +185,14 @@ async fn an_oversized_body_gets_awss_error_and_the_connection_goes_on() {
         (400, &message.into())
     );
     assert_eq!(client.call("ListQueues", &body).await.status, 413);
-    // The same in chunks, where nobody knows before.
+    // Repeat the request with chunked encoding, where the length is not known in advance.
     let mut request = head("SendMessage", "Transfer-Encoding: chunked\r\n", 0)
         .replace("Content-Length: 0\r\n", "")
         .into_bytes();
     request.extend(format!("{:x}\r\n{body}\r\n0\r\n\r\n", body.len()).bytes());
     assert_eq!(client.raw(&request).await.status, 400);
     assert_eq!(client.call("ListQueues", "{}").await.status, 200);
-    // The longest message there is, every character escaped, is no such body.
+    // The largest valid message fits within the limit, even with every character escaped.
     let escaped = "\\u0041".repeat(MEBIBYTE);
     let body = format!("{{\"QueueUrl\":\"{QUEUE}\",\"MessageBody\":\"{escaped}\"}}");
     assert_eq!(client.call("SendMessage", body).await.status, 200);
@@ -227,11 +233,14 @@ async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
     let counts = &running.fake.counts;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body.clone()].concat();
-    // One closes its socket, one only its sending half, one resets.
+    // Disconnect in three ways: a full close, a half-close and a reset.
     for (number, way) in ["close", "half", "reset"].into_iter().enumerate() {
         let mut client = running.client().await;
         client.stream.write_all(request.as_bytes()).await.unwrap();
-        eventually("receive is parked", || counts.parked.load(SeqCst) == 1).await;
+        eventually("the long poll is waiting", || {
+            counts.parked.load(SeqCst) == 1
+        })
+        .await;
         match way {
             "close" => drop(client),
             "half" => client.stream.shutdown().await.unwrap(),
@@ -240,7 +249,7 @@ async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
                 drop(client);
             }
         }
-        eventually("receive is dropped", || {
+        eventually("the receive is cancelled", || {
             counts.dropped.load(SeqCst) == number + 1
         })
         .await;
@@ -251,14 +260,14 @@ async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
     let received = sender.call("ReceiveMessage", &body).await.json();
     assert_eq!(received["Messages"][0]["Attributes"], json!(null));
     assert_eq!(received["Messages"][0]["Body"], "x");
-    eventually("delivery is confirmed", || {
+    eventually("the delivery is confirmed", || {
         counts.confirmed.load(SeqCst) == 1
     })
     .await;
     assert_eq!(counts.undone.load(SeqCst), 0);
 }
 
-/// Puts ten messages of most of a mebibyte into the queue: far more than socket buffers hold.
+/// Sends ten messages of almost 1 MiB each, which is far more than the socket buffers can hold.
 async fn fill(client: &mut Client) {
     for _ in 0..10 {
         let body = json!({"QueueUrl": QUEUE, "MessageBody": "x".repeat(1_000_000)}).to_string();
@@ -266,7 +275,8 @@ async fn fill(client: &mut Client) {
     }
 }
 
-/// A client with a small window that has asked for ten messages and reads nothing.
+/// Opens a connection with a small receive window and requests ten messages without reading the
+/// response.
 async fn reluctant(running: &Running) -> tokio::net::TcpStream {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(4096).unwrap();
@@ -286,7 +296,7 @@ async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
     let mut sender = running.client_with_queues().await;
     let counts = &running.fake.counts;
     fill(&mut sender).await;
-    // Some of the answer, and gone.
+    // Read part of the response, then disconnect.
     let mut stream = reluctant(&running).await;
     let mut some = vec![0; 100_000];
     stream.read_exact(&mut some).await.unwrap();
@@ -295,16 +305,19 @@ async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
         (0, 0)
     );
     drop(stream);
-    eventually("delivery is undone", || counts.undone.load(SeqCst) == 1).await;
+    eventually("the delivery is undone", || counts.undone.load(SeqCst) == 1).await;
     assert_eq!(counts.confirmed.load(SeqCst), 0);
-    // All of it, however slowly.
+    // Read the response slowly, until the rest fits in the socket buffers.
     fill(&mut sender).await;
     let mut stream = reluctant(&running).await;
     let mut read = 0;
     while read < 9_000_000 {
         read += stream.read(&mut some).await.unwrap();
     }
-    eventually("rest is out", || counts.confirmed.load(SeqCst) == 1).await;
+    eventually("the delivery is confirmed", || {
+        counts.confirmed.load(SeqCst) == 1
+    })
+    .await;
     assert_eq!(counts.undone.load(SeqCst), 1);
 }
 
@@ -314,7 +327,7 @@ async fn a_client_that_takes_nothing_is_cut_off() {
     let mut sender = running.client_with_queues().await;
     fill(&mut sender).await;
     let stream = reluctant(&running).await;
-    eventually("delivery is undone", || {
+    eventually("the delivery is undone", || {
         running.fake.counts.undone.load(SeqCst) == 1
     })
     .await;
@@ -331,7 +344,7 @@ async fn answers_have_their_share_of_memory() {
     fill(&mut sender).await;
     fill(&mut sender).await;
     let first = reluctant(&running).await;
-    eventually("first has its messages", || {
+    eventually("the first receive reaches the backend", || {
         running.fake.state().received.is_some()
     })
     .await;
@@ -341,12 +354,12 @@ async fn answers_have_their_share_of_memory() {
     let mut second = second;
     second.read_exact(&mut status).await.unwrap();
     let mut other = first;
-    // Either may have come first; one of them was refused, and its delivery undone.
+    // The requests can arrive in either order. One of them is rejected, and its delivery is undone.
     if &status != b"HTTP/1.1 400" {
         other.read_exact(&mut status).await.unwrap();
     }
     assert_eq!(&status, b"HTTP/1.1 400");
-    eventually("delivery is undone", || {
+    eventually("the delivery is undone", || {
         running.fake.counts.undone.load(SeqCst) == 1
     })
     .await;
@@ -365,7 +378,10 @@ async fn connections_are_bounded_and_come_in_turn() {
         .await
         .unwrap();
     let waiting = tokio::time::timeout(Duration::from_millis(100), third.stream.readable()).await;
-    assert!(waiting.is_err(), "there is no room for a third");
+    assert!(
+        waiting.is_err(),
+        "the third connection should not be served yet"
+    );
     drop(first);
     assert_eq!(third.reply().await.unwrap().status, 200);
 }
@@ -378,7 +394,7 @@ async fn a_shutdown_lets_requests_end() {
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 2}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();
     parked.stream.write_all(request.as_bytes()).await.unwrap();
-    eventually("receive is parked", || {
+    eventually("the long poll is waiting", || {
         running.fake.counts.parked.load(SeqCst) == 1
     })
     .await;
@@ -403,7 +419,7 @@ async fn a_shutdown_does_not_wait_for_ever() {
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();
     parked.stream.write_all(request.as_bytes()).await.unwrap();
-    eventually("receive is parked", || {
+    eventually("the long poll is waiting", || {
         running.fake.counts.parked.load(SeqCst) == 1
     })
     .await;

@@ -1,5 +1,6 @@
-//! Errors that the service reports: status, type, code of the Query protocol, text. What one call of a
-//! client brings about is in the table of cases, `cluster-tests/squorum_tests/parity/cases.py`.
+//! Tests the status, type, Query protocol code and message of errors that the backend reports.
+//! Errors that a single client request can trigger are covered in
+//! `cluster-tests/squorum_tests/parity/cases.py`.
 
 use serde_json::{Value, json};
 use squorum_types::QueueName;
@@ -140,7 +141,7 @@ async fn what_the_service_refuses() {
         running.fake.state().failure = Some(failure);
         let reply = client.call("CreateQueue", r#"{"QueueName":"x"}"#).await;
         check(&reply, status, &json_type, &query_code, message);
-        // Another node may serve: the next try shall not come here by habit.
+        // A 503 closes the connection, so that the retry can reach another node.
         let closes = reply.header("connection") == Some("close");
         assert_eq!(closes, status == 503);
     }
@@ -158,10 +159,14 @@ async fn what_the_service_refuses() {
     let reply = client
         .call("GetQueueUrl", r#"{"QueueName":"orders"}"#)
         .await;
-    assert_eq!(reply.status, 200, "a panic harms nobody else");
+    assert_eq!(
+        reply.status, 200,
+        "a panic should not affect other requests"
+    );
 }
 
-/// The table of cases is about AWS, which has no such attribute.
+/// These errors are tested here because the parity cases cover only AWS behavior, and AWS has no
+/// `squorum.deliver-at` attribute.
 #[tokio::test]
 async fn what_is_refused_of_a_time_of_delivery() {
     let running = Running::start().await;
@@ -176,14 +181,14 @@ async fn what_is_refused_of_a_time_of_delivery() {
         ),
         (
             json!({"QueueUrl": QUEUE, "DelaySeconds": 1, "MessageAttributes": at("Number", "0")}),
-            "Value 1 for parameter DelaySeconds is invalid. Reason: The message attribute \
-             squorum.deliver-at says when the message is delivered.",
+            "Value 1 for parameter DelaySeconds is invalid. Reason: DelaySeconds cannot be \
+             combined with the message attribute squorum.deliver-at.",
         ),
         (
             json!({"QueueUrl": QUEUE, "MessageAttributes": at("String", "soon")}),
-            "Value soon for parameter squorum.deliver-at is invalid. Reason: Must be a Number of \
-             milliseconds since the Unix epoch, or a String with such a number or an RFC 3339 time \
-             like 2027-03-01T09:00:00Z.",
+            "Value soon for parameter squorum.deliver-at is invalid. Reason: Must be a \
+             Number or String containing milliseconds since the Unix epoch, or a String \
+             containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.",
         ),
     ] {
         let mut request = request;
@@ -192,7 +197,7 @@ async fn what_is_refused_of_a_time_of_delivery() {
     }
 }
 
-/// What a client sees only after it has waited.
+/// These errors are injected, because a real client would have to wait for a timeout to see them.
 #[tokio::test]
 async fn what_the_service_refuses_of_a_receipt_handle() {
     let running = Running::start().await;
@@ -216,7 +221,8 @@ async fn what_the_service_refuses_of_a_receipt_handle() {
     }
 }
 
-/// The node may find that a queue has changed since the message was checked.
+/// The backend can reject a message if the queue's attributes changed after the front end validated
+/// it.
 #[tokio::test]
 async fn what_is_refused_of_a_message_by_newer_attributes() {
     let running = Running::start().await;

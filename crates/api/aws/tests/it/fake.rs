@@ -1,4 +1,4 @@
-//! A [`QueueService`] in memory: just enough to answer, with everything that reached it recorded.
+//! A minimal in-memory [`QueueService`] that records the requests it receives.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::IpAddr;
@@ -20,7 +20,7 @@ use squorum_types::{
 };
 use tokio::sync::Notify;
 
-/// Name of a queue that makes a handler panic.
+/// A queue name that causes the handler to panic.
 pub(crate) const PANIC_QUEUE: &str = "panic";
 
 #[derive(Default)]
@@ -28,11 +28,11 @@ pub(crate) struct Fake {
     state: Mutex<State>,
     sent: Notify,
     pub(crate) counts: Arc<Counts>,
-    /// Of an open cluster, unless a test closes it.
+    /// The identity records. Authentication is disabled unless a test enables it.
     pub(crate) identities: InMemory,
 }
 
-/// What happened to receives.
+/// Counters for the states and outcomes of receive requests.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) parked: AtomicUsize,
@@ -46,20 +46,20 @@ type Key = (String, String, String);
 #[derive(Default)]
 pub(crate) struct State {
     pub(crate) queues: BTreeMap<Key, Queue>,
-    /// Entries of the last send.
+    /// The entries of the most recent send.
     pub(crate) sent: Vec<SendEntry>,
     pub(crate) received: Option<ReceiveRequest>,
     pub(crate) caller: Option<Caller>,
     pub(crate) changes: Vec<ChangeVisibilityEntry>,
-    /// The next call fails with this.
+    /// An error to return from the next call.
     pub(crate) failure: Option<ServiceError>,
-    /// The next look of a policy at tags fails with this.
+    /// An error to return the next time policy evaluation reads a queue's tags.
     pub(crate) tags_failure: Option<ServiceError>,
-    /// The next permission is refused so.
+    /// An error to return from the next `add_permission` call.
     pub(crate) permission_failure: Option<ServiceError>,
-    /// Every message of the next call fails with this.
+    /// An error to return for every message in the next call.
     pub(crate) message_failure: Option<MessageError>,
-    /// The next attempt that finds no queue is told of this.
+    /// The effect to report the next time a retried request finds that its queue is missing.
     pub(crate) effect: Option<Effect>,
     next: u64,
 }
@@ -128,7 +128,7 @@ impl State {
     }
 }
 
-/// Counts a receive that is dropped while it waits.
+/// A guard that counts a receive request as cancelled if it is dropped while waiting.
 struct Parked(Arc<Counts>);
 
 impl Parked {
@@ -200,7 +200,7 @@ impl Queues for Fake {
         account: &AccountId,
         name: &QueueName,
     ) -> Result<Arc<QueueInfo>, ServiceError> {
-        assert!(name.as_str() != PANIC_QUEUE, "as the test wants it");
+        assert!(name.as_str() != PANIC_QUEUE, "panic injected by the test");
         let state = self.begin(caller)?;
         let key = (
             account.as_str().to_owned(),
@@ -613,7 +613,8 @@ impl Fake {
     }
 }
 
-/// Counts, so that ids are distinct and tests repeat.
+/// A deterministic entropy source based on a counter, which keeps IDs unique and tests
+/// reproducible.
 #[derive(Default)]
 pub(crate) struct Counting(AtomicU64);
 

@@ -1,8 +1,9 @@
 use std::path::Path;
 use std::process::Command;
 
-/// The committed code is what the generator makes of the same version of the model. Needs the
-/// Python environment of the tests (`SQUORUM_VENV`); another version of botocore proves nothing.
+/// Checks that the committed code matches the generator's output. The test needs the Python test
+/// environment (`SQUORUM_VENV`). It is skipped if the installed botocore version differs from the
+/// one that generated the code, because the output would differ anyway.
 #[test]
 fn generated_code_is_what_the_generator_makes() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -17,7 +18,7 @@ fn generated_code_is_what_the_generator_makes() {
     let version = String::from_utf8(version.stdout).unwrap();
     let committed = std::fs::read_to_string(root.join("src/sqs/generated/shapes.rs")).unwrap();
     if version.trim().is_empty() || !committed.contains(&format!("botocore {},", version.trim())) {
-        eprintln!("another version of botocore: nothing to compare");
+        eprintln!("skipping: a different version of botocore is installed");
         return;
     }
     let script = root.join("codegen/generate.py");

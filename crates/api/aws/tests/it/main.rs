@@ -1,7 +1,10 @@
-//! The front end from outside: raw HTTP against a small service in memory.
+//! Integration tests that send raw HTTP requests to the front end, backed by an in-memory service.
 
 #![allow(clippy::unwrap_used)]
-#![allow(clippy::too_many_lines, reason = "tables of what is answered")]
+#![allow(
+    clippy::too_many_lines,
+    reason = "tests contain long tables of expected responses"
+)]
 
 mod access;
 mod actions;

@@ -1,4 +1,4 @@
-//! What is not a request: an error of the client's, always, and never the end of anything.
+//! Tests that malformed requests always produce a client error and never crash the server.
 
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
@@ -9,7 +9,8 @@ use crate::client::{Client, FIFO, PATIENCE, QUEUE, Running};
 
 const SERIALIZATION: &str = "com.amazon.coral.service#SerializationException";
 
-/// Runs of each random test; `SQUORUM_LONG=1` makes them many.
+/// Returns the number of iterations for each randomized test. Set `SQUORUM_LONG=1` to run many
+/// more.
 fn cases() -> u32 {
     match std::env::var_os("SQUORUM_LONG") {
         Some(_) => 20_000,
@@ -81,18 +82,18 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
             "{message}"
         );
         let text = shown["message"].as_str().unwrap();
-        assert!(text.starts_with(message), "{text} instead of {message}");
+        assert!(text.starts_with(message), "expected {message}, got {text}");
     }
     let reply = client.call("SendMessageBatch", r#"{"Entries":"x"}"#).await;
     assert_eq!(reply.json()["message"], "Expected list or null");
-    // Bytes that are no text.
+    // The body is not valid UTF-8.
     let body = b"{\"MessageBody\":\"\xff\xfe\",\"QueueUrl\":\"orders\"}";
     let reply = client.call("SendMessage", body).await;
     assert_eq!(
         (reply.status, reply.json()["__type"].as_str()),
         (400, Some(SERIALIZATION))
     );
-    // Half of a surrogate pair.
+    // The body contains an unpaired surrogate.
     for character in ["\\ud800", "\\udc00x"] {
         let body = format!("{{\"QueueUrl\":\"orders\",\"MessageBody\":\"a{character}\"}}");
         let reply = client.call("SendMessage", body).await;
@@ -103,7 +104,7 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
             "{character}"
         );
     }
-    // What AWS takes as a text or a number, whatever it is in JSON.
+    // Like AWS, the server accepts a number in place of a string and vice versa.
     let body = r#"{"QueueUrl":"orders","MessageBody":0,"DelaySeconds":"7","Unknown":[{}]}"#;
     assert_eq!(client.call("SendMessage", body).await.status, 200);
     assert_eq!(running.fake.state().sent[0].body, "0");
@@ -145,7 +146,8 @@ async fn actions_that_do_not_exist() {
     assert_eq!(client.raw(request.as_bytes()).await.status, 400);
 }
 
-/// Bytes that come instead of an HTTP request: an error or the end, and others are served on.
+/// Random bytes in place of an HTTP request result in an error or a closed connection, and other
+/// clients are unaffected.
 #[tokio::test]
 async fn bytes_that_are_no_http() {
     let running = Running::start().await;
@@ -188,7 +190,7 @@ const ACTIONS: [&str; 19] = [
     "UntagQueue",
 ];
 
-/// The members of all requests, so that random values meet the code that reads them.
+/// Real request member names, so that random values reach the code that validates them.
 const MEMBERS: [&str; 29] = [
     "QueueUrl",
     "QueueName",
@@ -221,7 +223,7 @@ const MEMBERS: [&str; 29] = [
     "Actions",
 ];
 
-/// Parts of the names of the Query protocol.
+/// Components of Query protocol parameter names.
 const QUERY_NAME_PARTS: [&str; 15] = [
     "QueueUrl",
     "QueueName",
@@ -240,7 +242,7 @@ const QUERY_NAME_PARTS: [&str; 15] = [
     "MessageBody",
 ];
 
-/// Values of any type and depth, often under names and with texts that mean something.
+/// Generates JSON values of arbitrary type and depth, biased toward meaningful names and strings.
 fn value() -> impl Strategy<Value = Value> {
     let known = prop::sample::select(vec![
         QUEUE,
@@ -313,7 +315,7 @@ async fn random_requests_never_break_the_server() {
     }
 }
 
-/// A good request with some bytes changed.
+/// Sends a valid request with a few bytes changed at random.
 #[tokio::test]
 async fn damaged_requests_never_break_the_server() {
     let running = Running::start().await;
@@ -332,7 +334,7 @@ async fn damaged_requests_never_break_the_server() {
         for (position, byte) in changes.new_tree(runner).unwrap().current() {
             bytes[position] = byte;
         }
-        // A parked receive would only cost time.
+        // ReceiveMessage is left out, because a long poll would only slow the test down.
         for action in [
             "SendMessageBatch",
             "DeleteMessageBatch",
@@ -343,7 +345,7 @@ async fn damaged_requests_never_break_the_server() {
     }
 }
 
-/// Forms of names that mean something and of any, with any values.
+/// Sends forms that mix real and random parameter names, with random values.
 #[tokio::test]
 async fn random_forms_never_break_the_server() {
     let running = Running::start().await;

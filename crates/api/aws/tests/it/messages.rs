@@ -1,4 +1,5 @@
-//! Messages: sent, received, deleted, changed, one by one and in batches.
+//! Tests for sending, receiving and deleting messages and changing their visibility, both
+//! individually and in batches.
 
 use serde_json::{Value, json};
 use squorum_types::Timestamp;
@@ -87,7 +88,11 @@ async fn a_message_comes_back_as_it_was_sent() {
         (Some(20), 1)
     );
     let empty = ok(&mut client, "ReceiveMessage", json!({"QueueUrl": QUEUE})).await;
-    assert_eq!(empty, json!({}), "no messages are an absent list");
+    assert_eq!(
+        empty,
+        json!({}),
+        "an empty list of messages should be omitted"
+    );
 }
 
 #[tokio::test]
@@ -164,8 +169,8 @@ async fn system_attributes_are_hashed_apart() {
     );
     assert_eq!(sent.get("MD5OfMessageAttributes"), None);
     let kept = running.fake.state().sent[0].trace_header.clone();
-    assert_eq!(kept, "", "what is no trace header is dropped");
-    // Without one, the request's own header is taken, and not hashed.
+    assert_eq!(kept, "", "a malformed trace header should be dropped");
+    // Without the attribute, the request's trace header is stored, but no digest is returned.
     let body = json!({"QueueUrl": QUEUE, "MessageBody": "x"}).to_string();
     let sent = client
         .call_with("SendMessage", "X-Amzn-Trace-Id: Root=7\r\n", body)
@@ -186,7 +191,10 @@ async fn fifo_messages_have_ids_and_numbers() {
     let number = sent["SequenceNumber"].as_str().unwrap();
     assert_eq!(number.len(), 20);
     let entry = running.fake.state().sent[0].clone();
-    assert_eq!(entry.delay_seconds, None, "zero means the queue's delay");
+    assert_eq!(
+        entry.delay_seconds, None,
+        "a delay of zero should fall back to the queue's delay"
+    );
     assert_eq!(
         (entry.group_id.as_str(), entry.deduplication_id.as_str()),
         ("g!~", "d")
@@ -205,7 +213,7 @@ async fn fifo_messages_have_ids_and_numbers() {
         running.fake.state().received.as_ref().unwrap().attempt_id,
         "attempt"
     );
-    // An id of the content: SHA-256 of the body alone.
+    // A content-based deduplication ID is the SHA-256 digest of the body, excluding attributes.
     let content = json!({"QueueUrl": FIFO, "Attributes": {"ContentBasedDeduplication": "true"}});
     ok(&mut client, "SetQueueAttributes", content).await;
     let send = json!({
@@ -259,8 +267,9 @@ async fn a_time_of_delivery_is_an_attribute_like_any_other() {
     assert_eq!(
         answer["Failed"][1],
         json!({"Id": "b", "SenderFault": true, "Code": "InvalidParameterValue", "Message":
-            "Value 1803891600000 for parameter squorum.deliver-at is invalid. Reason: The message \
-             would be gone by then: the queue's MessageRetentionPeriod is 345600 seconds."})
+            "Value 1803891600000 for parameter squorum.deliver-at is invalid. Reason: The \
+             message would expire before its delivery time, because the queue's \
+             MessageRetentionPeriod is 345600 seconds."})
     );
     let entries = running.fake.state().sent.clone();
     let times: Vec<_> = entries.iter().map(|entry| entry.deliver_at).collect();
@@ -345,7 +354,7 @@ async fn batches_answer_per_entry() {
         json!([{"Id": "b", "SenderFault": true, "Code": "ReceiptHandleIsInvalid", "Message":
             "The input receipt handle \"garbage\" is not a valid receipt handle."}])
     );
-    // Nothing failed, nothing succeeded: either list is absent.
+    // The `Failed` and `Successful` lists are each omitted when empty.
     let delete = json!({"QueueUrl": QUEUE, "Entries": [{"Id": "a", "ReceiptHandle": handles[1]}]});
     assert_eq!(
         ok(&mut client, "DeleteMessageBatch", delete.clone()).await,

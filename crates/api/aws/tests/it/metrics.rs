@@ -1,4 +1,4 @@
-//! What the server counts of its requests.
+//! Tests for the request metrics.
 
 use std::sync::atomic::Ordering;
 
@@ -9,7 +9,7 @@ use squorum_types::service::ServiceError;
 use crate::client::{QUEUE, Running, eventually, head};
 
 impl Running {
-    /// How many requests of an action ended in a class.
+    /// Returns the number of requests for `action` whose outcome was `class`.
     pub(crate) fn count(&self, action: &str, class: ResponseClass) -> u64 {
         let requests = self.handle.requests();
         let counts = requests.iter().find(|counts| counts.action == action);
@@ -65,9 +65,12 @@ async fn a_client_that_hangs_up_is_counted_as_gone() {
         .await
         .unwrap();
     let parked = running.fake.counts.clone();
-    eventually("poll parks", || parked.parked.load(Ordering::SeqCst) == 1).await;
+    eventually("the long poll is waiting", || {
+        parked.parked.load(Ordering::SeqCst) == 1
+    })
+    .await;
     drop(client);
     let abandoned = || running.count("ReceiveMessage", ResponseClass::Abandoned) == 1;
-    eventually("poll is abandoned", abandoned).await;
+    eventually("the long poll is counted as abandoned", abandoned).await;
     assert_eq!(running.count("ReceiveMessage", ResponseClass::Success), 0);
 }

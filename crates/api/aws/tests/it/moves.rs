@@ -1,11 +1,11 @@
-//! Move tasks: handles and lists.
+//! Tests for message move task handles and listings.
 
 use serde_json::{Value, json};
 
 use crate::client::Running;
 
 pub(crate) const ARN: &str = "arn:aws:sqs:us-east-1:000000000000:dead";
-/// Base64 of `{"taskId":"07070707-0707-0707-0707-070707070707","sourceArn":"…:dead"}`.
+/// The base64 encoding of `{"taskId":"07070707-0707-0707-0707-070707070707","sourceArn":"…:dead"}`.
 pub(crate) const HANDLE: &str = "eyJ0YXNrSWQiOiIwNzA3MDcwNy0wNzA3LTA3MDctMDcwNy0wNzA3MDcwNzA3MDciLCJzb3VyY2VBcm4iOiJhcm46YXdzOnNxczp1cy1lYXN0LTE6MDAwMDAwMDAwMDAwOmRlYWQifQ==";
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Permissions on the wire: what reaches the queue's policy, and what does not.
+//! Tests for the `AddPermission` and `RemovePermission` actions.
 
 use serde_json::{Value, json};
 use squorum_types::service::ServiceError;

@@ -1,4 +1,4 @@
-//! The Query protocol: the same actions as in JSON, from forms and from paths' query strings.
+//! Tests for the Query protocol, with parameters in form bodies and in query strings.
 
 use serde_json::json;
 use squorum_aws::ResponseClass;
@@ -8,7 +8,7 @@ use crate::client::{Client, Reply, Running};
 const NAMESPACE: &str = "http://queue.amazonaws.com/doc/2012-11-05/";
 
 impl Client {
-    /// Posts a form. `more` are further header lines, each with its end.
+    /// Posts a form. `more` contains additional header lines, each terminated by CRLF.
     pub(crate) async fn form(&mut self, path: &str, more: &str, form: &str) -> Reply {
         let request = format!(
             "POST {path} HTTP/1.1\r\nHost: localhost:9324\r\nContent-Type: \
@@ -25,7 +25,7 @@ impl Client {
     }
 }
 
-/// The result of an answer in XML, without its frame, which is checked.
+/// Checks the envelope of an XML response and returns the result inside it.
 fn result(reply: &Reply, action: &str) -> String {
     assert_eq!(reply.status, 200, "{}", reply.text());
     assert_eq!(reply.header("content-type"), Some("text/xml"));
@@ -54,7 +54,8 @@ fn check_error(reply: &Reply, status: u16, code: &str, message: &str) {
     assert_eq!(reply.header("x-amzn-query-error"), None);
 }
 
-/// Forms and question marks, at the root and at the queue's path.
+/// Sends parameters in both form bodies and query strings, to both the root path and a queue's
+/// path.
 #[tokio::test]
 async fn queues_and_messages() {
     let running = Running::start().await;
@@ -108,8 +109,8 @@ async fn queues_and_messages() {
     assert_eq!(running.count("SendMessage", ResponseClass::Success), 1);
 }
 
-/// The parameter counts more than the path, the body more than what stands behind the question
-/// mark, and a target header nothing at all beside a form.
+/// `QueueUrl` overrides the path, and the body overrides the query string. The `X-Amz-Target`
+/// header is ignored in a form request.
 #[tokio::test]
 async fn what_counts_more() {
     let running = Running::start().await;
@@ -158,7 +159,7 @@ async fn errors_in_xml() {
     check_error(&reply, 400, "InvalidAction", &escaped);
 }
 
-/// The JSON of the older service.
+/// Tests the legacy JSON response format of the Query protocol.
 #[tokio::test]
 async fn clients_that_accept_json() {
     let running = Running::start().await;
@@ -187,7 +188,7 @@ async fn clients_that_accept_json() {
     assert_eq!(members.keys().collect::<Vec<_>>(), ["ResponseMetadata"]);
 }
 
-/// Tools ask who they are before anything else.
+/// Many tools call `GetCallerIdentity` before they send any other request.
 #[tokio::test]
 async fn the_callers_identity() {
     let running = Running::start().await;
@@ -206,12 +207,12 @@ async fn the_callers_identity() {
         "{text}"
     );
     assert!(text.contains(expected), "{text}");
-    // Everything else needs somebody who can prove who he is.
+    // The other STS actions require an authenticated caller.
     let form = "Action=AssumeRole&Version=2011-06-15";
     assert_eq!(client.form("/", "", form).await.status, 403);
 }
 
-/// Both protocols refuse the same with the same code.
+/// Both protocols reject an empty request with the same error code and message.
 #[tokio::test]
 async fn requests_without_members_are_refused_alike() {
     let running = Running::start().await;

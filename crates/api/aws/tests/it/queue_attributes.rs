@@ -93,7 +93,7 @@ async fn what_is_set_is_echoed() {
         attributes(&mut client, QUEUE, &names).await,
         json!({"Attributes": given})
     );
-    // A redrive policy is written anew.
+    // A redrive policy is returned in normalized form.
     let arn = "arn:aws:sqs:us-east-1:000000000000:dead";
     let redrive = format!(r#"{{ "maxReceiveCount": "3", "deadLetterTargetArn": "{arn}" }}"#);
     set(&mut client, QUEUE, json!({"RedrivePolicy": redrive})).await;
@@ -102,7 +102,8 @@ async fn what_is_set_is_echoed() {
         attributes(&mut client, QUEUE, &["RedrivePolicy"]).await,
         json!({"Attributes": {"RedrivePolicy": shown}})
     );
-    // Back to where they are hidden; an empty redrive policy is one that is not there.
+    // Reset the attributes to values that are not returned. An empty redrive policy removes the
+    // policy.
     let hidden = json!({"Policy": "", "KmsDataKeyReusePeriodSeconds": "300", "RedrivePolicy": ""});
     set(&mut client, QUEUE, hidden).await;
     let names = ["Policy", "KmsDataKeyReusePeriodSeconds", "RedrivePolicy"];
@@ -128,7 +129,8 @@ async fn what_is_set_is_echoed() {
         attributes(&mut client, FIFO, &names).await,
         json!({"Attributes": expected})
     );
-    // A key turns the managed encryption off, and it stays off when the key is gone.
+    // Setting a KMS key disables SQS-managed encryption, which stays disabled after the key is
+    // removed.
     let names = [
         "KmsMasterKeyId",
         "KmsDataKeyReusePeriodSeconds",

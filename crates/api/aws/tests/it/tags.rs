@@ -1,4 +1,4 @@
-//! Tags of queues on the wire.
+//! Tests for queue tags.
 
 use serde_json::json;
 
@@ -13,7 +13,7 @@ async fn tags_come_and_go() {
     let list = json!({"QueueUrl": QUEUE}).to_string();
     let found = client.call("ListQueueTags", &list).await;
     let expected = r#"{"Tags":{"a":"7","b":"1","ä ö":""}}"#;
-    assert_eq!(found.text(), expected, "in the order of their keys");
+    assert_eq!(found.text(), expected, "tags should be sorted by key");
     let tag = json!({"QueueUrl": QUEUE, "Tags": {"b": "2", "_.:/=+-@": "_.:/=+-@"}}).to_string();
     let tagged = client.call("TagQueue", tag).await;
     assert_eq!((tagged.status, tagged.text().as_str()), (200, ""));
@@ -26,5 +26,5 @@ async fn tags_come_and_go() {
     let untag = json!({"QueueUrl": QUEUE, "TagKeys": ["_.:/=+-@"]}).to_string();
     client.call("UntagQueue", untag).await;
     let found = client.call("ListQueueTags", &list).await;
-    assert_eq!(found.json(), json!({}), "no empty map");
+    assert_eq!(found.json(), json!({}), "an empty map should be omitted");
 }

@@ -1,7 +1,10 @@
-//! Calls and what AWS answers them.
+//! Tests that IAM and STS requests get the same responses as they do from AWS.
 
 #![allow(clippy::unwrap_used)]
-#![allow(clippy::too_many_lines, reason = "tables of what is answered")]
+#![allow(
+    clippy::too_many_lines,
+    reason = "tests contain long tables of expected responses"
+)]
 
 mod policies;
 mod rights;
@@ -24,7 +27,7 @@ use crate::{iam, sts};
 
 const NOW_MS: u64 = 1_767_323_045_000;
 
-/// An account whose root is the caller unless a test says otherwise.
+/// A test account. Requests are signed as its root user by default.
 struct Account {
     identities: Arc<Fake>,
     front_end: FrontEnd<Fake>,
@@ -104,7 +107,7 @@ impl Account {
         assert!(put.contains("PolicyResponse"), "{put}");
     }
 
-    /// Makes calls one after the other. An answer has to contain what stands beside its call.
+    /// Sends the requests in order, and asserts that each response contains the expected string.
     async fn follow(&self, calls: &[(&str, &str)]) {
         for (form, expected) in calls {
             let answer = self.call(form).await;
@@ -128,11 +131,11 @@ fn credentials_in(response: &str) -> Credentials {
 fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
     let (_, rest) = text
         .split_once(start)
-        .unwrap_or_else(|| panic!("no {start} in {text}"));
+        .unwrap_or_else(|| panic!("{start} not found in {text}"));
     rest.split_once(end).unwrap().0
 }
 
-/// As a form has it.
+/// Percent-encodes a form value.
 fn encoded(text: &str) -> String {
     percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
 }

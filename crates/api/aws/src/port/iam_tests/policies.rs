@@ -186,7 +186,7 @@ async fn versions_of_policies() {
         .await;
 }
 
-/// Whoever counts the uses of a policy meets others who do the same.
+/// Concurrent attachments all update the policy's usage count, and none of the updates may be lost.
 #[tokio::test]
 async fn counts_of_uses_stay_right() {
     let account = with_reader().await;

@@ -3,7 +3,7 @@ use super::*;
 const STS: &str = "Version=2011-06-15&Action=";
 const ROLE: &str = "arn:aws:iam::111122223333:role/reader";
 
-/// With the user ana, and a role that trusts the account.
+/// Creates an account with a user named `ana` and a role that trusts the account.
 async fn secured() -> (Account, Credentials) {
     let account = Account::new().await;
     account.call("Action=CreateUser&UserName=ana").await;
@@ -15,7 +15,7 @@ async fn secured() -> (Account, Credentials) {
 }
 
 impl Account {
-    /// Begins a session by a call.
+    /// Sends an STS request and returns the temporary credentials from the response.
     async fn session(&self, credential: &Credentials, form: &str) -> Credentials {
         let begun = self.call_as(credential, &(STS.to_owned() + form)).await;
         credentials_in(&begun)

@@ -93,7 +93,7 @@ async fn keys_work_until_they_are_inactive() {
     account
         .allow("PutUserPolicy&UserName=ana", "iam:CreateAccessKey")
         .await;
-    // Whoever names nobody means himself.
+    // Without `UserName`, the action applies to the caller.
     let own = account.call_as(&ana, "Action=CreateAccessKey").await;
     assert!(own.contains("<UserName>ana</UserName>"), "{own}");
     let more = account.call_as(&ana, "Action=CreateAccessKey").await;

@@ -1,5 +1,8 @@
-//! Responses for clients that accept `application/json`: the older service's JSON, which says `null`
-//! for what is absent, has maps as lists, and names two members in lower case (recorded from AWS).
+//! Query protocol responses for clients that accept `application/json`.
+//!
+//! This legacy format differs from AWS JSON 1.0. Absent members are written as `null`, maps are
+//! written as lists, and two member names start with a lowercase letter. The format matches
+//! responses recorded from AWS.
 
 use serde_json::{Map, Value, json};
 

@@ -1,36 +1,40 @@
-/// How a shape of the service model travels in the Query protocol: collections are flattened, each
-/// element a parameter or an element of XML of its own, under names that differ from those of JSON.
+/// The Query protocol encoding of a shape in the service model.
+///
+/// Collections are flattened, so each element becomes a separate request parameter or XML element.
+/// Their names differ from the names used in JSON.
 #[derive(Debug)]
 pub(crate) enum Layout {
-    /// A text, a number, a boolean, or bytes in base64.
+    /// A string, a number, a boolean or base64-encoded bytes.
     Scalar,
     Structure(&'static [Member]),
-    /// `name.1`, `name.2`, …; in XML one `name` after the other.
+    /// A list, encoded as `name.1`, `name.2` and so on in requests, and as repeated `name` elements
+    /// in XML.
     List {
         name: &'static str,
         element: &'static Layout,
     },
-    /// `name.1.key_name` with `name.1.value_name`, …
+    /// A map, encoded as pairs such as `name.1.key_name` and `name.1.value_name`.
     Map {
         name: &'static str,
         key_name: &'static str,
         value_name: &'static str,
         value: &'static Layout,
     },
-    /// As the value has it: members under their names of JSON, lists as `name.member.1`, `name.member.2`, …
+    /// A value whose encoding follows its JSON structure. Members keep their JSON names, and lists
+    /// are encoded as `name.member.1`, `name.member.2` and so on.
     Plain,
 }
 
 #[derive(Debug)]
 pub(crate) struct Member {
-    /// The name in the model and in JSON.
+    /// The member's name in the service model and in JSON.
     pub(crate) name: &'static str,
     pub(crate) layout: &'static Layout,
 }
 
 impl Member {
-    /// The name in requests of some older SDKs and gateways: that of JSON, but always with a capital
-    /// letter.
+    /// Returns the parameter name that some older SDKs and API gateways send, which is the JSON
+    /// name with its first letter capitalized.
     pub(super) fn older_name(&self) -> &'static str {
         match self.name {
             "tags" => "Tags",
@@ -38,7 +42,7 @@ impl Member {
         }
     }
 
-    /// The name in the Query protocol.
+    /// Returns the member's name in the Query protocol.
     pub(super) fn wire_name(&self) -> &'static str {
         match self.layout {
             Layout::List { name, .. } | Layout::Map { name, .. } => name,

@@ -1,13 +1,15 @@
-//! The Query protocol. Requests are parameters, in a form or behind a question mark; responses are XML,
-//! or JSON for clients that accept nothing else.
+//! The AWS Query protocol.
+//!
+//! Request parameters are sent in a form body or in the query string. Responses are XML, unless the
+//! client requests JSON.
 //!
 //! ```text
-//! parameters   names and values, split at the dots of the names
+//! parameters   decodes names and values, and splits the names at their dots
 //!     │
-//! reader       parameters → the JSON that AWS JSON 1.0 has for the same request
-//! model        the same for services that have no other protocol: members are checked, too
-//!     ┊        (the action's handler)
-//! xml, json    AWS JSON's response → the Query protocol's
+//! reader       converts parameters to the equivalent AWS JSON 1.0 request
+//! model        converts and validates parameters for services that only use this protocol
+//!     ┊        (the action's handler runs here)
+//! xml, json    convert the AWS JSON response to a Query protocol response
 //! ```
 
 mod json;
@@ -29,7 +31,7 @@ pub(crate) use self::reader::to_json;
 pub(crate) use self::xml::{Namespace, escape};
 use super::{Fault, Response, Unwritable};
 
-/// How responses are written.
+/// The format of a Query protocol response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Notation {
     Xml,
@@ -44,8 +46,8 @@ impl Notation {
         }
     }
 
-    /// Turns the response of an action's handler into one of this protocol. Actions without a layout
-    /// have no result.
+    /// Converts a handler's AWS JSON response to a Query protocol response. `layout` is `None` if
+    /// the action has no result.
     pub(crate) fn translate(
         self,
         namespace: Namespace,
@@ -58,7 +60,7 @@ impl Notation {
             Some(layout) => match serde_json::from_slice::<Value>(&response.body) {
                 Ok(result) => Some((layout, result)),
                 Err(error) => {
-                    tracing::error!(%error, "cannot translate a response");
+                    tracing::error!(%error, "could not convert a response to the Query protocol");
                     return Err(Unwritable);
                 }
             },
@@ -73,7 +75,7 @@ impl Notation {
         })
     }
 
-    /// The response of an action that succeeded; `None`: it never has a result.
+    /// Builds a success response. `result` is `None` if the action has no result.
     pub(crate) fn respond(
         self,
         namespace: Namespace,

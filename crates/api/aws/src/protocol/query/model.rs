@@ -1,4 +1,4 @@
-//! What the members of a request are and what values they take, as a service's model has it.
+//! Validation of request parameters against the shapes and constraints in a service model.
 
 use std::ops::RangeInclusive;
 
@@ -10,7 +10,8 @@ pub(crate) use super::pattern::Pattern;
 use super::violations::Violations;
 use crate::protocol::start_of;
 
-/// The pattern of a text is checked if it is at most this many characters too long.
+/// Maximum number of characters by which a string can exceed its length limit and still be checked
+/// against its pattern.
 const EXCESS_CHECKED_MAX: usize = 4_096;
 
 #[derive(Debug)]
@@ -22,12 +23,12 @@ pub(crate) enum Shape {
     Choice(&'static [&'static str]),
     Integer(RangeInclusive<i64>),
     Boolean,
-    /// `name.member.1`, `name.member.2`, …
+    /// A list, encoded as `name.member.1`, `name.member.2` and so on.
     List {
         element: &'static Shape,
         count_max: usize,
     },
-    /// `name.entry.1.key_name` with `name.entry.1.value_name`, …
+    /// A map, encoded as pairs such as `name.entry.1.key_name` and `name.entry.1.value_name`.
     Map {
         key_name: &'static str,
         value_name: &'static str,
@@ -82,12 +83,13 @@ pub(crate) const fn map(
     }
 }
 
-/// The JSON of a request, or what is wrong with it in AWS's words. What the model does not know is left out.
+/// Validates the parameters and converts them to JSON. Parameters that are not in the model are
+/// ignored. On failure, returns a validation message in AWS's format.
 pub(crate) fn read(fields: &[Field], parameters: &Parameter) -> Result<Value, String> {
     check(fields, parameters, Violations::default())
 }
 
-/// Like [`read`], but errors do not quote the invalid value. This is the format that IAM uses.
+/// Like [`read`], but error messages do not quote the invalid value. IAM uses this format.
 pub(crate) fn read_without_quoting(
     fields: &[Field],
     parameters: &Parameter,
@@ -95,7 +97,7 @@ pub(crate) fn read_without_quoting(
     check(fields, parameters, Violations::without_values())
 }
 
-/// Returns the elements of a list in a decoded request.
+/// Returns the elements of the list called `name` in a decoded request.
 pub(crate) fn elements<'a>(request: &'a Value, name: &str) -> std::slice::Iter<'a, Value> {
     let list = request.get(name).and_then(Value::as_array);
     list.map_or(&[][..], Vec::as_slice).iter()
@@ -146,7 +148,8 @@ fn structure(
     Value::Object(values)
 }
 
-/// `None` if there is no value of this shape.
+/// Converts a parameter to JSON and records any constraint violations. Returns `None` if a scalar
+/// parameter has no value.
 fn read_value(
     shape: &Shape,
     given: Node<'_>,
@@ -161,7 +164,8 @@ fn read_value(
             let text = given.value?;
             let length = text.chars().count();
             violations.check_length(text, place, length, characters);
-            // A value that is far too long is not worth a second error.
+            // Skip the pattern check for a very long value, which has already failed the length
+            // check.
             if length <= characters.end().saturating_add(EXCESS_CHECKED_MAX) {
                 violations.check_pattern(text, place, *pattern);
             }
@@ -212,7 +216,7 @@ fn read_value(
     }
 }
 
-/// As AWS names members in its errors.
+/// Lowercases the first letter of a member name, as AWS does in validation errors.
 fn uncapitalized(name: &str) -> String {
     let mut characters = name.chars();
     let first = characters.next().map(|first| first.to_ascii_lowercase());

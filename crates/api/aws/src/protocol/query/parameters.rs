@@ -1,4 +1,4 @@
-//! The parameters of a request, in one buffer, and a view of them as a tree.
+//! Decodes request parameters into a single buffer and exposes them as a tree.
 
 use std::ops::Range;
 
@@ -6,17 +6,17 @@ use memchr::{memchr, memchr2};
 
 use crate::protocol::{Unreadable, echo};
 
-/// Parameters of one request; the longest that the protocol allows has some 500.
+/// Maximum number of parameters in a request. The largest valid request has about 500.
 const PARAMETERS_MAX: usize = 4_096;
-/// Parts of one name; the longest that the protocol knows has seven.
+/// Maximum number of dot-separated parts in a parameter name. The longest valid name has seven.
 const NAME_PARTS_MAX: usize = 8;
 
-/// All parameters of a request.
+/// The decoded parameters of a request.
 #[derive(Debug, Default)]
 pub(crate) struct Parameter {
-    /// The decoded names and values.
+    /// The buffer that holds all decoded names and values.
     text: String,
-    /// Sorted by name, without duplicates.
+    /// The position of each parameter in `text`, sorted by name and without duplicates.
     entries: Vec<Entry>,
 }
 
@@ -26,24 +26,26 @@ struct Entry {
     value: Range<usize>,
 }
 
-/// A parameter, and the parameters whose names continue its name after a dot.
+/// A node in the parameter tree. The node for `a` holds the value of `a` and all parameters whose
+/// names start with `a.`.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Node<'a> {
     pub(super) value: Option<&'a str>,
     text: &'a str,
     below: &'a [Entry],
-    /// The length of the start that the names of `below` have in common, including the dot.
+    /// The length of the name prefix shared by all entries in `descendants`, including the trailing
+    /// dot.
     offset: usize,
 }
 
-/// Whether an encoded text of parameters names an action.
+/// Returns `true` if a query string contains an `Action` parameter.
 pub(crate) fn names_action(encoded: &str) -> bool {
     encoded.split('&').any(|pair| pair.starts_with("Action="))
 }
 
 impl Parameter {
-    /// Reads encoded parameters. Of several with the same name the last one counts; later `sources`
-    /// come after earlier ones.
+    /// Decodes form-encoded parameters from each of `sources` in order. If a name occurs more than
+    /// once, the last value wins.
     pub(crate) fn read(sources: &[&[u8]]) -> Result<Parameter, Unreadable> {
         let mut text = String::with_capacity(sources.iter().map(|source| source.len()).sum());
         let (mut entries, mut scratch) = (Vec::new(), Vec::new());
@@ -86,7 +88,7 @@ impl Parameter {
 }
 
 impl<'a> Node<'a> {
-    /// A parameter with an empty value.
+    /// Returns a node with an empty value and no children.
     pub(super) fn empty() -> Node<'a> {
         Node {
             value: Some(""),
@@ -105,9 +107,10 @@ impl<'a> Node<'a> {
         Some(&self.text[self.below[found.ok()?].value.clone()])
     }
 
-    /// Returns the parameter whose name continues with this part.
+    /// Returns the child node called `name`, if there is one.
     pub(super) fn part(self, name: &str) -> Option<Node<'a>> {
-        // The names that continue with a dot are those from `name.` up to `name/`.
+        // In sorted order, the names that start with `name.` form the range from `name.` to
+        // `name/`.
         let position = |separator: u8| {
             self.below.partition_point(|entry| {
                 let rest = self.rest(entry);
@@ -126,8 +129,10 @@ impl<'a> Node<'a> {
         (node.value.is_some() || node.has_parts()).then_some(node)
     }
 
-    /// The elements of a collection in the order of their numbers. A value without a number is the only
-    /// element, as older clients write it; an empty value is no element, as boto3 writes an empty list.
+    /// Returns the elements of a collection, ordered by their indexes.
+    ///
+    /// A value without an index is treated as a single element, which is how older clients send
+    /// one. An empty value is treated as an empty list, which is how boto3 sends one.
     pub(super) fn elements(self) -> Vec<Node<'a>> {
         let numbered = self.below.iter().filter_map(|entry| {
             let part = self.rest(entry).split('.').next()?;
@@ -146,7 +151,7 @@ impl<'a> Node<'a> {
             .collect()
     }
 
-    /// Returns the rest of an entry's name, after the name of this parameter.
+    /// Returns the part of an entry's name that follows this node's prefix.
     fn rest(self, entry: &Entry) -> &'a str {
         &self.text[entry.name.start + self.offset..entry.name.end]
     }
@@ -161,8 +166,8 @@ fn pairs(mut encoded: &[u8]) -> impl Iterator<Item = &[u8]> {
     })
 }
 
-/// Appends a decoded name or value to `text`, and returns its place there. A `%` that does not start an
-/// escape stays as it is.
+/// Decodes a name or value, appends it to `text` and returns its range in `text`. A `%` that does
+/// not start a valid escape is left unchanged.
 fn decode(
     encoded: &[u8],
     scratch: &mut Vec<u8>,

@@ -1,4 +1,4 @@
-/// The regular expressions that service models have for texts.
+/// The regular expressions that the service models use to constrain strings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pattern {
     Any,
@@ -80,7 +80,8 @@ impl Pattern {
         }
     }
 
-    /// What IAM says instead of the expression.
+    /// Returns the plain-language description that IAM uses in errors in place of the regular
+    /// expression, if there is one.
     pub(super) const fn in_words(self) -> Option<&'static str> {
         match self {
             Pattern::Name => {

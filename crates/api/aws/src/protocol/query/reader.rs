@@ -1,4 +1,4 @@
-//! Translates the parameters of a request to AWS JSON, without building a tree of values.
+//! Translates request parameters to AWS JSON without building an intermediate value tree.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -8,10 +8,11 @@ use serde::{Serialize, Serializer};
 use super::layout::Layout;
 use super::parameters::{Node, Parameter};
 
-/// Returns the JSON of a request, or `None` if it would be longer than `bytes_max`. An escape takes six
-/// bytes, so it can be much longer than the parameters.
+/// Returns the request as JSON, or `None` if the JSON would be longer than `bytes_max`. The JSON
+/// can be much longer than the parameters, because an escape sequence takes six bytes.
 ///
-/// Omits parameters that are not in the layout: those of signatures, and those that AWS also ignores.
+/// Parameters that are not in the layout are dropped. These are signature parameters and unknown
+/// parameters, which AWS also ignores.
 pub(crate) fn to_json(
     layout: &Layout,
     parameters: &Parameter,
@@ -52,7 +53,8 @@ impl Serialize for Translated<'_> {
                 ..
             } => {
                 let entries = node.elements().into_iter().filter_map(|entry| {
-                    // An entry without a key is refused where keys are checked.
+                    // Give an entry without a key an empty key, so that key validation rejects it
+                    // later.
                     let key = entry.text(key_name).or(entry.has_parts().then_some(""))?;
                     Some((
                         key,

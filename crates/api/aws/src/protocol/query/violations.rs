@@ -4,14 +4,15 @@ use std::ops::RangeInclusive;
 use super::pattern::Pattern;
 use crate::protocol::echo;
 
-/// An error names this many at most.
+/// Maximum number of violations reported in one error message.
 const TOLD_MAX: usize = 16;
 
-/// What a model does not allow in a request, in AWS's words.
+/// Collects the constraint violations in a request and formats them as AWS does.
 #[derive(Debug, Default)]
 pub(super) struct Violations {
     constraints: Vec<String>,
-    /// The first value that is refused in a sentence of its own.
+    /// The message for the first violation that AWS reports as a standalone sentence. It is used
+    /// only if `constraints` is empty.
     sentence: Option<String>,
     omits_values: bool,
 }

@@ -5,12 +5,13 @@ use serde_json::Value;
 use super::layout::{Layout, Member};
 use crate::protocol::Fault;
 
-/// The namespace of a service's answers.
+/// The XML namespace of a service's responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Namespace(pub(crate) &'static str);
 
 impl Namespace {
-    /// SQS's errors have an empty `Detail` (recorded), those of the other services none.
+    /// Returns `true` if errors include an empty `Detail` element. In responses recorded from AWS,
+    /// only SQS includes it.
     fn has_detail(self) -> bool {
         self.0.starts_with("http://queue.")
     }
@@ -18,7 +19,7 @@ impl Namespace {
 
 const DECLARATION: &str = "<?xml version=\"1.0\"?>";
 
-/// An action's answer. Actions without a layout have no result.
+/// Serializes a success response as XML. `result` is `None` if the action has no result.
 pub(super) fn response(
     namespace: Namespace,
     action: &str,
@@ -38,7 +39,7 @@ pub(super) fn response(
     out
 }
 
-/// An error.
+/// Serializes an error response as XML.
 pub(super) fn error(namespace: Namespace, fault: &Fault, request_id: &str) -> String {
     let address = namespace.0;
     let mut out = format!("{DECLARATION}<ErrorResponse xmlns=\"{address}\"><Error>");
@@ -54,7 +55,7 @@ pub(super) fn error(namespace: Namespace, fault: &Fault, request_id: &str) -> St
     out
 }
 
-/// A value that is not flattened.
+/// Writes a value as a single XML element, without flattening it.
 fn element(out: &mut String, name: &str, layout: &Layout, value: &Value) {
     match (layout, value) {
         (Layout::Structure(members), Value::Object(values)) => nested(out, name, |out| {
@@ -79,7 +80,8 @@ fn element(out: &mut String, name: &str, layout: &Layout, value: &Value) {
     }
 }
 
-/// An element with others in it. Without any, as an empty receive, it is `<ReceiveMessageResult/>` (recorded).
+/// Writes an element with child elements. To match AWS, an element with no children is written as a
+/// self-closing tag, such as `<ReceiveMessageResult/>` for an empty receive.
 fn nested(out: &mut String, name: &str, write_content: impl FnOnce(&mut String)) {
     let start = out.len();
     write_into(out, format_args!("<{name}>"));
@@ -127,13 +129,15 @@ fn text_element(out: &mut String, name: &str, text: &str) {
 }
 
 fn write_into(out: &mut String, text: std::fmt::Arguments<'_>) {
-    // Writing to a text cannot fail.
+    // Writing to a `String` cannot fail.
     let _ = out.write_fmt(text);
 }
 
-/// Escapes quotes and carriage returns too, as AWS does within texts: a parser would turn a carriage
-/// return into a line feed. XML has no way to write other control characters, which an error may
-/// repeat.
+/// Appends `text` to `out`, escaped for XML.
+///
+/// Like AWS, this also escapes quotes and carriage returns. An XML parser would convert an
+/// unescaped carriage return to a line feed. Error messages may echo other control characters,
+/// which XML cannot represent, so those are replaced with U+FFFD.
 pub(crate) fn escape(out: &mut String, text: &str) {
     let is_plain = |c: char| c >= ' ' || c == '\t' || c == '\n';
     let is_special = |c: char| matches!(c, '&' | '<' | '>' | '"' | '\u{fffe}' | '\u{ffff}');

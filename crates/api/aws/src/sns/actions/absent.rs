@@ -1,4 +1,5 @@
-//! SMS and mobile push, which Squorum does not have: it answers as AWS does to an account that uses neither.
+//! Stubs for SMS and mobile push, which Squorum does not support. The responses match what AWS
+//! returns for an account that uses neither feature.
 
 use super::Answer;
 use crate::protocol::echo;
@@ -6,7 +7,7 @@ use crate::sns::Action;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{list, map, text};
 
-/// Actions of Amazon SNS that are missing from the generated model.
+/// Amazon SNS actions that are not included in the generated model.
 const UNSUPPORTED: [&str; 8] = [
     "CreateSMSSandboxPhoneNumber",
     "DeleteEndpoint",
@@ -18,7 +19,7 @@ const UNSUPPORTED: [&str; 8] = [
     "VerifySMSSandboxPhoneNumber",
 ];
 
-/// Returns the error for an action that Squorum has no handler for.
+/// Returns the error for an action that has no handler.
 pub(in crate::sns) fn unknown_action(name: &str) -> SnsError {
     match UNSUPPORTED.into_iter().find(|known| *known == name) {
         Some(name) => SnsError::UnsupportedAction(name),

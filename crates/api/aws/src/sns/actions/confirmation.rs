@@ -1,6 +1,8 @@
-//! A queue of another account gets a token, and nothing else until somebody shows it.
+//! Confirmation of cross-account subscriptions.
 //!
-//! A token is random bytes and the subscription's ARN, in hexadecimal. Only its digest is kept.
+//! A queue in another account is first sent a confirmation token. It receives no notifications
+//! until a caller presents that token. The token consists of random bytes followed by the
+//! subscription ARN, encoded in hexadecimal. Only its digest is stored.
 
 use std::sync::Arc;
 
@@ -27,7 +29,7 @@ use crate::sns::xml::text;
 
 const RANDOM_BYTES: usize = 32;
 const LIFE_MS: u64 = 48 * 60 * 60 * 1000;
-/// Of one subscription; a further one ends the oldest.
+/// Maximum number of tokens per subscription. Issuing another token invalidates the oldest one.
 const TOKENS_MAX: usize = 16;
 
 #[derive(Debug, Default, Deserialize)]
@@ -37,7 +39,7 @@ pub(super) struct Request {
     authenticate_on_unsubscribe: String,
 }
 
-/// Returns the subscription that a token claims to be for.
+/// Extracts the subscription ARN from a token, without verifying the token.
 pub(in crate::sns) fn subscription_of_token(token: &str) -> Result<SubscriptionArn, SnsError> {
     let token = of_hex(token).ok_or(SnsError::Invalid("Invalid token"))?;
     let arn = token.get(RANDOM_BYTES..);
@@ -51,7 +53,7 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
     let digest = digest_of(&of_hex(&request.token).ok_or_else(unknown)?);
     let plan = || {
         let Some((topic, mut subscription)) = context.find_subscription()? else {
-            // A record that is still there has expired, and its token with it.
+            // If the record still exists, the subscription has expired, and so has its token.
             let record = context
                 .service
                 .read(&records::subscription(&arn.to_string()))?;
@@ -81,7 +83,8 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
     Ok(vec![text("SubscriptionArn", arn)])
 }
 
-/// Makes the subscription wait for this token, or for an earlier one.
+/// Issues a new confirmation token and marks the subscription as pending. Earlier tokens remain
+/// valid.
 pub(super) fn new_token(
     context: &Context<'_, impl Backend>,
     subscription: &mut Subscription,
@@ -102,7 +105,8 @@ pub(super) fn new_token(
     hex(&token)
 }
 
-/// Sends the token to the queue, if that takes the topic's messages.
+/// Sends the confirmation token to the queue, provided that the queue accepts messages from the
+/// topic.
 pub(super) async fn ask(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
@@ -161,7 +165,8 @@ pub(super) async fn ask(
     Ok(())
 }
 
-/// Returns the queue if it accepts the topic's messages. Fails if the KMS rejects its key.
+/// Returns the queue if it accepts messages from the topic. Fails if the KMS denies access to the
+/// queue's key.
 pub(super) async fn recipient(
     context: &Context<'_, impl Backend>,
     topic: &TopicArn,

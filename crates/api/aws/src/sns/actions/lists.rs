@@ -1,4 +1,5 @@
-//! Lists, in the order of ARNs. A page's token is the last ARN on it.
+//! Actions that list topics and subscriptions. Results are sorted by ARN, and the pagination token
+//! encodes the last ARN on the page.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -66,7 +67,8 @@ pub(super) fn subscriptions_of_topic(
     Ok([shown(context, &found)].into_iter().chain(token).collect())
 }
 
-/// Records whose ARNs begin with `prefix`, and the token if there are more.
+/// Returns one page of the records whose ARNs start with `prefix`, along with a pagination token if
+/// more records remain.
 fn page<T: Message + Default>(
     context: &Context<'_, impl Backend>,
     request: &Request,
@@ -79,7 +81,7 @@ fn page<T: Message + Default>(
         .map(String::from_utf8)
     {
         _ if request.next_token.is_empty() => None,
-        // Any other would begin the page among somebody else's records.
+        // Require the prefix, or a forged token could start the page in another account's records.
         Ok(Ok(last)) if last.starts_with(prefix) => Some(key(&last)),
         _ => return Err(invalid("NextToken")),
     };

@@ -1,4 +1,4 @@
-//! One file for the actions on one subject.
+//! SNS action handlers, with one file per group of related actions.
 
 mod absent;
 mod confirmation;
@@ -61,7 +61,7 @@ pub(super) async fn run(
     }
 }
 
-/// A request whose members the model has checked.
+/// Deserializes a request that has already been validated against the service model.
 fn parse<T: DeserializeOwned>(request: Value) -> Result<T, SnsError> {
     serde_json::from_value(request).map_err(internal)
 }

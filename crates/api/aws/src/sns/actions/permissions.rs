@@ -1,4 +1,5 @@
-//! Statements that calls add to a topic's policy and take out of it.
+//! The `AddPermission` and `RemovePermission` actions, which edit the statements of a topic's
+//! policy.
 
 use serde::Deserialize;
 use serde_json::{Value, json};

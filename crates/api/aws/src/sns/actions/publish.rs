@@ -1,4 +1,4 @@
-//! Publish and PublishBatch.
+//! The `Publish` and `PublishBatch` actions.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -78,7 +78,7 @@ pub(super) async fn batch(context: &Context<'_, impl Backend>, request: BatchReq
     Ok(vec![list("Failed", failed), list("Successful", successful)])
 }
 
-/// Returns the ARN of the topic that a Publish request names.
+/// Returns the ARN of the topic that a `Publish` request targets.
 pub(in crate::sns) fn publish_target<'a>(
     topic_arn: Option<&'a str>,
     target_arn: Option<&'a str>,
@@ -104,7 +104,7 @@ pub(in crate::sns) fn publish_target<'a>(
     }
 }
 
-/// Whether the text has the E.164 format.
+/// Returns `true` if `text` is a phone number in E.164 format.
 fn is_phone_number(text: &str) -> bool {
     let digits = text.strip_prefix('+').unwrap_or(text);
     (2..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
@@ -169,7 +169,7 @@ async fn publish(
     });
     let sent = context.service.publish(context.caller, publish).await?;
     for ((id, fate), sent) in fates.iter().zip(&sent) {
-        // A duplicate is answered with the first message's id.
+        // Do not count duplicates, which return the ID of the original message.
         if *id == sent.id {
             context.note(&audience.topic.arn, fate);
         }

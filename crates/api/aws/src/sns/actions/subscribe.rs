@@ -16,7 +16,7 @@ use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
 
-/// The protocols that Amazon SNS offers besides `sqs`.
+/// The protocols other than `sqs` that Amazon SNS supports.
 const OTHER_PROTOCOLS: [&str; 8] = [
     "application",
     "email",
@@ -41,7 +41,8 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
     if let Some(queue) = QueueArn::parse(&request.endpoint)
         && queue.account != context.caller.account
     {
-        // A subscription must not remain if its confirmation cannot be encrypted.
+        // Check the queue's key first, to avoid leaving behind a subscription whose confirmation
+        // message cannot be encrypted.
         confirmation::recipient(context, context.topic_arn()?, &queue).await?;
     }
     let plan = || {
@@ -57,7 +58,7 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
             return Err(SnsError::TooManySubscriptions);
         }
         check_filter_count(&subscription, &others)?;
-        // Whoever subscribes a queue of his own has agreed.
+        // No confirmation is needed if the queue belongs to the caller's account.
         let is_own = queue.account == context.caller.account;
         (subscription.pending_until_ms, subscription.is_authenticated) = (0, is_own);
         let token = (!is_own).then(|| confirmation::new_token(context, &mut subscription));
@@ -100,7 +101,8 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
     }
 }
 
-/// A change of the topic that removes subscriptions which nobody has confirmed in time, and those that count.
+/// Returns a change that deletes subscriptions that expired without being confirmed, along with the
+/// topic's remaining subscriptions.
 fn without_expired(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
@@ -118,7 +120,8 @@ fn without_expired(
     ))
 }
 
-/// A new subscription, or the existing one if the request says nothing else.
+/// Builds the subscription that the request describes. If the subscription already exists, returns
+/// it, or fails if the requested attributes differ.
 fn asked_for(
     context: &Context<'_, impl Backend>,
     topic: &Topic,

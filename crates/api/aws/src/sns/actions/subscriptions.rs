@@ -1,4 +1,4 @@
-//! Subscriptions that there are.
+//! Actions on existing subscriptions.
 
 use serde::Deserialize;
 use squorum_proto::topic::Subscription;
@@ -12,7 +12,7 @@ use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::map;
 
-/// Of one topic.
+/// Maximum number of filter policies per topic.
 const FILTER_POLICIES_MAX: usize = 200;
 const NOT_FOUND: SnsError = SnsError::NotFound("Subscription");
 

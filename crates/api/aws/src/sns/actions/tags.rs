@@ -1,4 +1,4 @@
-//! Tags of topics.
+//! Actions on topic tags.
 
 use std::collections::BTreeSet;
 
@@ -77,11 +77,12 @@ pub(super) fn add(
     if tags.len() > TAGS_MAX {
         return Err(SnsError::TooManyTags);
     }
-    // Conditions of policies ignore the case of keys, and would see one of two such tags.
+    // Policy conditions ignore the case of tag keys, so they would see only one of two keys that
+    // differ only in case.
     let distinct = BTreeSet::from_iter(tags.keys().map(|key| key.to_lowercase()));
     if context.call.requester().is_enforced() && distinct.len() < tags.len() {
         return Err(invalid(
-            "Tag keys of a topic must differ in more than their case.",
+            "A topic cannot have tag keys that differ only in case.",
         ));
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! Topics and their attributes.
+//! Actions on topics and their attributes.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
 
-/// Subscriptions that one change removes: it names 64 records at most.
+/// Maximum number of subscriptions deleted in one change. A change can modify at most 64 records.
 pub(super) const REMOVED_MAX: usize = 30;
 const DATA_PROTECTION_BYTES_MAX: usize = 30_720;
 
@@ -42,7 +42,7 @@ pub(super) struct Request {
     data_protection_policy: String,
 }
 
-/// Returns the ARN of the topic that a CreateTopic request names.
+/// Returns the ARN of the topic that a `CreateTopic` request would create.
 pub(in crate::sns) fn new_topic_arn(
     caller: &Caller,
     request: &Value,
@@ -124,7 +124,8 @@ fn new_topic(
     Ok(topic)
 }
 
-/// The topic goes with the last of its subscriptions, so that a call that is repeated finishes the work.
+/// Deletes a topic and its subscriptions in batches. The topic itself is deleted with the last
+/// batch, so a retry can finish an interrupted deletion.
 pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Answer {
     let arn = context.topic_arn()?;
     let plan = || {
@@ -249,12 +250,13 @@ pub(super) async fn put_data_protection(
     context.edit(edit).await
 }
 
-/// The policy is kept and shown; no message is judged by it.
+/// Stores a data protection policy. The policy is returned to clients, but it is never applied to
+/// messages.
 fn set_data_protection(topic: &mut Topic, policy: &str) -> Result<(), SnsError> {
     let is_json = || policy.is_empty() || squorum_topics::json::is_valid(policy);
     if policy.len() > DATA_PROTECTION_BYTES_MAX || !is_json() {
         return Err(invalid(
-            "DataProtectionPolicy Reason: must be JSON of 30720 bytes at most",
+            "DataProtectionPolicy Reason: must be valid JSON of at most 30720 bytes",
         ));
     }
     topic.record.value.data_protection_policy = policy.to_owned();

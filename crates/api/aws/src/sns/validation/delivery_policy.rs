@@ -1,5 +1,7 @@
-//! Delivery policies of topics and subscriptions. They only affect HTTP endpoints, so they are validated,
-//! stored and returned, and have no other effect.
+//! Delivery policies for topics and subscriptions.
+//!
+//! These policies apply only to HTTP endpoints, which Squorum does not support. They are validated,
+//! stored and returned, but have no other effect.
 
 use std::fmt::Display;
 
@@ -10,7 +12,7 @@ use crate::sns::error::{SnsError, invalid};
 const RETRIES: &str = "defaultHealthyRetryPolicy";
 const OVERRIDES: &str = "disableSubscriptionOverrides";
 
-/// The policy as it is stored and shown.
+/// Validates a topic's delivery policy and returns the form that is stored and returned to clients.
 pub(super) fn checked(text: &str) -> Result<String, SnsError> {
     if text.is_empty() {
         return Ok(String::new());
@@ -27,8 +29,8 @@ pub(super) fn checked(text: &str) -> Result<String, SnsError> {
     Ok(policy.to_string())
 }
 
-/// Returns a subscription's policy as AWS stores it: every section and retry field is present, and
-/// those that are not set are null.
+/// Validates a subscription's delivery policy and returns it in the form that AWS stores. Every
+/// section and retry field is present, and unset ones are null.
 pub(super) fn of_subscription(text: &str) -> Result<String, SnsError> {
     if matches!(text, "" | "{}") {
         return Ok(String::new());
@@ -84,7 +86,7 @@ fn check_retries(retries: &Value, place: &str) -> Result<(), SnsError> {
     Ok(())
 }
 
-/// The stored policy with its gaps filled.
+/// Returns the effective delivery policy, which is the stored policy merged over the defaults.
 pub(in crate::sns) fn effective(stored: &str) -> String {
     let mut policy = defaults();
     overlay(
@@ -117,7 +119,8 @@ fn overlay(base: &mut Value, given: Value) {
     }
 }
 
-/// Checks that an object has the form of `example`. `path` is empty or ends in a dot.
+/// Checks that an object has the same structure as `example`. `path` must be empty or end with a
+/// dot.
 fn check_members(given: &Value, example: &Value, path: &str) -> Result<(), SnsError> {
     let Value::Object(members) = given else {
         return rejected(format_args!(
@@ -162,7 +165,7 @@ fn check_text(name: &str, text: &str, place: &str) -> Result<(), SnsError> {
     match (name, text.split(';').next().unwrap_or_default()) {
         ("backoffFunction", "linear" | "arithmetic" | "geometric" | "exponential")
         | ("headerContentType", "application/json" | "text/plain") => Ok(()),
-        // A subscription with raw delivery may use other types.
+        // A subscription with raw delivery may use other content types.
         ("headerContentType", _) if !place.starts_with("http.") => Ok(()),
         ("backoffFunction", _) => rejected(format_args!(
             "Invalid JSON member value [{place}]: the value [{text}] is not a valid backoff function"

@@ -1,4 +1,4 @@
-//! Rules of a message to publish.
+//! Validation of published messages.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::sqs::{has_only_valid_characters, is_identifier};
 
 const SUBJECT_CHARACTERS_MAX: usize = 100;
 
-/// What Publish and an entry of PublishBatch have in common.
+/// The message fields shared by a `Publish` request and a `PublishBatch` entry.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(in crate::sns) struct Given {
@@ -33,16 +33,17 @@ pub(in crate::sns) struct Given {
 
 #[derive(Debug)]
 pub(in crate::sns) struct Checked {
-    /// Without recipients.
+    /// The message to publish. Its list of recipients is initially empty.
     pub(in crate::sns) publication: Publication,
-    /// What the topic's limit applies to.
+    /// The message size that counts toward the topic's size limit.
     pub(in crate::sns) size_bytes: usize,
-    /// Whether SQS accepts the body and the attributes in a raw delivery.
+    /// Whether the body and attributes are valid for raw delivery to an SQS queue.
     pub(in crate::sns) is_valid_raw: bool,
 }
 
 impl Given {
-    /// Apart from the rest, because it fails one entry of a batch alone.
+    /// Validates the subject. This check is separate because an invalid subject fails only its own
+    /// entry, not the whole batch.
     pub(in crate::sns) fn check_subject(&self) -> Result<(), SnsError> {
         let is_valid = |subject: &String| {
             subject.chars().count() <= SUBJECT_CHARACTERS_MAX
@@ -55,7 +56,8 @@ impl Given {
         }
     }
 
-    /// The caller checks the size, because batches answer that differently.
+    /// Validates everything except the subject and the size. The caller checks the size, because
+    /// batches report that error differently.
     pub(in crate::sns) fn check(
         self,
         topic: &Topic,
@@ -98,9 +100,10 @@ impl Given {
         })
     }
 
-    /// `None` unless the message has a text for each protocol.
+    /// Returns the message text for the `sqs` protocol, or `None` if the message does not contain
+    /// per-protocol texts.
     fn text_for_queues(&self) -> Result<Option<String>, SnsError> {
-        // The caller rejects a message that is too long, so it is not parsed.
+        // Do not parse an oversized message, because the caller rejects it anyway.
         let is_too_long = self.message.len() > MESSAGE_BYTES_MAX;
         if self.message_structure.as_deref() != Some("json") || is_too_long {
             return Ok(None);
@@ -144,7 +147,7 @@ impl Given {
     }
 }
 
-/// Returns a string's content, or the JSON text of any other scalar.
+/// Returns the contents of a string, or the JSON representation of any other scalar.
 fn scalar_text(node: Node<'_>) -> Option<String> {
     match node.value() {
         Value::String(text) => Some(text.into_owned()),

@@ -1,4 +1,5 @@
-//! What a message attribute may be. The rules are nearly those of SQS, the words are not.
+//! Validation of SNS message attributes. The rules are almost the same as in SQS, but the error
+//! messages differ.
 
 use std::collections::BTreeMap;
 
@@ -22,15 +23,15 @@ const NUMBER_MAGNITUDE_MAX: i64 = 125;
 pub(super) struct GivenAttribute {
     data_type: String,
     string_value: Option<String>,
-    /// In base64.
+    /// The base64-encoded binary value.
     binary_value: Option<String>,
 }
 
 pub(super) struct Attributes {
-    /// Names, types and values.
+    /// The total size of all names, types and values.
     pub(super) size_bytes: usize,
     pub(super) for_documents: Vec<NotificationAttribute>,
-    /// As queues store their own; `None` if they would refuse them.
+    /// The attributes encoded in the storage format of queues, or `None` if SQS would reject them.
     pub(super) for_queues: Option<Bytes>,
 }
 
@@ -104,7 +105,7 @@ fn check_name(name: &str) -> Result<(), String> {
     Err(reason.to_owned())
 }
 
-/// Answers the bytes of a binary value.
+/// Validates an attribute's type and value. Returns the decoded bytes if the value is binary.
 fn check_value(name: &str, attribute: &GivenAttribute) -> Result<Option<Vec<u8>>, String> {
     let GivenAttribute {
         data_type,
@@ -135,7 +136,7 @@ fn check_value(name: &str, attribute: &GivenAttribute) -> Result<Option<Vec<u8>>
         ("Binary", text) => STANDARD
             .decode(text)
             .map(Some)
-            .map_err(|_| format!("The message attribute '{name}' is not in base64.")),
+            .map_err(|_| format!("The value of message attribute '{name}' is not valid base64.")),
         _ => Ok(None),
     }
 }

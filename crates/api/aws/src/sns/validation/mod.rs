@@ -1,4 +1,4 @@
-//! SNS's rules on messages and attributes, as functions without effects.
+//! Validation rules for SNS messages and attributes. These functions have no side effects.
 
 pub(super) mod delivery_policy;
 pub(super) mod message;

@@ -1,4 +1,4 @@
-//! A topic's policy.
+//! Validation and editing of topic policies.
 
 use serde_json::Value;
 use squorum_identities::named_principals::one_or_more;
@@ -12,10 +12,11 @@ use crate::sns::error::{SnsError, invalid};
 
 const BYTES_MAX: usize = 30_720;
 const STATEMENTS_MAX: usize = 100;
-/// It allows nothing, but older policies name it.
+/// A legacy action that grants nothing. It is accepted because older policies still contain it.
 const FORMER_ACTION: &str = "sns:Receive";
 
-/// What a new topic has. It is about services of AWS, and gives no user a right.
+/// Returns the default policy of a new topic. The policy applies only to AWS services and grants no
+/// permissions to users.
 pub(in crate::sns) fn default(topic: &TopicArn) -> String {
     format!(
         concat!(
@@ -51,7 +52,7 @@ pub(super) fn check(text: &str) -> Result<(), SnsError> {
     }
 }
 
-/// The policy with other statements.
+/// Applies `edit` to the statements of a policy and returns the updated document.
 pub(in crate::sns) fn edit(
     text: &str,
     edit: impl FnOnce(&mut Vec<Value>) -> Result<(), SnsError>,

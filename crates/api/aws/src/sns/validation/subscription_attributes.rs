@@ -1,4 +1,4 @@
-//! Attributes of subscriptions.
+//! Validation of subscription attributes.
 
 use squorum_proto::topic::Subscription;
 use squorum_topics::{FilterPolicy, TopicArn};
@@ -8,12 +8,13 @@ use super::{boolean, check_length, delivery_policy, json};
 use crate::protocol::echo;
 use crate::sns::error::{SnsError, invalid};
 
-/// Without blanks. The subscription's record has 256 KiB for this and all else.
+/// Maximum size of a filter policy, excluding whitespace. The policy and all other fields must fit
+/// in a 256 KiB subscription record.
 const FILTER_POLICY_BYTES_MAX: usize = 250_000;
 const REDRIVE_POLICY_BYTES_MAX: usize = 2_048;
 const DELIVERY_POLICY_BYTES_MAX: usize = 2_048;
 
-/// The subscription with these attributes set.
+/// Validates the attributes and returns the subscription with them applied.
 pub(in crate::sns) fn with<'a>(
     mut subscription: Subscription,
     topic: &TopicArn,
@@ -49,8 +50,8 @@ pub(in crate::sns) fn with<'a>(
                     && !subscription.delivery_policy.is_empty()
                 {
                     return Err(invalid(
-                        "DeliveryPolicy: Squorum does not support it until `squorum upgrade finish` \
-                         has run",
+                        "DeliveryPolicy: not supported until the cluster upgrade is \
+                         completed with `squorum upgrade finish`",
                     ));
                 }
             }
@@ -77,7 +78,8 @@ pub(in crate::sns) fn with<'a>(
     Ok(subscription)
 }
 
-/// The ARN that a redrive policy names; empty if the policy is.
+/// Validates a redrive policy and returns the ARN of its dead-letter queue. Returns an empty string
+/// if the policy is empty.
 fn dead_letter_queue(
     subscription: &Subscription,
     topic: &TopicArn,

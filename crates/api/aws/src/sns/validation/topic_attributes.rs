@@ -1,4 +1,4 @@
-//! Attributes of topics.
+//! Validation of topic attributes.
 
 use std::ops::RangeInclusive;
 
@@ -10,12 +10,13 @@ use crate::protocol::echo;
 use crate::resource_policy;
 use crate::sns::error::{SnsError, invalid};
 
-/// Of every value but the topic's policy.
+/// Maximum size of an attribute value, for all attributes except `Policy`.
 const VALUE_BYTES_MAX: usize = 2_048;
 const DISPLAY_NAME_CHARACTERS_MAX: usize = 100;
 const FEEDBACK_PROTOCOLS: [&str; 5] = ["Application", "Firehose", "HTTP", "Lambda", "SQS"];
 
-/// The value as it is stored and shown; empty if the attribute is not set then.
+/// Validates an attribute and returns the value to store. An empty result means that the attribute
+/// should be removed.
 pub(in crate::sns) fn checked(
     topic: &TopicArn,
     name: &str,
@@ -84,7 +85,7 @@ pub(in crate::sns) fn checked(
     }
 }
 
-/// Rejects a change between two values that are each valid.
+/// Rejects transitions that are not allowed even though the old and new values are both valid.
 pub(in crate::sns) fn check_transition(name: &str, old: &str, new: &str) -> Result<(), SnsError> {
     if name == "FifoThroughputScope" && old == "MessageGroup" && new != old {
         return Err(invalid(
@@ -94,18 +95,19 @@ pub(in crate::sns) fn check_transition(name: &str, old: &str, new: &str) -> Resu
     Ok(())
 }
 
-/// Whether a repeated CreateTopic requests the stored value. `requested` is a result of [`checked`].
+/// Returns `true` if the value in a repeated `CreateTopic` request is equivalent to the stored
+/// value. `requested` must have been returned by [`validate`].
 pub(in crate::sns) fn is_same(topic: &TopicArn, name: &str, stored: &str, requested: &str) -> bool {
     match name {
         _ if stored == requested => true,
         "Policy" => resource_policy::are_equivalent(stored, requested, &topic.region),
-        // Earlier versions stored null members.
+        // Normalize the stored policy too, because earlier versions of Squorum stored null members.
         "DeliveryPolicy" => delivery_policy::checked(stored).is_ok_and(|it| it == requested),
         _ => false,
     }
 }
 
-/// `FifoTopic`, which only CreateTopic takes.
+/// Parses the `FifoTopic` attribute, which only `CreateTopic` accepts.
 pub(in crate::sns) fn is_fifo(value: Option<&str>) -> Result<bool, SnsError> {
     value.map_or(Ok(false), |value| boolean("FifoTopic", value))
 }

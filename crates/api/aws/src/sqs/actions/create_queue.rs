@@ -48,13 +48,16 @@ pub(super) async fn handle<S: Backend>(
     Ok(Response::json(&CreateQueueResult { queue_url })?)
 }
 
-/// Meta compares policies as text. If the existing queue's policy is equivalent to the requested one,
-/// this repeats the request with the stored text, so that the other attributes are compared too.
+/// Retries a `CreateQueue` request that failed because the existing queue has a different policy.
+///
+/// The metadata state machine compares policies as strings. If the stored policy is equivalent to
+/// the requested one, this function repeats the request with the stored string, so that the
+/// remaining attributes are compared as well.
 async fn retry_with_stored_policy<S: Backend>(
     context: &Context<'_, S>,
     create: Authorized<CreateQueue>,
 ) -> Result<Arc<QueueInfo>, ServiceError> {
-    // This is a different command, so it must not count as a repetition of the first.
+    // Clear the attempt ID so that this command is not deduplicated as a retry of the first one.
     let caller = &Caller {
         attempt: None,
         ..context.caller.clone()

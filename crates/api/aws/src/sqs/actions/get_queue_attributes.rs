@@ -41,7 +41,7 @@ pub(super) async fn handle<S: Backend>(
     })?)
 }
 
-/// The names that a request asks for, each once, in the order of their texts.
+/// Parses the requested attribute names and returns them sorted, without duplicates.
 fn wanted(names: &List<Text<'_>>) -> Result<Vec<QueueAttributeName>, ApiError> {
     let mut wanted = Vec::new();
     for name in &names.items {
@@ -56,7 +56,8 @@ fn wanted(names: &List<Text<'_>>) -> Result<Vec<QueueAttributeName>, ApiError> {
     Ok(wanted)
 }
 
-/// An attribute's value as AWS shows it; `None` if the queue has none.
+/// Formats an attribute's value as AWS does. Returns `None` if the attribute is not set on the
+/// queue.
 fn value_of(name: QueueAttributeName, described: &QueueDescription) -> Option<String> {
     use QueueAttributeName as N;
     let info = &described.info;
@@ -96,7 +97,8 @@ fn value_of(name: QueueAttributeName, described: &QueueDescription) -> Option<St
     })
 }
 
-/// AWS rewrites the policy, with the count as a number however it was given.
+/// Formats a redrive policy as AWS does, with `maxReceiveCount` as a number even if it was
+/// submitted as a string.
 fn redrive_policy(policy: &RedrivePolicy) -> String {
     format!(
         r#"{{"deadLetterTargetArn":"{}","maxReceiveCount":{}}}"#,
@@ -104,7 +106,8 @@ fn redrive_policy(policy: &RedrivePolicy) -> String {
     )
 }
 
-/// Without a key, AWS hides the period while it equals the default, even if it was set.
+/// Formats the data key reuse period. If the queue has no KMS key, AWS omits a period that equals
+/// the default, even if it was set explicitly.
 fn reuse_period(attributes: &QueueAttributes) -> Option<String> {
     let seconds = attributes.kms_data_key_reuse_period_seconds;
     let is_default = seconds == QueueAttributes::KMS_REUSE_SECONDS_DEFAULT;

@@ -41,7 +41,7 @@ fn entry(
         MoveFailure::NoSource => "CouldNotDetermineMessageSource",
         MoveFailure::AccessDenied => "AccessDenied",
     });
-    // Only a task that can be cancelled has a handle.
+    // The handle is returned only while the task can still be cancelled.
     let handle = (task.status == MoveStatus::Running)
         .then(|| TaskHandle::new(task.id, source).encode())
         .transpose()?;

@@ -1,4 +1,4 @@
-//! One file per action.
+//! SQS action handlers, with one file per action.
 
 mod add_permission;
 mod cancel_message_move_task;
@@ -39,7 +39,7 @@ use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
 
-/// Runs the handler of an authorized request.
+/// Dispatches an authorized request to its handler.
 pub(super) async fn execute<S: Backend>(
     cx: &Context<'_, S>,
     request: Request<'_>,
@@ -82,7 +82,7 @@ pub(super) async fn execute<S: Backend>(
     }
 }
 
-/// Repeats the response of an earlier attempt of the call.
+/// Rebuilds the response to an earlier attempt of the same call.
 fn replay(request: &Request<'_>, effect: &Effect) -> Result<Response, ApiError> {
     let task = || effect.task.as_ref().ok_or(ApiError::Internal);
     match request {
@@ -95,7 +95,7 @@ fn replay(request: &Request<'_>, effect: &Effect) -> Result<Response, ApiError> 
     }
 }
 
-/// A text that must be there and not be empty.
+/// Returns the value of a required string parameter. Fails if the parameter is missing or empty.
 pub(super) fn required<'a, 'b>(
     value: &'b Option<Text<'a>>,
     parameter: &'static str,
@@ -104,7 +104,7 @@ pub(super) fn required<'a, 'b>(
     value.ok_or_else(|| ApiError::missing(parameter))
 }
 
-/// The answer for one entry of a batch that failed.
+/// Builds the result for a failed batch entry.
 fn failed<'a>(id: Option<Text<'a>>, error: &ApiError) -> BatchResultErrorEntry<'a> {
     BatchResultErrorEntry {
         id,
@@ -114,7 +114,7 @@ fn failed<'a>(id: Option<Text<'a>>, error: &ApiError) -> BatchResultErrorEntry<'
     }
 }
 
-/// The only result of a call for one message.
+/// Extracts the result of a single-message operation. Fails unless there is exactly one result.
 fn single<T>(results: Vec<T>) -> Result<T, ApiError> {
     let mut results = results.into_iter();
     match (results.next(), results.next()) {
@@ -123,7 +123,7 @@ fn single<T>(results: Vec<T>) -> Result<T, ApiError> {
     }
 }
 
-/// The results of a batch, of which there must be as many as entries.
+/// Checks that the backend returned exactly one result for each of the `count` batch entries.
 fn counted<T>(results: Vec<T>, count: usize) -> Result<Vec<T>, ApiError> {
     match results.len() == count {
         true => Ok(results),
@@ -132,6 +132,6 @@ fn counted<T>(results: Vec<T>, count: usize) -> Result<Vec<T>, ApiError> {
 }
 
 fn wrong_count() -> ApiError {
-    tracing::error!("service answered with a wrong number of results");
+    tracing::error!("the backend returned the wrong number of results");
     ApiError::Internal
 }

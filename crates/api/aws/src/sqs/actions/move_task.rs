@@ -1,4 +1,4 @@
-//! What the actions on move tasks share: ARNs and task handles.
+//! ARN parsing and task handles for the message move task actions.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -10,7 +10,8 @@ use crate::sqs::error::ApiError;
 
 pub(in crate::sqs) const SOURCE_ARN: &str = "SourceArn";
 
-/// A task and its queue, as AWS writes them into a handle.
+/// The decoded contents of a task handle, which identify a task and its source queue. The format is
+/// the same as on AWS.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(in crate::sqs) struct TaskHandle {
@@ -32,7 +33,8 @@ impl TaskHandle {
     }
 
     pub(in crate::sqs) fn decode(text: &str) -> Result<TaskHandle, ApiError> {
-        // A handle is much shorter than this prefix, and a truncated text is not valid JSON.
+        // Valid handles are much shorter than the truncation limit, and a truncated handle fails to
+        // parse as JSON.
         let json = STANDARD.decode(start_of(text)).ok();
         let handle = json.and_then(|json| serde_json::from_slice(&json).ok());
         handle.ok_or(ApiError::ParameterRefused(
@@ -40,7 +42,7 @@ impl TaskHandle {
         ))
     }
 
-    /// The id's bytes; `None` if it is no UUID.
+    /// Returns the task ID as bytes, or `None` if it is not a valid UUID.
     pub(in crate::sqs) fn id(&self) -> Option<[u8; 16]> {
         let digits = self.task_id.replace('-', "");
         let number = u128::from_str_radix(&digits, 16).ok();
@@ -59,7 +61,7 @@ pub(in crate::sqs) fn parse_arn(text: &str, parameter: &'static str) -> Result<Q
     })
 }
 
-/// Returns the handle of a task that does not exist, on the given queue.
+/// Returns a handle that refers to the given source queue but not to any real task.
 pub(crate) fn task_handle_of(source_arn: &str) -> Option<String> {
     let handle = TaskHandle {
         task_id: String::new(),

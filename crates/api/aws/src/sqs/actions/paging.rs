@@ -1,4 +1,4 @@
-//! Lists of queues, page by page.
+//! Pagination for actions that list queues.
 
 use crate::backend::Backend;
 use base64::Engine;
@@ -12,11 +12,11 @@ use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::validation::check_max_results;
 
-/// What a request asks for.
+/// The validated pagination parameters of a request.
 #[derive(Debug)]
 pub(super) struct Paging {
     pub(super) page: Page,
-    /// Only who asks for pages gets a token.
+    /// Whether the request set `MaxResults`. A `NextToken` is returned only if it did.
     wants_token: bool,
 }
 
@@ -44,7 +44,7 @@ impl Paging {
         })
     }
 
-    /// The URLs of a page, and the token of the next one.
+    /// Returns the queue URLs on this page and the token for the next page, if any.
     pub(super) fn answer<S: Backend>(
         &self,
         context: &Context<'_, S>,

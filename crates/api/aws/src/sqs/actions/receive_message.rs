@@ -21,9 +21,10 @@ use crate::sqs::validation::{
 
 const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanumeric and \
                                punctuation characters. 1 to 128 in length.";
-/// A receive that has waited this long is authorized again.
+/// A receive request that has waited at least this long is authorized again before it returns
+/// messages.
 const WAITED: Duration = Duration::from_millis(100);
-/// JSON around a message, handle and digests included.
+/// Estimated JSON overhead per message, including the receipt handle and the digests.
 const MESSAGE_OVERHEAD_BYTES: usize = 512;
 
 pub(super) async fn handle<S: Backend>(
@@ -56,7 +57,7 @@ pub(super) async fn handle<S: Backend>(
             ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(&attempt_id),
             error => error.into(),
         })?;
-    // From here on every early return drops the delivery, which gives the messages back.
+    // Any early return below drops the delivery, which releases the messages back to the queue.
     if !delivery.messages.is_empty() && asked_at.elapsed() >= WAITED {
         context.reauthorize_receive(queue).await?;
     }
@@ -71,15 +72,18 @@ pub(super) async fn handle<S: Backend>(
         messages.push(view.show(message)?);
     }
     let messages = List::from(messages);
-    // A sixteenth more, for escapes.
+    // Allow an extra sixteenth for escape sequences.
     let size = size + size / 16;
     let mut answer = Response::json_of_size(&ReceiveMessageResult { messages }, size)?;
     answer.delivery = Some(delivery);
     Ok(answer)
 }
 
-/// Names of the system attributes that either list asks for, each once. In AWS's model the older list
-/// has names of queue attributes: such names are no error there and ask for nothing.
+/// Returns the system attributes requested in `AttributeNames` or `MessageSystemAttributeNames`,
+/// without duplicates.
+///
+/// The AWS service model defines the older `AttributeNames` parameter as a list of queue attribute
+/// names, so those names are accepted in that list and ignored.
 fn wanted(
     request: &ReceiveMessageRequest<'_>,
 ) -> Result<Vec<MessageSystemAttributeName>, ApiError> {
@@ -118,7 +122,7 @@ fn attempt_id(id: Option<Text<'_>>, queue: &QueueInfo) -> Result<String, ApiErro
     }
 }
 
-/// The parts of a message that a receive asks for.
+/// The message attributes and system attributes that a receive request selects.
 struct View<'a> {
     system_attributes: Vec<MessageSystemAttributeName>,
     filter: Filter<'a>,
@@ -144,7 +148,7 @@ impl View<'_> {
         })
     }
 
-    /// The attributes that pass the filter, and the digest over them alone.
+    /// Returns the attributes that match the filter, and the MD5 digest of only those attributes.
     #[allow(clippy::type_complexity)]
     fn message_attributes<'a>(
         &self,
@@ -181,7 +185,7 @@ fn show_attribute(attribute: Attribute<'_>) -> (Text<'_>, MessageAttributeValue<
     (attribute.name.into(), value)
 }
 
-/// A system attribute's value; `None` if the message has none.
+/// Returns the value of a system attribute, or `None` if the message does not have it.
 fn system_attribute(
     name: MessageSystemAttributeName,
     message: &ReceivedMessage,
@@ -204,6 +208,6 @@ fn system_attribute(
 }
 
 fn damaged(error: &dyn std::error::Error) -> ApiError {
-    tracing::error!(error = %error, "cannot show a stored message");
+    tracing::error!(error = %error, "could not decode a stored message");
     ApiError::Internal
 }

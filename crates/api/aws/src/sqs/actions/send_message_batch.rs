@@ -46,7 +46,7 @@ pub(super) async fn handle<S: Backend>(
                 prepared.push((id, digests));
                 to_send.push(entry);
             }
-            // AWS refuses the whole batch of a FIFO queue.
+            // On a FIFO queue, AWS rejects the whole batch if any entry is invalid.
             Err(error) if queue.attributes.is_fifo() => return Err(error),
             Err(error) => result.failed.items.push(failed(id, &error)),
         }
@@ -68,7 +68,8 @@ pub(super) async fn handle<S: Backend>(
     Ok(Response::json_of_size(&result, 2048)?)
 }
 
-/// What makes the whole batch fail beside the rules common to all batches.
+/// Runs the checks specific to `SendMessageBatch` that fail the whole batch rather than a single
+/// entry.
 fn check_whole(
     messages: &[(Option<Text<'_>>, OutgoingMessage<'_>)],
     queue: &QueueInfo,

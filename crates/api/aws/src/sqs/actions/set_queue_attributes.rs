@@ -13,7 +13,7 @@ pub(super) async fn handle<S: Backend>(
     request: SetQueueAttributesRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {
-    // Without attributes, AWS reports the Query protocol's name of the first one as missing.
+    // If no attributes are given, AWS reports the missing parameter by its Query protocol name.
     let given = request.attributes.filter(|given| !given.is_empty());
     let attributes = given.ok_or_else(|| ApiError::missing("Attribute.Name"))?;
     let mut changes = validation::changes_of_queue(queue, &attributes)?;

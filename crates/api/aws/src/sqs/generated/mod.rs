@@ -1,10 +1,12 @@
-//! What `codegen/generate.py` makes of the service model: the request and response structures of
-//! all actions, how they travel in the Query protocol, the names of actions and attributes, and the
-//! error table. Adding an action is adding its handler.
+//! Code that `codegen/generate.py` generates from the SQS service model.
+//!
+//! This includes the request and response structures of all actions, their Query protocol layouts,
+//! the action and attribute names, and the error table. Every action in the model is generated, so
+//! supporting a new action only requires a handler.
 
 #![allow(
     dead_code,
-    reason = "errors and members of the model that nothing here needs"
+    reason = "the model has errors and members that this crate does not use"
 )]
 
 mod error_shape;

@@ -1,16 +1,18 @@
-//! The form in which message attributes lie in the log and the state. Nobody else knows it.
+//! The storage format of message attributes in the write-ahead log and the state store. All other
+//! modules treat the encoded bytes as opaque.
 //!
 //! ```text
-//! version 1    u8
-//! digest       16 bytes, MD5 over all attributes: what a receive that asks for all answers
+//! version      u8, currently 1
+//! digest       16 bytes, the MD5 of all attributes, returned when a receive requests them all
 //! count        u8
-//! count times, sorted by name:
-//!   kind       u8, 1 text, 2 binary
-//!   name       u16 length, bytes
-//!   data type  u16 length, bytes
-//!   value      u32 length, bytes
+//! repeated `count` times, sorted by name:
+//!   kind       u8, 1 for text or 2 for binary
+//!   name       u16 length, then bytes
+//!   data type  u16 length, then bytes
+//!   value      u32 length, then bytes
 //! ```
-//! Lengths are big-endian. No attributes are no bytes at all.
+//!
+//! Lengths are big-endian. A message without attributes is encoded as zero bytes.
 
 use bytes::Bytes;
 
@@ -22,12 +24,12 @@ const KIND_BINARY: u8 = 2;
 const HEAD_BYTES: usize = 1 + 16 + 1;
 const ATTRIBUTE_HEAD_BYTES: usize = 1 + 2 + 2 + 4;
 
-/// Stored attributes that this version cannot read.
+/// An error returned when stored message attributes cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
-    #[error("stored message attributes have unknown version {0}")]
+    #[error("stored message attributes have unknown format version {0}")]
     Version(u8),
-    #[error("stored message attributes are damaged")]
+    #[error("stored message attributes are corrupt")]
     Damaged,
 }
 
@@ -37,7 +39,7 @@ pub(crate) struct Decoded<'a> {
     pub(crate) attributes: Vec<Attribute<'a>>,
 }
 
-/// `attributes` are checked, sorted by name, and not empty.
+/// Encodes attributes for storage. `attributes` must be validated, sorted by name and non-empty.
 pub(super) fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
     let fields = |a: &Attribute<'_>| a.name.len() + a.data_type.len() + a.value.bytes().len();
     let length: usize = attributes
@@ -47,26 +49,27 @@ pub(super) fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
     let mut out = Vec::with_capacity(HEAD_BYTES + length);
     out.push(VERSION);
     out.extend_from_slice(&digest);
-    out.push(u8::try_from(attributes.len()).expect("checked: at most 10 attributes"));
+    out.push(u8::try_from(attributes.len()).expect("validation allows at most 10 attributes"));
     for attribute in attributes {
         out.push(match attribute.value {
             Value::Text(_) => KIND_TEXT,
             Value::Binary(_) => KIND_BINARY,
         });
         for field in [attribute.name, attribute.data_type] {
-            let length = u16::try_from(field.len()).expect("checked: at most 256 bytes");
+            let length =
+                u16::try_from(field.len()).expect("validation limits names and types to 256 bytes");
             out.extend_from_slice(&length.to_be_bytes());
             out.extend_from_slice(field.as_bytes());
         }
         let value = attribute.value.bytes();
-        let length = u32::try_from(value.len()).expect("checked: at most 1 MiB");
+        let length = u32::try_from(value.len()).expect("validation limits values to 1 MiB");
         out.extend_from_slice(&length.to_be_bytes());
         out.extend_from_slice(value);
     }
     Bytes::from(out)
 }
 
-/// `None` if there are no attributes.
+/// Decodes stored attributes. Returns `None` if the message has no attributes.
 pub(crate) fn decode(bytes: &[u8]) -> Result<Option<Decoded<'_>>, CodecError> {
     let mut rest = Reader(bytes);
     match bytes.first() {
@@ -86,7 +89,8 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Option<Decoded<'_>>, CodecError> {
     }
 }
 
-/// The attributes of a stored message, sorted by name: for who shows messages outside of the protocol.
+/// Returns the attributes of a stored message, sorted by name. This is for callers that display
+/// messages outside the SQS API, such as the admin API.
 pub fn stored_attributes(bytes: &[u8]) -> Result<Vec<Attribute<'_>>, CodecError> {
     let decoded = decode(bytes)?;
     Ok(decoded.map_or_else(Vec::new, |decoded| decoded.attributes))
@@ -105,7 +109,7 @@ impl<'a> Reader<'a> {
         Ok(self.take(1)?[0])
     }
 
-    /// A length of `WIDTH` bytes and as many bytes as it says.
+    /// Reads a field that is prefixed with a length of `WIDTH` bytes.
     fn field<const WIDTH: usize>(&mut self) -> Result<&'a [u8], CodecError> {
         let length = self.take(WIDTH)?;
         let length = length
@@ -152,7 +156,7 @@ mod tests {
         },
     ];
 
-    /// The bytes of version 1 never change: they lie on users' disks.
+    /// The version 1 encoding must never change, because it is stored on users' disks.
     #[test]
     fn golden() {
         let golden = b"\x01\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f\x02\

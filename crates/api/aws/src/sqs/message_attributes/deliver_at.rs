@@ -1,5 +1,5 @@
-//! `squorum.deliver-at`: a message attribute like any other, by which a standard queue's message says
-//! when receivers may see it.
+//! Parsing of the `squorum.deliver-at` attribute. This is an ordinary message attribute that sets
+//! the time at which a message in a standard queue becomes visible to consumers.
 
 use squorum_types::Timestamp;
 use time::OffsetDateTime;
@@ -10,22 +10,23 @@ use crate::sqs::error::ApiError;
 
 pub(crate) const DELIVER_AT: &str = "squorum.deliver-at";
 
-const FORM: &str = "Must be a Number of milliseconds since the Unix epoch, or a String with such a \
-                    number or an RFC 3339 time like 2027-03-01T09:00:00Z.";
-const SECONDS: &str = "Must be milliseconds since the Unix epoch; this looks like seconds.";
-/// Taken for milliseconds these lie in 1970 to 1973, and the message would come at once; taken for
-/// seconds they lie after 2001.
+const FORM: &str = "Must be a Number or String containing milliseconds since the Unix epoch, or a String \
+     containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.";
+const SECONDS: &str =
+    "Must be milliseconds since the Unix epoch, but the value appears to be in seconds.";
+/// Values that were probably meant as seconds. As milliseconds they fall between 1970 and 1973, so
+/// the message would be delivered immediately. As seconds they fall after 2001.
 const LIKELY_SECONDS: std::ops::Range<u64> = 1_000_000_000..100_000_000_000;
 const NANOSECONDS_PER_MS: i128 = 1_000_000;
 
-/// The attribute's text as the sender gave it, and the time that it names.
+/// The attribute's original text and the parsed delivery time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct DeliverAt<'a> {
     pub(crate) text: &'a str,
     pub(crate) at: Timestamp,
 }
 
-/// The time that checked attributes name, if one does.
+/// Returns the delivery time specified in a message's validated attributes, if any.
 pub(crate) fn deliver_at_of<'a>(
     attributes: &[Attribute<'a>],
 ) -> Result<Option<DeliverAt<'a>>, ApiError> {
@@ -36,7 +37,8 @@ pub(crate) fn deliver_at_of<'a>(
         return Err(ApiError::invalid(attribute.data_type, DELIVER_AT, FORM));
     };
     let at = if is_digits(text) {
-        // What has more digits lies beyond every retention, and is refused for that.
+        // A value that overflows is beyond any retention period, so it is rejected later for that
+        // reason.
         let at_ms = text.parse().unwrap_or(u64::MAX);
         if LIKELY_SECONDS.contains(&at_ms) {
             return Err(ApiError::invalid(text, DELIVER_AT, SECONDS));
@@ -54,7 +56,8 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The first millisecond at or after the time; the epoch for a time before the epoch.
+/// Parses an RFC 3339 timestamp, rounding up to the next millisecond. Times before the Unix epoch
+/// are clamped to the epoch.
 fn rfc_3339(text: &str) -> Option<Timestamp> {
     let time = OffsetDateTime::parse(text, &Rfc3339).ok()?;
     let nanoseconds = time.unix_timestamp_nanos().max(0);
@@ -88,7 +91,7 @@ mod tests {
             ("String", "2027-03-01T10:30:00+01:30", at_ms),
             ("String.time", "2027-02-28T23:00:00.000-10:00", at_ms),
             ("String", "2027-03-01T09:00:00.25Z", at_ms + 250),
-            // Never before its time.
+            // Times are rounded up, so that a message is never delivered early.
             ("String", "2027-03-01T09:00:00.0000001Z", at_ms + 1),
             ("String", "2027-03-01T09:00:00.001000Z", at_ms + 1),
             ("String", "1969-12-31T23:59:59Z", 0),

@@ -1,4 +1,4 @@
-//! The MD5s that clients verify.
+//! MD5 digests of message bodies and attributes, which clients use to verify integrity.
 
 use md5::{Digest, Md5};
 
@@ -11,7 +11,8 @@ pub(crate) fn digest_body(body: &[u8]) -> [u8; 16] {
     Md5::digest(body).into()
 }
 
-/// MD5 over attributes, which must be sorted by name; `None` if there are none.
+/// Computes the MD5 digest of attributes, which must be sorted by name. Returns `None` if there are
+/// no attributes.
 pub(crate) fn digest_attributes<'a>(
     attributes: impl IntoIterator<Item = Attribute<'a>>,
 ) -> Option<[u8; 16]> {
@@ -31,7 +32,7 @@ pub(crate) fn digest_attributes<'a>(
 }
 
 fn update(hasher: &mut Md5, field: &[u8]) {
-    let length = u32::try_from(field.len()).expect("a request is shorter than 4 GiB");
+    let length = u32::try_from(field.len()).expect("requests are smaller than 4 GiB");
     hasher.update(length.to_be_bytes());
     hasher.update(field);
 }

@@ -1,6 +1,7 @@
 use crate::shape::Text;
 
-/// Which message attributes a receive asks for: names, `All`, `.*`, `prefix.*` and `prefix*`.
+/// A filter that selects the message attributes returned by a receive request. Each pattern is an
+/// exact name, `All`, `.*`, `prefix.*` or `prefix*`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Filter<'a> {
     all: bool,

@@ -1,5 +1,4 @@
-//! Attributes that users give to messages: their rules, the digest over them, the form in which they
-//! travel to the node and back, and the filter of a receive.
+//! Validation, digests, storage encoding and filtering of user-defined message attributes.
 
 mod codec;
 mod deliver_at;
@@ -21,11 +20,11 @@ pub(crate) use self::rules::{
     trace_header_of,
 };
 
-/// A checked attribute. `Number` is a text.
+/// A validated message attribute. `Number` values are represented as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attribute<'a> {
     pub name: &'a str,
-    /// With its label: `Number.float`.
+    /// The data type, including any custom label, such as `Number.float`.
     pub data_type: &'a str,
     pub value: Value<'a>,
 }
@@ -45,10 +44,12 @@ impl<'a> Value<'a> {
     }
 }
 
-/// Encodes validated attributes, sorted by name, for storage. `digest` is their MD5 as sent.
+/// Encodes validated attributes for storage. The attributes must be sorted by name, and `digest` is
+/// their MD5 digest as sent.
 ///
-/// Numbers are stored in plain notation. SDKs verify the digest of a receive against the attributes
-/// that it returns, so the stored digest then differs from the one in the response to the send.
+/// Numbers are normalized to plain notation. If that changes any value, the digest is recomputed,
+/// because SDKs verify the digest in a receive response against the returned attributes. The stored
+/// digest then differs from the one in the send response.
 pub(crate) fn encode_normalized(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
     if !attributes.iter().any(|it| number::respelled(it).is_some()) {
         return codec::encode(attributes, digest);

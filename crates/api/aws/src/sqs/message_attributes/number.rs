@@ -1,4 +1,4 @@
-//! Values of `Number` attributes.
+//! Parsing and normalization of `Number` attribute values.
 
 use super::{Attribute, Value};
 
@@ -6,11 +6,11 @@ const PRECISION_MAX: usize = 38;
 const MAGNITUDE_MIN: i64 = -128;
 const EXPONENT_DIGITS_MAX: usize = 3;
 
-/// A decimal number: `digits` times ten to the power of `exponent`.
+/// A decimal number whose magnitude is `digits` times ten to the power of `exponent`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Number {
     is_negative: bool,
-    /// Without leading and trailing zeros; empty for zero.
+    /// The significant digits, without leading or trailing zeros. Empty if the number is zero.
     digits: String,
     exponent: i64,
 }
@@ -23,7 +23,8 @@ pub(crate) enum NumberError {
 }
 
 impl Number {
-    /// Parses a number whose first significant digit has a power of ten of at most `magnitude_max`.
+    /// Parses a number. `magnitude_max` is the largest exponent allowed when the number is written
+    /// in scientific notation.
     pub(crate) fn parse(text: &str, magnitude_max: i64) -> Result<Number, NumberError> {
         let number = Number::read(text).ok_or(NumberError::Syntax)?;
         let magnitude = number.exponent + number.digits.len() as i64 - 1;
@@ -57,7 +58,7 @@ impl Number {
         })
     }
 
-    /// Formats the number as SQS returns it: no exponent, no plus sign, no superfluous zeros.
+    /// Formats the number as SQS returns it, without an exponent, a plus sign or redundant zeros.
     fn plain(&self) -> String {
         let (sign, digits) = (if self.is_negative { "-" } else { "" }, &self.digits);
         let places = self.exponent.unsigned_abs() as usize;
@@ -74,7 +75,8 @@ impl Number {
     }
 }
 
-/// Returns the plain notation of a validated `Number` attribute if it was written differently.
+/// Returns the plain notation of a validated `Number` attribute. Returns `None` if the attribute is
+/// not a number or is already in plain notation.
 pub(super) fn respelled(attribute: &Attribute<'_>) -> Option<String> {
     match attribute.value {
         Value::Text(text) if attribute.data_type.starts_with("Number") => {

@@ -1,4 +1,4 @@
-//! What a message attribute may be.
+//! Validation of SQS message attributes.
 
 use http::request::Parts;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
@@ -11,10 +11,10 @@ use crate::sqs::validation::has_only_valid_characters;
 
 const TRACE_HEADER: &str = "AWSTraceHeader";
 const TRACE_HEADER_BYTES_MAX: usize = 1024;
-/// SQS documents numbers up to ten to this power.
+/// The largest power of ten that the SQS documentation allows in a `Number` attribute.
 const NUMBER_MAGNITUDE_MAX: i64 = 126;
 
-/// Why message attributes were refused, in AWS's words.
+/// A validation error for message attributes. The messages use AWS's wording.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum MessageAttributeError {
     #[error("Number of message attributes [{0}] exceeds the allowed maximum [10].")]
@@ -90,7 +90,8 @@ impl MessageAttributeError {
     }
 }
 
-/// Size of attributes as AWS counts it: names, types and values. Needs no check before.
+/// Returns the size of the attributes as AWS calculates it, which is the sum of their names, types
+/// and values. The attributes do not have to be validated first.
 pub(crate) fn bytes_of(attributes: &Map<'_, MessageAttributeValue<'_>>) -> usize {
     let bytes = |(name, value): &(crate::shape::Text<'_>, MessageAttributeValue<'_>)| {
         name.len()
@@ -101,7 +102,7 @@ pub(crate) fn bytes_of(attributes: &Map<'_, MessageAttributeValue<'_>>) -> usize
     attributes.entries.iter().map(bytes).sum()
 }
 
-/// Checks attributes and gives them sorted by name.
+/// Validates the attributes and returns them sorted by name.
 pub(crate) fn check_attributes<'a>(
     attributes: &'a Map<'_, MessageAttributeValue<'_>>,
 ) -> Result<Vec<Attribute<'a>>, MessageAttributeError> {
@@ -170,7 +171,7 @@ fn check_name(name: &str) -> Result<(), MessageAttributeError> {
             return Err(E::NameDots(what));
         }
     }
-    // AWS takes letters beyond ASCII, whatever its documentation says.
+    // AWS accepts non-ASCII letters, although its documentation says otherwise.
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
     if let Some(character) = name.chars().find(|c| !allowed(*c)) {
         return Err(E::NameCharacter(character));
@@ -185,7 +186,7 @@ fn check_name(name: &str) -> Result<(), MessageAttributeError> {
     Ok(())
 }
 
-/// The value of a `String` or a `Number`.
+/// Validates and returns the value of a `String` or `Number` attribute.
 fn text_value<'a>(
     name: &str,
     value: &'a MessageAttributeValue<'_>,
@@ -248,7 +249,8 @@ fn empty_value(name: &str, value: &MessageAttributeValue<'_>) -> MessageAttribut
     }
 }
 
-/// Checks system attributes, of which a sender can give one: the trace header.
+/// Validates the system attributes of a message. The only one that a sender can set is
+/// `AWSTraceHeader`.
 pub(crate) fn check_system_attributes<'a>(
     attributes: &'a Map<'_, MessageSystemAttributeValue<'_>>,
 ) -> Result<Option<Attribute<'a>>, MessageAttributeError> {
@@ -272,7 +274,8 @@ pub(crate) fn check_system_attributes<'a>(
     }))
 }
 
-/// The trace header that a message keeps from its attribute. AWS drops a value that is no trace header.
+/// Returns the trace header to store for an `AWSTraceHeader` attribute. Returns `None` if the value
+/// is malformed, because AWS silently drops such values.
 pub(crate) fn kept_trace_header(attribute: Attribute<'_>) -> Option<&str> {
     match attribute.value {
         Value::Text(text) if attribute.data_type == "String" => {
@@ -282,13 +285,13 @@ pub(crate) fn kept_trace_header(attribute: Attribute<'_>) -> Option<&str> {
     }
 }
 
-/// The trace header of a request itself.
+/// Returns the `X-Amzn-Trace-Id` header of a request, if it is present and valid.
 pub(crate) fn trace_header_of(head: &Parts) -> Option<&str> {
     let value = head.headers.get("x-amzn-trace-id")?;
     value.to_str().ok().filter(|text| is_trace_header(text))
 }
 
-/// Whether a text can be kept as `AWSTraceHeader`: fields like `Root=1-…;Sampled=1`.
+/// Returns `true` if `text` is a valid `AWSTraceHeader`, such as `Root=1-…;Sampled=1`.
 fn is_trace_header(text: &str) -> bool {
     let has_root = text.split(';').any(|field| field.starts_with("Root="));
     has_root && text.len() <= TRACE_HEADER_BYTES_MAX && has_only_valid_characters(text)

@@ -4,18 +4,19 @@ use crate::protocol::echo;
 use crate::shape::{List, Text};
 use crate::sqs::error::ApiError;
 
-/// A batch request's entry, as far as the rules common to all batches go.
+/// The parts of a batch entry that are validated in the same way for all batch actions.
 pub(crate) trait Batch {
-    /// The name of the entry's structure, as errors give it.
+    /// The name of the entry type, as it appears in error messages.
     const ENTRY: &'static str;
 
     fn id(&self) -> Option<&Text<'_>>;
 
-    /// Names of required parameters that are not there.
+    /// Returns the name of a required parameter that the entry lacks, if any.
     fn missing(&self) -> Option<&'static str>;
 }
 
-/// Checks what makes a whole batch fail, in AWS's order, and gives the entries, at most ten.
+/// Runs the checks that fail a whole batch, in the same order as AWS. On success, returns the
+/// entries, of which there are at most ten.
 pub(crate) fn check_batch<T: Batch>(
     entries: Option<List<T, BATCH_ENTRIES_MAX>>,
 ) -> Result<Vec<T>, ApiError> {

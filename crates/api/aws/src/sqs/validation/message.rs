@@ -1,4 +1,4 @@
-//! Rules of a message to send.
+//! Validation of outgoing messages.
 
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
@@ -22,13 +22,13 @@ use crate::sqs::message_attributes::{
 const WRONG_QUEUE_TYPE: &str =
     "The request include parameter that is not valid for this queue type.";
 const TWO_DELAYS: &str =
-    "The message attribute squorum.deliver-at says when the message is delivered.";
+    "DelaySeconds cannot be combined with the message attribute squorum.deliver-at.";
 const GROUP_ID_RULE: &str =
     "MessageGroupId can only include alphanumeric and punctuation characters. 1 to 128 in length.";
 const DEDUPLICATION_ID_RULE: &str = "MessageDeduplicationId can only include alphanumeric and \
                                      punctuation characters. 1 to 128 in length.";
 
-/// What `SendMessage` and an entry of `SendMessageBatch` have in common.
+/// The message fields shared by a `SendMessage` request and a `SendMessageBatch` entry.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OutgoingMessage<'a> {
     body: Text<'a>,
@@ -39,7 +39,7 @@ pub(crate) struct OutgoingMessage<'a> {
     group_id: Option<Text<'a>>,
 }
 
-/// The digests that the answer shows.
+/// The MD5 digests that are returned in the response to a send.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MessageDigests {
     pub(crate) body: [u8; 16],
@@ -74,7 +74,8 @@ impl<'a> From<SendMessageBatchRequestEntry<'a>> for OutgoingMessage<'a> {
 }
 
 impl OutgoingMessage<'_> {
-    /// Size as AWS counts it: body and attributes, but not system attributes.
+    /// Returns the message size as AWS calculates it, which includes the body and the message
+    /// attributes but not the system attributes.
     pub(crate) fn size_bytes(&self) -> usize {
         self.body.len() + bytes_of(&self.attributes)
     }
@@ -97,9 +98,12 @@ impl OutgoingMessage<'_> {
         self.size_bytes() > queue.attributes.maximum_message_bytes as usize
     }
 
-    /// Checks the message and computes its digests. `source` is the request's body, which the message's
-    /// body then shares; `trace_header` is the request's own, used if the message has none. The caller
-    /// checks for missing ids and the size, because batches answer those differently.
+    /// Validates the message and computes its digests.
+    ///
+    /// `source` is the request body, whose buffer the message body shares. `trace_header` is the
+    /// request's trace header, which is used if the message does not have its own. The caller
+    /// checks the size and whether required IDs are present, because batches report those errors
+    /// differently.
     pub(crate) fn prepare(
         self,
         queue: &QueueInfo,
@@ -148,7 +152,7 @@ impl OutgoingMessage<'_> {
         Ok((entry, digests))
     }
 
-    /// A FIFO queue takes a delay of zero and ignores it.
+    /// Validates `DelaySeconds`. FIFO queues accept only a delay of zero, which they ignore.
     fn check_delay(&self, queue: &QueueInfo) -> Result<Option<u32>, ApiError> {
         let delay_seconds = check_delay_seconds(self.delay_seconds)?;
         if !queue.attributes.is_fifo() {
@@ -175,8 +179,9 @@ impl OutgoingMessage<'_> {
     }
 }
 
-/// The time in the attributes replaces every delay, so a delay of the same message contradicts it. A
-/// delay of zero counts as none: clients send it when they mean none.
+/// Validates and returns the message's scheduled delivery time. A delivery time overrides all
+/// delays, so a message cannot also set `DelaySeconds`. A delay of zero is allowed, because clients
+/// send it to mean no delay.
 fn check_deliver_at(
     queue: &QueueInfo,
     attributes: &[Attribute<'_>],

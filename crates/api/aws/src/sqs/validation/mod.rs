@@ -1,5 +1,5 @@
-//! The protocol's rules on texts, ranges, ids, batches, queue attributes and messages, as functions
-//! without effects.
+//! SQS validation rules for strings, ranges, IDs, batches, queue attributes and messages. These
+//! functions have no side effects.
 
 mod batch;
 mod message;

@@ -1,4 +1,4 @@
-//! Rules of what one call adds to a queue's policy.
+//! Validation of the statement that `AddPermission` adds to a queue's policy.
 
 use squorum_types::limits::{
     PERMISSION_ACCOUNTS_MAX, PERMISSION_ACTIONS_MAX, PERMISSION_LABEL_BYTES_MAX,
@@ -9,8 +9,8 @@ use crate::shape::{List, Text};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::Action;
 
-/// Actions that others than the owner can be allowed. Each of the three that have a batch form includes
-/// it.
+/// Actions that the queue owner can grant to other accounts. Granting an action also grants its
+/// batch variant, if it has one.
 const GRANTABLE: [&str; 9] = [
     "*",
     "ChangeMessageVisibility",
@@ -27,7 +27,8 @@ pub(super) const UNKNOWN_ACTION: &str =
     "Please refer to the appropriate WSDL for a list of valid actions.";
 
 impl Action {
-    /// Whether it is the batch form of an action. Permissions name the action itself.
+    /// Returns `true` if this is the batch variant of an action. Permissions always refer to the
+    /// non-batch action.
     pub(super) fn is_batch(self) -> bool {
         matches!(
             self,
@@ -49,7 +50,7 @@ pub(crate) fn check_label(label: &str) -> Result<String, ApiError> {
     Err(ApiError::invalid(label, "Label", reason))
 }
 
-/// Checks a statement to add. Each account and each action is taken once.
+/// Validates a new permission, and removes duplicate accounts and actions from it.
 pub(crate) fn check_permission(
     label: &str,
     accounts: &List<Text<'_>>,

@@ -1,5 +1,7 @@
-//! A policy that an owner sets. Its statements are checked as far as they have the form of statements;
-//! of what they name, only actions are checked before policies are enforced.
+//! Validation of a queue's `Policy` attribute.
+//!
+//! This module checks size limits and action names, and skips anything that is not shaped like a
+//! statement. The rest of the policy is validated only when policies are enforced.
 
 use serde_json::Value;
 use squorum_types::limits::{
@@ -11,7 +13,7 @@ use super::permission::UNKNOWN_ACTION;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::Action;
 
-/// `None` if the text is empty: then the queue has no policy.
+/// Validates a policy. Returns `None` if `text` is empty, which means that the queue has no policy.
 pub(super) fn parse_policy(text: &str) -> Result<Option<String>, ApiError> {
     if text.is_empty() {
         return Ok(None);
@@ -58,8 +60,8 @@ fn check_statement(statement: &Value) -> Result<(), ApiError> {
     }
 }
 
-/// Whether a statement can name this action: a pattern, or an action that is no batch, in upper or
-/// lower case.
+/// Returns `true` if `text` is a valid action in a statement, meaning a wildcard pattern or the
+/// name of a non-batch SQS action. Case is ignored.
 fn is_action(text: &str) -> bool {
     if text.contains('*') {
         return true;
@@ -72,7 +74,7 @@ fn is_action(text: &str) -> bool {
         && actions.any(|action| name.eq_ignore_ascii_case(action.as_str()))
 }
 
-/// A value that stands alone counts as a list of one.
+/// Returns the elements of a list, treating any other value as a list of one element.
 fn one_or_more(value: Option<&Value>) -> &[Value] {
     match value {
         None => &[],
@@ -81,8 +83,8 @@ fn one_or_more(value: Option<&Value>) -> &[Value] {
     }
 }
 
-/// The number of values in all members of an object: accounts and services of `Principal`, keys of
-/// `Condition`'s operators.
+/// Counts the values across all members of an object, such as the accounts and services in
+/// `Principal` or the keys of all operators in `Condition`.
 fn one_or_more_within(value: Option<&Value>) -> usize {
     let count = |value: &Value| match value {
         Value::Object(keys) => keys.len(),

@@ -1,9 +1,9 @@
-//! Rules of queue attributes. Invariants of what leaves here:
+//! Validation of queue attributes. Validated attributes satisfy these invariants:
 //!
-//! 1. Every number is in its range.
-//! 2. FIFO values are given for FIFO queues alone.
-//! 3. A queue is created with at most one kind of server-side encryption on, and with
-//!    `perMessageGroupId` never without the scope `messageGroup`.
+//! 1. Every number is within its allowed range.
+//! 2. FIFO attributes are set only on FIFO queues.
+//! 3. A new queue has at most one type of server-side encryption enabled, and it uses the
+//!    throughput limit `perMessageGroupId` only with the deduplication scope `messageGroup`.
 
 use std::ops::RangeInclusive;
 
@@ -24,7 +24,7 @@ const KMS_KEY_ID_BYTES_MAX: usize = 2_048;
 
 pub(crate) type AttributeInput<'a> = Map<'a, Text<'a>>;
 
-/// Checks a queue to create in `region`. `name` is the client's.
+/// Validates the name, attributes and tags that a client supplied for a new queue in `region`.
 pub(crate) fn create_queue(
     region: &Region,
     name: &str,
@@ -39,7 +39,8 @@ pub(crate) fn create_queue(
     let is_fifo = match fifo_queue.map(|text| parse_bool(QueueAttributeName::FifoQueue, text)) {
         Some(Ok(is_fifo)) => is_fifo,
         Some(Err(error)) if name.ends_with(QueueName::FIFO_SUFFIX) => return Err(error),
-        // Whatever its value: a standard queue has no such attribute.
+        // A standard queue has no `FifoQueue` attribute, so any value is rejected below as an
+        // unknown attribute.
         Some(Err(_)) | None => false,
     };
     let parsed = QueueName::parse(name);
@@ -68,8 +69,9 @@ pub(crate) fn create_queue(
     })
 }
 
-/// Checks changes to an existing queue. Rules that involve its other attributes are checked where the
-/// changes are made, because those attributes may have changed by then.
+/// Validates changes to an existing queue's attributes. Rules that depend on the queue's other
+/// attributes are checked when the changes are applied, because those attributes may change in the
+/// meantime.
 pub(crate) fn changes_of_queue(
     queue: &QueueInfo,
     input: &AttributeInput<'_>,
@@ -144,7 +146,7 @@ fn set(
         N::RedriveAllowPolicy => {
             changes.redrive_allow_policy = Some(parse_redrive_allow(value, region)?)
         }
-        // Whether the queue is a FIFO queue has been settled before.
+        // The caller has already validated `FifoQueue`.
         N::FifoQueue if is_fifo => {}
         N::ContentBasedDeduplication if is_fifo => {
             changes.content_based_deduplication = Some(parse_bool(name, value)?);

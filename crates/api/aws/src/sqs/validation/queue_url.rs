@@ -3,20 +3,21 @@ use squorum_types::{AccountId, QueueName};
 use crate::shape::Text;
 use crate::sqs::error::ApiError;
 
-/// No HTTP client can send a longer URL to a node.
+/// Maximum length of a queue URL. An HTTP client cannot send a longer URL to a node.
 const URL_BYTES_MAX: usize = 64 * 1024;
 
-/// Where a queue URL points: only its last two path segments count, whatever host the client knows
-/// this service by.
+/// The account and queue name in a queue URL. Only the last two path segments are significant, so
+/// clients can use any host name for the service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct QueueAddress {
-    /// `None` if the URL names no account: then the caller's.
+    /// The queue's account. If the URL does not include one, this is `None` and the caller's
+    /// account is used.
     pub(crate) account: Option<AccountId>,
     pub(crate) name: QueueName,
 }
 
 impl QueueAddress {
-    /// The queue that a request means: by its `QueueUrl`, else by the path it was sent to.
+    /// Returns the queue address from the `QueueUrl` parameter, falling back to the request path.
     pub(crate) fn of_request(url: Option<&Text<'_>>, path: &str) -> Result<QueueAddress, ApiError> {
         match url.map(Text::as_str) {
             Some(url) if !url.is_empty() => QueueAddress::parse(url),
@@ -25,7 +26,7 @@ impl QueueAddress {
         }
     }
 
-    /// Reads a queue URL, its path, or a bare queue name.
+    /// Parses a queue URL, the path of a queue URL, or a bare queue name.
     pub(crate) fn parse(url: &str) -> Result<QueueAddress, ApiError> {
         if url.len() > URL_BYTES_MAX {
             return Err(ApiError::QueueDoesNotExist);

@@ -1,4 +1,4 @@
-//! Ranges of numbers, with AWS's words for what lies beyond.
+//! Range checks for numeric parameters. The error messages use AWS's wording.
 
 use std::ops::RangeInclusive;
 
@@ -7,7 +7,7 @@ use squorum_types::limits;
 use crate::shape::Integer;
 use crate::sqs::error::ApiError;
 
-/// `Err` has a value outside of the range.
+/// Checks that an optional value is within `range`. Returns the value as the error if it is not.
 fn within(value: Option<Integer>, range: &RangeInclusive<i64>) -> Result<Option<u32>, i64> {
     let Some(Integer(value)) = value else {
         return Ok(None);
@@ -27,7 +27,8 @@ fn check(
     within(value, range).map_err(|value| ApiError::invalid(value, parameter, reason))
 }
 
-/// For parameters whose value AWS does not repeat: `rejection` is the whole text.
+/// Checks the range of a parameter whose value AWS does not include in the error. `rejection` is
+/// the complete error message.
 fn check_untold(
     value: Option<Integer>,
     range: &RangeInclusive<i64>,
@@ -41,14 +42,14 @@ pub(crate) fn check_delay_seconds(value: Option<Integer>) -> Result<Option<u32>,
     check(value, &limits::DELAY_SECONDS, "DelaySeconds", reason)
 }
 
-/// The timeout that a change of visibility gives.
+/// Validates the `VisibilityTimeout` of a `ChangeMessageVisibility` request.
 pub(crate) fn check_new_visibility(value: Option<Integer>) -> Result<Option<u32>, ApiError> {
     let reason = "VisibilityTimeout must be an integer between 0 and 43200.";
     let range = &limits::VISIBILITY_TIMEOUT_SECONDS;
     check(value, range, "VisibilityTimeout", reason)
 }
 
-/// The timeout that a receive gives.
+/// Validates the `VisibilityTimeout` of a `ReceiveMessage` request.
 pub(crate) fn check_visibility_timeout(value: Option<Integer>) -> Result<Option<u32>, ApiError> {
     let reason = "Must be >= 0 and <= 43200, if provided.";
     let range = &limits::VISIBILITY_TIMEOUT_SECONDS;
@@ -60,7 +61,7 @@ pub(crate) fn check_wait_time(value: Option<Integer>) -> Result<Option<u32>, Api
     check(value, &limits::WAIT_TIME_SECONDS, "WaitTimeSeconds", reason)
 }
 
-/// Messages to receive, 1 if not given.
+/// Validates `MaxNumberOfMessages`, which defaults to 1.
 pub(crate) fn check_messages_max(value: Option<Integer>) -> Result<usize, ApiError> {
     let reason = "Must be between 1 and 10, if provided.";
     let range = &limits::RECEIVE_MESSAGES;
@@ -68,7 +69,8 @@ pub(crate) fn check_messages_max(value: Option<Integer>) -> Result<usize, ApiErr
     Ok(count.unwrap_or(1) as usize)
 }
 
-/// Entries of a page, if the client wants pages.
+/// Validates the page size in `MaxResults`. Returns `None` if the client did not request
+/// pagination.
 pub(crate) fn check_max_results(value: Option<Integer>) -> Result<Option<usize>, ApiError> {
     let rejection = "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer \
                    between 1 and 1000.";
@@ -83,7 +85,7 @@ pub(crate) fn check_moves_per_second(value: Option<Integer>) -> Result<Option<u3
     check_untold(value, &limits::MOVES_PER_SECOND, rejection)
 }
 
-/// Move tasks to list, 1 if not given.
+/// Validates the `MaxResults` of a `ListMessageMoveTasks` request, which defaults to 1.
 pub(crate) fn check_tasks_listed(value: Option<Integer>) -> Result<usize, ApiError> {
     let rejection = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's \
                    between 1 and 10.";

@@ -1,4 +1,5 @@
-//! Rules of redrive policies and redrive allow policies. Both arrive as JSON in a text.
+//! Validation of redrive policies and redrive allow policies. Both are passed as strings that
+//! contain JSON.
 
 use serde_json::{Map, Value};
 use squorum_types::limits::{POLICY_BYTES_MAX, RECEIVES_BEFORE_DEAD_LETTER, REDRIVE_SOURCES_MAX};
@@ -9,7 +10,7 @@ use crate::sqs::error::ApiError;
 const REDRIVE: &str = "RedrivePolicy";
 const ALLOW: &str = "RedriveAllowPolicy";
 
-/// A redrive policy; an empty text removes it.
+/// Parses a redrive policy. Returns `None` for an empty string, which removes the policy.
 pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiError> {
     if text.is_empty() {
         return Ok(None);
@@ -25,7 +26,8 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
         };
         object.get(name).ok_or_else(missing)
     };
-    // In AWS's order: for an empty map, AWS reports the count as missing.
+    // Check the count first, because that is the member that AWS reports as missing from an empty
+    // map.
     let (receives, target) = (member("maxReceiveCount")?, member("deadLetterTargetArn")?);
     if object.len() > 2 {
         return Err(rejected(
@@ -53,7 +55,8 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
     }))
 }
 
-/// A policy as AWS's error shows it when the target does not allow it.
+/// Formats a redrive policy as it appears in AWS's error when the dead-letter queue does not allow
+/// the source queue.
 pub(crate) fn named_redrive(text: &str) -> String {
     match parse_redrive(text) {
         Ok(Some(policy)) => format!(
@@ -64,7 +67,9 @@ pub(crate) fn named_redrive(text: &str) -> String {
     }
 }
 
-/// Which queues may use this one, which is in `region`; an empty text removes it.
+/// Parses the redrive allow policy of a queue in `region`. The policy specifies which queues may
+/// use the queue as their dead-letter queue. Returns `None` for an empty string, which removes the
+/// policy.
 pub(super) fn parse_redrive_allow(
     text: &str,
     region: &Region,
@@ -98,7 +103,8 @@ pub(super) fn parse_redrive_allow(
     }))
 }
 
-/// `None` if the permission is no text or the sources are no list of ARNs.
+/// Extracts the permission and the source queues. Returns `None` if the permission is not a string
+/// or the sources are not a list of ARNs.
 fn permission_and_sources(policy: &Map<String, Value>) -> Option<(String, Vec<QueueArn>)> {
     let permission = policy.get("redrivePermission")?.as_str()?.to_owned();
     let sources = match policy.get("sourceQueueArns") {
@@ -133,7 +139,7 @@ fn object(text: &str) -> Option<Map<String, Value>> {
     }
 }
 
-/// AWS takes numbers as texts, too.
+/// Parses an integer. Like AWS, this also accepts a number inside a string.
 fn integer(value: &Value) -> Option<i64> {
     match value {
         Value::String(text) => text.trim().parse().ok(),

@@ -1,4 +1,4 @@
-//! Rules of a queue's tags.
+//! Validation of queue tags.
 
 use std::ops::RangeInclusive;
 
@@ -14,7 +14,7 @@ const CHARACTERS: &str = "Tag keys and values can only include letters, digits, 
                           the characters _ . : / = + - @";
 const RESERVED: &str = "Caller is an end user and not allowed to mutate system tags";
 
-/// Checks tags to give to a queue of this name.
+/// Validates tags to add to a queue. The queue name is used only in error messages.
 pub(crate) fn check_tags(
     queue: &QueueName,
     tags: &Map<'_, Text<'_>>,
@@ -34,7 +34,7 @@ pub(crate) fn check_tags(
     tags.collect()
 }
 
-/// Checks keys of tags to remove.
+/// Validates the keys of tags to remove.
 pub(crate) fn check_tag_keys(keys: &List<Text<'_>>) -> Result<Vec<String>, ApiError> {
     if keys.total > keys.items.len() {
         let parameter = "TagKeys";

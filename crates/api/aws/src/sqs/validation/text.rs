@@ -2,19 +2,20 @@ use squorum_types::limits::FIFO_ID_BYTES_MAX;
 
 use crate::sqs::error::ApiError;
 
-/// Whether a text has only the characters that AWS lets through: #x9, #xA, #xD, #x20 to #xD7FF,
-/// #xE000 to #xFFFD and above #xFFFF.
+/// Returns `true` if `text` contains only characters that AWS allows: #x9, #xA, #xD, #x20 to
+/// #xD7FF, #xE000 to #xFFFD, and everything above #xFFFF.
 pub(crate) fn has_only_valid_characters(text: &str) -> bool {
     let control = |byte: u8| byte < 0x20 && !matches!(byte, b'\t' | b'\n' | b'\r');
-    // Folded without an early end, so that it becomes vector code.
+    // Use a fold with no early exit so that the compiler can vectorize the loop.
     let (controls, wide) = text.bytes().fold((false, false), |(controls, wide), byte| {
         (controls | control(byte), wide | (byte == 0xef))
     });
-    // U+FFFE and U+FFFF are EF BF BE and EF BF BF.
+    // U+FFFE and U+FFFF both start with the byte 0xEF in UTF-8, so search for them only if that
+    // byte occurs.
     !controls && (!wide || !text.contains(['\u{fffe}', '\u{ffff}']))
 }
 
-/// The first character that AWS does not let through.
+/// Returns the first character that AWS does not allow, if any.
 pub(crate) fn first_invalid_character(text: &str) -> Option<char> {
     let is_valid = |character: &char| has_only_valid_characters(character.encode_utf8(&mut [0; 4]));
     match has_only_valid_characters(text) {
@@ -23,8 +24,8 @@ pub(crate) fn first_invalid_character(text: &str) -> Option<char> {
     }
 }
 
-/// Whether a text can be the id of a message group, a deduplication or a receive attempt: 1 to 128
-/// letters, digits and punctuation characters.
+/// Returns `true` if `text` is a valid message group ID, deduplication ID or receive attempt ID.
+/// These IDs consist of 1 to 128 letters, digits and punctuation characters.
 pub(crate) fn is_identifier(text: &str) -> bool {
     (1..=FIFO_ID_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_graphic())
