@@ -190,7 +190,7 @@ def request_enum(model: Model) -> str:
 pub(crate) enum Request<'a> {{ {variants} }}
 
 impl<'a> Request<'a> {{
-    pub(crate) fn decode(action: Action, body: &'a [u8]) -> Result<Self, Unreadable> {{
+    pub(crate) fn decode(action: Action, body: &'a [u8]) -> Result<Self, DecodeError> {{
         Ok(match action {{ {arms} }})
     }}
 }}
@@ -199,7 +199,7 @@ impl<'a> Request<'a> {{
 
 def shapes(model):
     out = [HEADER, "use serde::{Deserialize, Serialize};\n\n"]
-    out.append("use super::Action;\nuse crate::protocol::{Unreadable, parse};\n")
+    out.append("use super::Action;\nuse crate::protocol::{DecodeError, parse};\n")
     out.append("use crate::shape::{Blob, Integer, List, Map, Text, hidden};\n")
     out.append(request_enum(model))
     for name, shape in model.structures():
@@ -317,7 +317,9 @@ def names(model):
 
 def errors(model):
     modelled = {name for name, shape in model.shapes.items() if shape.get("exception")}
-    assert modelled == set(MODELLED), f"the error table differs from the model: {modelled ^ set(MODELLED)}"
+    assert modelled == set(MODELLED), (
+        f"the error table differs from the model: {modelled ^ set(MODELLED)}"
+    )
     table = {n: ("com.amazonaws.sqs", *rest) for n, rest in MODELLED.items()}
     table |= {n: ("com.amazon.coral.service", *rest) for n, rest in UNMODELLED.items()}
     table = dict(sorted(table.items()))

@@ -68,7 +68,7 @@ impl ExplainedAction {
                     "QueueUrl": name,
                     "QueueName": name,
                     "SourceArn": arn,
-                    "TaskHandle": sqs::task_handle_of(&arn),
+                    "TaskHandle": sqs::placeholder_task_handle(&arn),
                 });
                 let body = body.to_string().into();
                 let operation = sqs::Operation::new(action, Protocol::Json, &body, "");

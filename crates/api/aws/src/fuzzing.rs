@@ -29,30 +29,30 @@ use crate::sqs::Action;
 /// A front end that is called directly, without a network connection. Its backend is expected to
 /// respond immediately.
 #[allow(missing_debug_implementations, reason = "only used in tests")]
-pub struct Subject<S> {
+pub struct FuzzHarness<S> {
     service: Arc<S>,
     front_end: FrontEnd<S>,
     runtime: tokio::runtime::Runtime,
 }
 
-impl<S: Backend> Subject<S> {
+impl<S: Backend> FuzzHarness<S> {
     /// Creates a harness with two queues, `orders` and `orders.fifo`.
     #[allow(clippy::expect_used, reason = "only used in tests")]
-    pub fn new(service: S, entropy: Arc<dyn Entropy>) -> Subject<S> {
+    pub fn new(service: S, entropy: Arc<dyn Entropy>) -> FuzzHarness<S> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
             .build();
         let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
         let service = Arc::new(service);
-        let subject = Subject {
+        let harness = FuzzHarness {
             front_end: FrontEnd::new(Arc::clone(&service), pipeline, entropy, None),
             service,
             runtime: runtime.expect("failed to build the runtime"),
         };
-        subject.call("CreateQueue", &json!({"QueueName": "orders"}));
+        harness.call("CreateQueue", &json!({"QueueName": "orders"}));
         let fifo = json!({"QueueName": "orders.fifo", "Attributes": {"FifoQueue": "true"}});
-        subject.call("CreateQueue", &fifo);
-        subject
+        harness.call("CreateQueue", &fifo);
+        harness
     }
 
     /// Sends the input as an AWS JSON 1.0 request body. The first byte selects the action.
@@ -61,7 +61,7 @@ impl<S: Backend> Subject<S> {
             return;
         };
         let action = Action::ALL[usize::from(*first) % Action::ALL.len()];
-        self.json_is_answered(action.as_str(), body);
+        self.check_json_request(action.as_str(), body);
     }
 
     /// Sends the input as a Query protocol request. The first byte selects the path, the `Accept`
@@ -90,7 +90,7 @@ impl<S: Backend> Subject<S> {
             true => Bytes::copy_from_slice(form),
             false => Bytes::new(),
         };
-        let Some((status, body)) = self.answer(&head, body) else {
+        let Some((status, body)) = self.send(&head, body) else {
             return;
         };
         assert!(status < 500, "{status}: {}", String::from_utf8_lossy(&body));
@@ -130,10 +130,10 @@ impl<S: Backend> Subject<S> {
     }
 
     fn call(&self, action: &str, body: &Value) {
-        self.json_is_answered(action, body.to_string().as_bytes());
+        self.check_json_request(action, body.to_string().as_bytes());
     }
 
-    fn json_is_answered(&self, action: &str, body: &[u8]) {
+    fn check_json_request(&self, action: &str, body: &[u8]) {
         let request = Request::post("/")
             .header("Content-Type", "application/x-amz-json-1.0")
             .header("X-Amz-Target", format!("AmazonSQS.{action}"));
@@ -141,21 +141,21 @@ impl<S: Backend> Subject<S> {
             return;
         };
         let (head, ()) = request.into_parts();
-        let Some((status, answer)) = self.answer(&head, Bytes::copy_from_slice(body)) else {
+        let Some((status, response)) = self.send(&head, Bytes::copy_from_slice(body)) else {
             return;
         };
         assert!(status < 500, "{action}: {status}");
-        let is_json = answer.is_empty() || serde_json::from_slice::<Value>(&answer).is_ok();
+        let is_json = response.is_empty() || serde_json::from_slice::<Value>(&response).is_ok();
         assert!(is_json, "{action}: the response is not JSON");
     }
 
     /// Returns the status and body of the response. If the request would block, as a long poll
     /// does, drops it to simulate a client disconnect and returns `None`.
-    fn answer(&self, head: &Parts, body: Bytes) -> Option<(u16, Bytes)> {
+    fn send(&self, head: &Parts, body: Bytes) -> Option<(u16, Bytes)> {
         let _context = self.runtime.enter();
-        let answer = self.front_end.respond_locally(head, &body);
-        match pin!(answer).poll(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(answer) => Some((answer.status, answer.body)),
+        let response = self.front_end.respond_locally(head, &body);
+        match pin!(response).poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(response) => Some((response.status, response.body)),
             Poll::Pending => None,
         }
     }
@@ -184,10 +184,10 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::fake::{Counting, Fake};
+    use crate::fake::{CounterEntropy, Fake};
 
     /// Runs a fuzz target on every input in its saved corpus.
-    fn replay(target: &str, run: impl Fn(&Subject<Fake>, &[u8])) {
+    fn replay(target: &str, run: impl Fn(&FuzzHarness<Fake>, &[u8])) {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("fuzz/corpus")
             .join(target);
@@ -195,7 +195,7 @@ mod tests {
         for file in std::fs::read_dir(&corpus).unwrap() {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             run(
-                &Subject::new(Fake::default(), Arc::new(Counting::default())),
+                &FuzzHarness::new(Fake::default(), Arc::new(CounterEntropy::default())),
                 &input,
             );
             count += 1;
@@ -204,37 +204,37 @@ mod tests {
     }
 
     #[test]
-    fn json_that_is_kept() {
-        replay("json", Subject::json);
+    fn json_corpus() {
+        replay("json", FuzzHarness::json);
     }
 
     #[test]
-    fn forms_that_are_kept() {
-        replay("query", Subject::query);
+    fn query_corpus() {
+        replay("query", FuzzHarness::query);
     }
 
     #[test]
-    fn policies_that_are_kept() {
-        replay("policy", Subject::policy);
+    fn policy_corpus() {
+        replay("policy", FuzzHarness::policy);
     }
 
     #[test]
-    fn redrive_policies_that_are_kept() {
-        replay("redrive_policy", Subject::redrive_policy);
+    fn redrive_policy_corpus() {
+        replay("redrive_policy", FuzzHarness::redrive_policy);
     }
 
     #[test]
-    fn forms_of_iam_that_are_kept() {
-        replay("iam_query", Subject::iam_query);
+    fn iam_query_corpus() {
+        replay("iam_query", FuzzHarness::iam_query);
     }
 
     #[test]
-    fn forms_of_sns_that_are_kept() {
-        replay("sns", Subject::sns);
+    fn sns_corpus() {
+        replay("sns", FuzzHarness::sns);
     }
 
     #[test]
-    fn receipt_handles_that_are_kept() {
+    fn receipt_handle_corpus() {
         replay("receipt_handle", |_, input| receipt_handle(input));
     }
 }

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_as_everywhere() {
+    fn output_matches_the_standard_formats() {
         let id = squorum_types::MessageId::from_random(*b"0123456789abcdef");
         assert_eq!(uuid(&id.0), id.to_string());
         assert_eq!(hex(&[0, 0xaf, 9]), "00af09");

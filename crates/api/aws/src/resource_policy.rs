@@ -24,7 +24,7 @@ pub(crate) fn normalized(text: String, region: &Region) -> String {
 
 /// Returns `true` if two policies are the same apart from their notation and statement IDs.
 pub(crate) fn are_equivalent(one: &str, other: &str, region: &Region) -> bool {
-    let meaning = |text| {
+    let canonical = |text| {
         let mut document: Value = serde_json::from_str(text).ok()?;
         normalize(&mut document, region);
         for statement in one_or_more(document.get_mut("Statement")) {
@@ -33,7 +33,7 @@ pub(crate) fn are_equivalent(one: &str, other: &str, region: &Region) -> bool {
         unwrap_single_elements(&mut document);
         Some(document)
     };
-    one == other || meaning(one).is_some_and(|one| Some(one) == meaning(other))
+    one == other || canonical(one).is_some_and(|one| Some(one) == canonical(other))
 }
 
 fn normalize(document: &mut Value, region: &Region) {

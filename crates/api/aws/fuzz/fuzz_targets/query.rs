@@ -8,9 +8,12 @@ mod fake;
 
 use std::sync::Arc;
 
-use squorum_aws::fuzzing::Subject;
+use squorum_aws::fuzzing::FuzzHarness;
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
-    let subject = Subject::new(fake::Fake::default(), Arc::new(fake::Counting::default()));
-    subject.query(input);
+    let harness = FuzzHarness::new(
+        fake::Fake::default(),
+        Arc::new(fake::CounterEntropy::default()),
+    );
+    harness.query(input);
 });

@@ -3,7 +3,7 @@
 use squorum_identities::{close, prepare};
 use squorum_sigv4::{Credentials, sign};
 
-use super::Subject;
+use super::FuzzHarness;
 use crate::backend::Backend;
 use crate::{iam, sts};
 
@@ -11,7 +11,7 @@ use crate::{iam, sts};
 const LINES_MAX: usize = 16;
 
 /// Setup requests that run before each input.
-const BEFORE: [&str; 4] = [
+const SETUP: [&str; 4] = [
     "Action=CreateUser&UserName=ana",
     "Action=CreateAccessKey&UserName=ana",
     "Action=CreatePolicy&PolicyName=p&PolicyDocument={\"Version\":\"2012-10-17\",\"Statement\":{\"Effect\":\
@@ -20,21 +20,21 @@ const BEFORE: [&str; 4] = [
      \"*\",\"Action\":\"sts:AssumeRole\"}}",
 ];
 
-impl<S: Backend> Subject<S> {
+impl<S: Backend> FuzzHarness<S> {
     /// Sends each line of the input as an IAM or STS request. The account starts with one user, one
     /// role and one managed policy.
     pub fn iam_query(&self, input: &[u8]) {
-        self.runtime.block_on(self.answer_iam(input));
+        self.runtime.block_on(self.run_iam_requests(input));
     }
 
-    async fn answer_iam(&self, input: &[u8]) {
+    async fn run_iam_requests(&self, input: &[u8]) {
         let keys = prepare(&*self.service, Default::default()).await;
         let key = keys.expect("failed to create the root keys").remove(0);
         close(&*self.service).await.expect("authentication");
         let root = credentials(&key.access_key_id, &key.secret);
         let mut ana = None;
-        let before = BEFORE.iter().map(|form| form.as_bytes());
-        for form in before.chain(input.split(|byte| *byte == b'\n').take(LINES_MAX)) {
+        let setup = SETUP.iter().map(|form| form.as_bytes());
+        for form in setup.chain(input.split(|byte| *byte == b'\n').take(LINES_MAX)) {
             // STS requests are signed as a user, because the root user cannot assume roles.
             let (service, version, accept, signer) = match (form.first(), &ana) {
                 (Some(b's'), Some(ana)) => (sts::SERVICE, sts::VERSION, "*/*", ana),

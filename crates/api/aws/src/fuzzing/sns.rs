@@ -7,14 +7,14 @@ use squorum_proto::topic::SigningKey;
 use squorum_records::Change;
 use squorum_topics::{FilterPolicy, Filterable, Signer, records};
 
-use super::Subject;
+use super::FuzzHarness;
 use crate::backend::Backend;
 
 /// Maximum number of lines that are used from each input.
 const LINES_MAX: usize = 8;
 /// Setup requests that run before each input. Parameters that a request omits are taken from
 /// `DEFAULTS`.
-const BEFORE: [&str; 2] = [
+const SETUP: [&str; 2] = [
     "Action=CreateTopic&Name=t&Attributes.entry.1.key=SignatureVersion&Attributes.entry.1.value=2",
     "Action=Subscribe&Attributes.entry.1.key=RawMessageDelivery&Attributes.entry.1.value=true",
 ];
@@ -24,18 +24,18 @@ const DEFAULTS: &str = "Version=2010-03-31&TopicArn=arn:aws:sns:us-east-1:000000
 static KEY: LazyLock<SigningKey> =
     LazyLock::new(|| Signer::generate().expect("failed to generate a signing key"));
 
-impl<S: Backend> Subject<S> {
+impl<S: Backend> FuzzHarness<S> {
     /// Sends each line of the input as an SNS request. If the input starts with `{`, the first line
     /// is instead parsed as a filter policy and matched against the remaining lines.
     pub fn sns(&self, input: &[u8]) {
         let lines: Vec<_> = input.split(|byte| *byte == b'\n').take(LINES_MAX).collect();
         match input.first() {
-            Some(b'{') => filter(&String::from_utf8_lossy(lines[0]), &lines[1..]),
-            _ => self.runtime.block_on(self.answer_forms(&lines)),
+            Some(b'{') => check_filter_policy(&String::from_utf8_lossy(lines[0]), &lines[1..]),
+            _ => self.runtime.block_on(self.run_sns_requests(&lines)),
         }
     }
 
-    async fn answer_forms(&self, forms: &[&[u8]]) {
+    async fn run_sns_requests(&self, forms: &[&[u8]]) {
         let key = Change::default().overwrite(&records::signing_key(), &*KEY);
         self.service
             .commit(key)
@@ -48,19 +48,19 @@ impl<S: Backend> Subject<S> {
             .expect("failed to build the request")
             .into_parts();
         let mut subscription = String::new();
-        for form in BEFORE.map(str::as_bytes).iter().chain(forms) {
+        for form in SETUP.map(str::as_bytes).iter().chain(forms) {
             let body = [
                 format!("{DEFAULTS}&SubscriptionArn={subscription}&").as_bytes(),
                 form,
             ]
             .concat()
             .into();
-            let answer = self.front_end.respond_locally(&head, &body).await;
-            let text = String::from_utf8_lossy(&answer.body);
+            let response = self.front_end.respond_locally(&head, &body).await;
+            let text = String::from_utf8_lossy(&response.body);
             assert!(
-                answer.status < 500 && text.starts_with('<'),
+                response.status < 500 && text.starts_with('<'),
                 "{}: {text}",
-                answer.status
+                response.status
             );
             if let Some((_, rest)) = text.split_once("<SubscriptionArn>") {
                 subscription = rest.chars().take_while(|it| *it != '<').collect();
@@ -71,7 +71,7 @@ impl<S: Backend> Subject<S> {
 
 /// Checks that the compact, stored form of a filter policy matches the same messages as the
 /// original.
-fn filter(text: &str, bodies: &[&[u8]]) {
+fn check_filter_policy(text: &str, bodies: &[&[u8]]) {
     let Ok(Some(policy)) = FilterPolicy::parse(text) else {
         return;
     };

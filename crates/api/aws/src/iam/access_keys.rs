@@ -7,16 +7,16 @@ use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::error::IamError;
+use super::formatting;
 use super::paging::Paging;
-use super::shown;
-use super::users::UserNamed;
+use super::users::UserRequest;
 
 /// Maximum number of access keys per user, including inactive keys.
 const KEYS_MAX: usize = 2;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct KeyNamed {
+pub(super) struct AccessKeyRequest {
     user_name: Option<String>,
     access_key_id: String,
     status: Option<String>,
@@ -87,14 +87,14 @@ impl Owner {
 
 pub(super) async fn create(
     context: &Context<'_, impl Records>,
-    request: UserNamed,
+    request: UserRequest,
 ) -> Result<Value, IamError> {
     let created = context.identities.update(|| {
         let (record, mut owner) = Owner::find(context, request.user_name.as_deref())?;
         if owner.keys().len() >= KEYS_MAX {
             return Err(IamError::Quota {
                 quota: "AccessKeysPerUser",
-                most: KEYS_MAX,
+                limit: KEYS_MAX,
             });
         }
         let entropy = context.identities.entropy();
@@ -105,15 +105,16 @@ pub(super) async fn create(
             is_always_encrypted: is_always_encrypted(context.identities)?,
             created_at_ms: context.now_ms(),
         };
-        let holder = Record::new(AccessKeyOwner {
+        let key_owner = Record::new(AccessKeyOwner {
             account: context.account().to_string(),
             user: owner.name().to_owned(),
         });
-        let mut answer = shown(owner.name(), &access_key);
-        answer["SecretAccessKey"] = access_key.secret.clone().into();
-        let change = Change::default().put(&RecordKey::access_key_owner(&access_key.id), &holder);
+        let mut result = render(owner.name(), &access_key);
+        result["SecretAccessKey"] = access_key.secret.clone().into();
+        let change =
+            Change::default().put(&RecordKey::access_key_owner(&access_key.id), &key_owner);
         owner.keys().push(access_key);
-        Ok((owner.put(change, &record), json!({"AccessKey": answer})))
+        Ok((owner.put(change, &record), json!({"AccessKey": result})))
     });
     created.await
 }
@@ -124,13 +125,13 @@ pub(super) fn list(
 ) -> Result<Value, IamError> {
     let (_, mut owner) = Owner::find(context, request.user_name.as_deref())?;
     let name = owner.name().to_owned();
-    let keys = owner.keys().iter().map(|key| shown(&name, key));
-    request.paging.page_of_short("AccessKeyMetadata", keys)
+    let keys = owner.keys().iter().map(|key| render(&name, key));
+    request.paging.page_by_index("AccessKeyMetadata", keys)
 }
 
 pub(super) async fn update(
     context: &Context<'_, impl Records>,
-    request: KeyNamed,
+    request: AccessKeyRequest,
 ) -> Result<Value, IamError> {
     let is_active = match request.status.as_deref() {
         Some("Active") => true,
@@ -150,7 +151,7 @@ pub(super) async fn update(
 
 pub(super) async fn delete(
     context: &Context<'_, impl Records>,
-    request: KeyNamed,
+    request: AccessKeyRequest,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;
     let deleted = context.identities.update(|| {
@@ -167,13 +168,13 @@ pub(super) async fn delete(
 
 pub(super) fn last_used(
     context: &Context<'_, impl Records>,
-    request: &KeyNamed,
+    request: &AccessKeyRequest,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;
-    let holder = context.get::<AccessKeyOwner>(&RecordKey::access_key_owner(id))?;
-    let holder = holder.filter(|holder| holder.account == context.account().as_str());
+    let key_owner = context.get::<AccessKeyOwner>(&RecordKey::access_key_owner(id))?;
+    let key_owner = key_owner.filter(|key_owner| key_owner.account == context.account().as_str());
     // AWS does not reveal whether the key exists in another account.
-    let holder = holder.ok_or_else(|| {
+    let key_owner = key_owner.ok_or_else(|| {
         let caller = context.credential.principal.arn();
         IamError::AccessDenied(format!(
             "User: {caller} is not authorized to perform iam:GetAccessKeyLastUsed on resource: \
@@ -182,16 +183,16 @@ pub(super) fn last_used(
     })?;
     let used = match context.get::<KeyUse>(&RecordKey::key_use(id))? {
         Some(used) => json!({
-            "LastUsedDate": shown::time(used.at_ms),
+            "LastUsedDate": formatting::time(used.at_ms),
             "ServiceName": used.service,
             "Region": used.region,
         }),
         None => json!({"ServiceName": "N/A", "Region": "N/A"}),
     };
-    Ok(json!({"UserName": name_or_null(&holder.user), "AccessKeyLastUsed": used}))
+    Ok(json!({"UserName": name_or_null(&key_owner.user), "AccessKeyLastUsed": used}))
 }
 
-fn shown(user: &str, key: &AccessKey) -> Value {
+fn render(user: &str, key: &AccessKey) -> Value {
     let status = match key.is_active {
         true => "Active",
         false => "Inactive",
@@ -200,7 +201,7 @@ fn shown(user: &str, key: &AccessKey) -> Value {
         "UserName": name_or_null(user),
         "AccessKeyId": key.id,
         "Status": status,
-        "CreateDate": shown::time(key.created_at_ms),
+        "CreateDate": formatting::time(key.created_at_ms),
     })
 }
 

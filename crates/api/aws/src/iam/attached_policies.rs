@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use squorum_records::{Change, Records};
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 use super::paging::Paging;
 
 const ATTACHED_MAX: usize = 10;
@@ -15,7 +15,7 @@ const ATTACHED_MAX: usize = 10;
 #[serde(rename_all = "PascalCase")]
 pub(super) struct Attachment {
     #[serde(alias = "UserName", alias = "RoleName")]
-    holder: String,
+    entity_name: String,
     policy_arn: String,
 }
 
@@ -23,7 +23,7 @@ pub(super) struct Attachment {
 #[serde(rename_all = "PascalCase")]
 pub(super) struct ListAttached {
     #[serde(alias = "UserName", alias = "RoleName")]
-    holder: String,
+    entity_name: String,
     path_prefix: Option<String>,
     #[serde(flatten)]
     paging: Paging,
@@ -33,20 +33,20 @@ pub(super) struct ListAttached {
 #[serde(rename_all = "PascalCase")]
 pub(super) struct Boundary {
     #[serde(alias = "UserName", alias = "RoleName")]
-    holder: String,
+    entity_name: String,
     #[serde(default)]
     permissions_boundary: String,
 }
 
 /// Attaches a managed policy to a user or role. Does nothing if the policy is already attached.
-pub(super) async fn attach<H: Holder>(
+pub(super) async fn attach<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Attachment,
 ) -> Result<Value, IamError> {
     let arn = &request.policy_arn;
     let attached = context.identities.update(|| {
-        let (key, mut found) = context.find::<H>(&request.holder)?;
-        let change = context.count_attachment(Change::default(), arn, 1)?;
+        let (key, mut found) = context.find::<H>(&request.entity_name)?;
+        let change = context.adjust_attachment_count(Change::default(), arn, 1)?;
         let policies = &mut found.value.entity().attached_policies;
         if policies.contains(arn) {
             return Ok((Change::default(), Value::Null));
@@ -54,7 +54,7 @@ pub(super) async fn attach<H: Holder>(
         if policies.len() >= ATTACHED_MAX {
             return Err(IamError::Quota {
                 quota: H::ATTACHED_QUOTA,
-                most: ATTACHED_MAX,
+                limit: ATTACHED_MAX,
             });
         }
         policies.push(arn.clone());
@@ -63,29 +63,29 @@ pub(super) async fn attach<H: Holder>(
     attached.await
 }
 
-pub(super) async fn detach<H: Holder>(
+pub(super) async fn detach<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Attachment,
 ) -> Result<Value, IamError> {
     let arn = &request.policy_arn;
     let detached = context.identities.update(|| {
-        let (key, mut found) = context.find::<H>(&request.holder)?;
+        let (key, mut found) = context.find::<H>(&request.entity_name)?;
         let policies = &mut found.value.entity().attached_policies;
         if !policies.contains(arn) {
             return Err(IamError::NoSuchPolicy { arn: arn.clone() });
         }
         policies.retain(|attached| attached != arn);
-        let change = context.count_attachment(Change::default(), arn, -1)?;
+        let change = context.adjust_attachment_count(Change::default(), arn, -1)?;
         Ok((change.put(&key, &found), Value::Null))
     });
     detached.await
 }
 
-pub(super) fn list<H: Holder>(
+pub(super) fn list<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: &ListAttached,
 ) -> Result<Value, IamError> {
-    let (_, mut found) = context.find::<H>(&request.holder)?;
+    let (_, mut found) = context.find::<H>(&request.entity_name)?;
     let prefix = request.path_prefix.as_deref().unwrap_or("/");
     let attached = found.value.entity().attached_policies.iter();
     let attached = attached.filter_map(|arn| {
@@ -94,17 +94,17 @@ pub(super) fn list<H: Holder>(
         path.starts_with(prefix)
             .then(|| json!({"PolicyName": name, "PolicyArn": arn}))
     });
-    request.paging.page_of_short("AttachedPolicies", attached)
+    request.paging.page_by_index("AttachedPolicies", attached)
 }
 
 /// Sets the permissions boundary of a user or role, or removes the boundary if the request does not
 /// specify one.
-pub(super) async fn set_boundary<H: Holder>(
+pub(super) async fn set_boundary<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Boundary,
 ) -> Result<Value, IamError> {
     let set = context.identities.update(|| {
-        let (key, mut found) = context.find::<H>(&request.holder)?;
+        let (key, mut found) = context.find::<H>(&request.entity_name)?;
         let new = request.permissions_boundary.clone();
         let old = std::mem::replace(&mut found.value.entity().permissions_boundary, new.clone());
         if old == new {
@@ -113,7 +113,7 @@ pub(super) async fn set_boundary<H: Holder>(
         let mut change = Change::default();
         for (arn, difference) in [(new, 1), (old, -1)] {
             if !arn.is_empty() {
-                change = context.count_boundary(change, &arn, difference)?;
+                change = context.adjust_boundary_count(change, &arn, difference)?;
             }
         }
         Ok((change.put(&key, &found), Value::Null))

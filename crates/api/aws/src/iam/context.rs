@@ -8,8 +8,8 @@ use squorum_policy::Identity;
 use squorum_records::{Change, Record, RecordKey, Records};
 use squorum_types::AccountId;
 
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 
 pub(crate) struct Context<'a, I> {
     pub(crate) identities: &'a I,
@@ -18,7 +18,7 @@ pub(crate) struct Context<'a, I> {
 }
 
 impl<'a, I: Identities> Context<'a, I> {
-    pub(crate) fn of(call: &'a Call<'_, I>) -> Result<Self, IamError> {
+    pub(crate) fn from_call(call: &'a Call<'_, I>) -> Result<Self, IamError> {
         let credential = call.requester().credential();
         Ok(Context {
             identities: call.backend,
@@ -35,10 +35,11 @@ impl<I: Records> Context<'_, I> {
 
     /// Rejects credentials that were issued by `GetSessionToken`. AWS lets such sessions call IAM
     /// only after multi-factor authentication, which Squorum does not support.
-    pub(super) fn refuse_plain_session(&self) -> Result<(), IamError> {
-        let is_of_role = matches!(self.credential.principal.identity, Identity::Session { .. });
-        match self.is_session() && !is_of_role {
-            true => Err(IamError::SessionRefused),
+    pub(super) fn reject_plain_session(&self) -> Result<(), IamError> {
+        let is_role_session =
+            matches!(self.credential.principal.identity, Identity::Session { .. });
+        match self.is_session() && !is_role_session {
+            true => Err(IamError::SessionNotAllowed),
             false => Ok(()),
         }
     }
@@ -73,18 +74,21 @@ impl<I: Records> Context<'_, I> {
     }
 
     /// Looks up a user or role by name, and returns its key and record.
-    pub(crate) fn find<H: Holder>(&self, name: &str) -> Result<(RecordKey, Record<H>), IamError> {
+    pub(crate) fn find<H: EntityKind>(
+        &self,
+        name: &str,
+    ) -> Result<(RecordKey, Record<H>), IamError> {
         let key = RecordKey::named(H::KIND, self.account(), name);
         let found = self.identities.get::<H>(&key)?;
         let found = found.ok_or_else(|| IamError::NoSuchEntity {
-            kind: H::WORD,
+            kind: H::NOUN,
             name: name.to_owned(),
         })?;
         Ok((key, found))
     }
 
     /// Applies `edit` to a single user or role and commits the result.
-    pub(crate) async fn edit<H: Holder>(
+    pub(crate) async fn edit<H: EntityKind>(
         &self,
         name: &str,
         edit: impl Fn(&mut H) -> Result<(), IamError> + Send + Sync,

@@ -6,21 +6,21 @@ use super::error::IamError;
 
 /// Validates a policy document and returns the form to store. Whitespace between tokens is removed,
 /// because it does not count toward AWS's size limits.
-pub(crate) fn checked(document: &str, kind: PolicyKind) -> Result<String, IamError> {
+pub(crate) fn validate(document: &str, kind: PolicyKind) -> Result<String, IamError> {
     Policy::parse(document, kind)?;
-    Ok(without_blanks(document))
+    Ok(strip_whitespace(document))
 }
 
 /// Like [`validate`], but also fails if the compacted document is longer than `limit` characters.
-pub(crate) fn checked_of_size(
+pub(crate) fn validate_with_limit(
     document: &str,
     kind: PolicyKind,
     quota: &'static str,
-    most: usize,
+    limit: usize,
 ) -> Result<String, IamError> {
-    let document = checked(document, kind)?;
-    match size(&document) > most {
-        true => Err(IamError::Quota { quota, most }),
+    let document = validate(document, kind)?;
+    match size(&document) > limit {
+        true => Err(IamError::Quota { quota, limit }),
         false => Ok(document),
     }
 }
@@ -30,14 +30,14 @@ pub(crate) fn size(document: &str) -> usize {
 }
 
 /// Removes all whitespace outside string literals from a JSON document.
-fn without_blanks(json: &str) -> String {
-    let (mut is_text, mut is_escaped) = (false, false);
+fn strip_whitespace(json: &str) -> String {
+    let (mut is_string, mut is_escaped) = (false, false);
     let is_kept = |character: &char| {
-        let is_kept = is_text || !character.is_ascii_whitespace();
+        let is_kept = is_string || !character.is_ascii_whitespace();
         match character {
             _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = is_text,
-            '"' => is_text = !is_text,
+            '\\' => is_escaped = is_string,
+            '"' => is_string = !is_string,
             _ => {}
         }
         is_kept
@@ -50,8 +50,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn blanks_in_texts_are_kept() {
+    fn whitespace_inside_strings_is_preserved() {
         let document = "{ \"Sid\" :\t\"a \\\" b\\\\\" ,\r\n \"x\" : [ 1 ] }";
-        assert_eq!(without_blanks(document), r#"{"Sid":"a \" b\\","x":[1]}"#);
+        assert_eq!(strip_whitespace(document), r#"{"Sid":"a \" b\\","x":[1]}"#);
     }
 }

@@ -7,11 +7,11 @@ use squorum_proto::identity::Entity;
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
+use super::formatting;
 use super::paging::Paging;
-use super::shown;
-use super::tags::{NewTag, checked};
+use super::tags::{NewTag, validate};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -33,24 +33,24 @@ pub(super) struct Listing {
 }
 
 /// Creates a user or role. `complete` fills in the fields that are specific to the entity type.
-pub(super) async fn create<H: Holder>(
+pub(super) async fn create<H: EntityKind>(
     context: &Context<'_, impl Records>,
     new: &NewEntity,
     complete: impl Fn(&mut H) -> Result<(), IamError> + Send + Sync,
 ) -> Result<H, IamError> {
-    let tags = checked(&new.tags, H::TAGS_QUOTA)?;
+    let tags = validate(&new.tags, H::TAGS_QUOTA)?;
     let key = RecordKey::named(H::KIND, context.account(), &new.name);
     let created = context.identities.update(|| {
         if context.identities.read(&key)?.is_some() {
             return Err(IamError::EntityExists {
-                kind: H::TITLE,
+                kind: H::TYPE_NAME,
                 name: new.name.clone(),
             });
         }
         context.check_count::<H>(H::COUNT_QUOTA, H::COUNT_MAX)?;
-        let mut holder = H::default();
-        complete(&mut holder)?;
-        *holder.entity() = Entity {
+        let mut principal = H::default();
+        complete(&mut principal)?;
+        *principal.entity() = Entity {
             account: context.account().to_string(),
             name: new.name.clone(),
             path: new.path.clone().unwrap_or_else(|| "/".to_owned()),
@@ -62,9 +62,9 @@ pub(super) async fn create<H: Holder>(
         };
         let mut change = Change::default();
         if let Some(arn) = &new.permissions_boundary {
-            change = context.count_boundary(change, arn, 1)?;
+            change = context.adjust_boundary_count(change, arn, 1)?;
         }
-        let record = Record::new(holder);
+        let record = Record::new(principal);
         Ok((change.put(&key, &record), record.value))
     });
     created.await
@@ -72,28 +72,28 @@ pub(super) async fn create<H: Holder>(
 
 /// Returns one page of the users or roles under a path prefix. `render` converts each entity to the
 /// summary form that AWS uses in lists.
-pub(super) fn list<H: Holder>(
+pub(super) fn list<H: EntityKind>(
     context: &Context<'_, impl Records>,
     listing: &Listing,
     name: &str,
-    show: impl Fn(&mut H) -> Result<Value, IamError>,
+    render: impl Fn(&mut H) -> Result<Value, IamError>,
 ) -> Result<Value, IamError> {
     let prefix = listing.path_prefix.as_deref().unwrap_or("/");
     let records = context.records::<H>(listing.paging.marker.as_deref());
-    let shown = records.filter_map(|record| {
-        let shown = record.and_then(|(name, mut holder)| {
-            let is_below = holder.entity().path.starts_with(prefix);
-            let shown = is_below.then(|| show(&mut holder)).transpose()?;
-            Ok(shown.map(|shown| (name, shown)))
+    let rendered = records.filter_map(|record| {
+        let rendered = record.and_then(|(name, mut principal)| {
+            let has_prefix = principal.entity().path.starts_with(prefix);
+            let rendered = has_prefix.then(|| render(&mut principal)).transpose()?;
+            Ok(rendered.map(|rendered| (name, rendered)))
         });
-        shown.transpose()
+        rendered.transpose()
     });
-    listing.paging.page(name, shown)
+    listing.paging.page(name, rendered)
 }
 
 /// Deletes a user or role. Fails if it still has attached or inline policies, or if `check` reports
 /// a conflict that is specific to the entity type.
-pub(super) async fn delete<H: Holder>(
+pub(super) async fn delete<H: EntityKind>(
     context: &Context<'_, impl Records>,
     name: &str,
     check: impl Fn(&H) -> Result<(), IamError> + Send + Sync,
@@ -112,7 +112,7 @@ pub(super) async fn delete<H: Holder>(
         }
         let mut change = Change::default().delete(&key, found.revision);
         if !entity.permissions_boundary.is_empty() {
-            change = context.count_boundary(change, &entity.permissions_boundary, -1)?;
+            change = context.adjust_boundary_count(change, &entity.permissions_boundary, -1)?;
         }
         Ok((change, Value::Null))
     });
@@ -120,21 +120,21 @@ pub(super) async fn delete<H: Holder>(
 }
 
 /// Renders the response fields that `User` and `Role` have in common.
-pub(super) fn shown<H: Holder>(entity: &Entity) -> Value {
-    let title = H::TITLE;
+pub(super) fn render<H: EntityKind>(entity: &Entity) -> Value {
+    let title = H::TYPE_NAME;
     json!({
         "Path": entity.path,
         (format!("{title}Name")): entity.name,
         (format!("{title}Id")): entity.id,
         "Arn": H::arn(entity),
-        "CreateDate": shown::time(entity.created_at_ms),
+        "CreateDate": formatting::time(entity.created_at_ms),
     })
 }
 
 /// Like [`render`], but adds the permissions boundary and the tags, which AWS omits from lists.
-pub(super) fn shown_whole<H: Holder>(entity: &Entity) -> Value {
-    let mut value = shown::<H>(entity);
-    value["PermissionsBoundary"] = shown::boundary(&entity.permissions_boundary);
-    value["Tags"] = shown::tags(&entity.tags);
+pub(super) fn render_full<H: EntityKind>(entity: &Entity) -> Value {
+    let mut value = render::<H>(entity);
+    value["PermissionsBoundary"] = formatting::boundary(&entity.permissions_boundary);
+    value["Tags"] = formatting::tags(&entity.tags);
     value
 }

@@ -47,19 +47,19 @@ pub(crate) enum IamError {
     ConcurrentModification,
 
     // Limits
-    #[error("Cannot exceed quota for {quota}: {most}")]
-    Quota { quota: &'static str, most: usize },
-    #[error("Maximum policy size of {most} bytes exceeded for {kind} {name}")]
+    #[error("Cannot exceed quota for {quota}: {limit}")]
+    Quota { quota: &'static str, limit: usize },
+    #[error("Maximum policy size of {limit} bytes exceeded for {kind} {name}")]
     InlinePoliciesTooLong {
-        most: usize,
+        limit: usize,
         kind: &'static str,
         name: String,
     },
     #[error(
-        "A managed policy can have up to {most} versions. Before you create a new version, you must \
+        "A managed policy can have up to {limit} versions. Before you create a new version, you must \
          delete an existing version."
     )]
-    TooManyVersions { most: usize },
+    TooManyVersions { limit: usize },
     #[error("Packed size of session policies consumes {percent}% of allotted space.")]
     PackedPolicyTooLarge { percent: usize },
     #[error("Packed size of session tags consumes {percent}% of allotted space.")]
@@ -87,16 +87,16 @@ pub(crate) enum IamError {
     AccessDenied(String),
     /// The action requires a long-term access key, but the caller used temporary credentials.
     #[error("The security token included in the request is invalid.")]
-    SessionRefused,
+    SessionNotAllowed,
 
     // Server-side errors
     #[error(
         "Temporary credentials are not available until authentication is enabled. Run `squorum \
          secure` to enable it."
     )]
-    NotSecured,
+    AuthenticationDisabled,
     #[error("{0}")]
-    NotYet(ChangeError),
+    UpgradeIncomplete(ChangeError),
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]
@@ -161,8 +161,8 @@ impl IamError {
             E::MalformedPolicy(_) => ("MalformedPolicyDocument", 400),
             E::UnknownAction { .. } => ("InvalidAction", 400),
             E::Access(_) | E::AccessDenied(_) => ("AccessDenied", 403),
-            E::SessionRefused => ("InvalidClientTokenId", 403),
-            E::NotSecured | E::NotYet(_) => ("UnsupportedOperation", 400),
+            E::SessionNotAllowed => ("InvalidClientTokenId", 403),
+            E::AuthenticationDisabled | E::UpgradeIncomplete(_) => ("UnsupportedOperation", 400),
             E::Unavailable => ("ServiceUnavailable", 503),
             E::Internal => ("ServiceFailure", 500),
         }
@@ -197,7 +197,7 @@ impl From<ChangeError> for IamError {
     fn from(error: ChangeError) -> IamError {
         match error {
             ChangeError::Conflict => IamError::ConcurrentModification,
-            ChangeError::NotYet => IamError::NotYet(error),
+            ChangeError::NotYet => IamError::UpgradeIncomplete(error),
             ChangeError::Store(error) => error.into(),
         }
     }
@@ -206,7 +206,7 @@ impl From<ChangeError> for IamError {
 impl From<CredentialError> for IamError {
     fn from(error: CredentialError) -> IamError {
         match error {
-            CredentialError::Unknown => IamError::SessionRefused,
+            CredentialError::Unknown => IamError::SessionNotAllowed,
             CredentialError::Identity(error) => error.into(),
         }
     }

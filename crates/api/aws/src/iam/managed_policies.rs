@@ -11,7 +11,7 @@ use super::error::IamError;
 
 /// The creation time reported for AWS managed policies. AWS created the first of them at
 /// 2015-02-06T18:40:00Z.
-const AWS_MADE_AT_MS: u64 = 1_423_248_000_000;
+const AWS_CREATED_AT_MS: u64 = 1_423_248_000_000;
 
 impl<I: Records> Context<'_, I> {
     /// Looks up a managed policy that is available to the caller's account, given its full ARN. The
@@ -27,8 +27,8 @@ impl<I: Records> Context<'_, I> {
         arn: &str,
     ) -> Result<ManagedPolicy, IamError> {
         match AwsManaged::find(arn) {
-            Some(policy) => Ok(of_aws(policy)),
-            None => Ok(self.policy_of(account, arn)?.1.value),
+            Some(policy) => Ok(from_aws_managed(policy)),
+            None => Ok(self.customer_policy(account, arn)?.1.value),
         }
     }
 
@@ -46,7 +46,7 @@ impl<I: Records> Context<'_, I> {
 
     /// Looks up a customer managed policy in the caller's account. These are the only policies that
     /// the caller can modify.
-    pub(super) fn own_policy(
+    pub(super) fn editable_policy(
         &self,
         arn: &str,
     ) -> Result<(RecordKey, Record<ManagedPolicy>), IamError> {
@@ -54,10 +54,10 @@ impl<I: Records> Context<'_, I> {
             let text = format!("Policy {arn} is an AWS managed policy and cannot be modified.");
             return Err(IamError::AccessDenied(text));
         }
-        self.policy_of(self.account(), arn)
+        self.customer_policy(self.account(), arn)
     }
 
-    fn policy_of(
+    fn customer_policy(
         &self,
         account: &AccountId,
         arn: &str,
@@ -70,10 +70,10 @@ impl<I: Records> Context<'_, I> {
             return Err(IamError::InvalidInput(format!("ARN {arn} is not valid.")));
         };
         let found = self.identities.get::<ManagedPolicy>(&key)?;
-        let is_meant = |found: &Record<ManagedPolicy>| {
+        let is_match = |found: &Record<ManagedPolicy>| {
             found.value.account == account.as_str() && arn_of(&found.value) == arn
         };
-        let found = found.filter(is_meant);
+        let found = found.filter(is_match);
         let found = found.ok_or_else(|| IamError::NoSuchPolicy {
             arn: arn.to_owned(),
         })?;
@@ -87,16 +87,16 @@ impl<I: Records> Context<'_, I> {
         edit: impl Fn(&mut ManagedPolicy) -> Result<Value, IamError> + Send + Sync,
     ) -> Result<Value, IamError> {
         let edited = self.identities.update(|| {
-            let (key, mut found) = self.own_policy(arn)?;
-            let answer = edit(&mut found.value)?;
-            Ok((Change::default().put(&key, &found), answer))
+            let (key, mut found) = self.editable_policy(arn)?;
+            let result = edit(&mut found.value)?;
+            Ok((Change::default().put(&key, &found), result))
         });
         edited.await
     }
 
     /// Extends `change` to adjust the number of entities that use the policy as their permissions
     /// boundary. `difference` is 1 or -1.
-    pub(crate) fn count_boundary(
+    pub(crate) fn adjust_boundary_count(
         &self,
         change: Change,
         arn: &str,
@@ -111,7 +111,7 @@ impl<I: Records> Context<'_, I> {
 
     /// Extends `change` to adjust the number of entities that the policy is attached to.
     /// `difference` is 1 or -1.
-    pub(crate) fn count_attachment(
+    pub(crate) fn adjust_attachment_count(
         &self,
         change: Change,
         arn: &str,
@@ -128,14 +128,14 @@ impl<I: Records> Context<'_, I> {
         &self,
         change: Change,
         arn: &str,
-        of: impl Fn(&mut ManagedPolicy) -> &mut u32,
+        counter: impl Fn(&mut ManagedPolicy) -> &mut u32,
         difference: i32,
     ) -> Result<Change, IamError> {
         if AwsManaged::find(arn).is_some() {
             return self.check_referable(arn).map(|()| change);
         }
-        let (key, mut found) = self.own_policy(arn)?;
-        let count = of(&mut found.value);
+        let (key, mut found) = self.editable_policy(arn)?;
+        let count = counter(&mut found.value);
         *count = count.saturating_add_signed(difference);
         Ok(change.put(&key, &found))
     }
@@ -145,19 +145,19 @@ pub(super) fn arn_of(policy: &ManagedPolicy) -> String {
     policy_arn(&policy.account, &policy.path, &policy.name)
 }
 
-pub(super) fn of_aws(policy: &AwsManaged) -> ManagedPolicy {
+pub(super) fn from_aws_managed(policy: &AwsManaged) -> ManagedPolicy {
     let version = PolicyVersion {
         number: policy.version,
         document: policy.document.to_owned(),
-        created_at_ms: AWS_MADE_AT_MS,
+        created_at_ms: AWS_CREATED_AT_MS,
     };
     ManagedPolicy {
         account: "aws".to_owned(),
         name: policy.name.to_owned(),
         path: "/".to_owned(),
         id: policy.id.to_owned(),
-        created_at_ms: AWS_MADE_AT_MS,
-        updated_at_ms: AWS_MADE_AT_MS,
+        created_at_ms: AWS_CREATED_AT_MS,
+        updated_at_ms: AWS_CREATED_AT_MS,
         versions: vec![version],
         default_version: policy.version,
         last_version: policy.version,

@@ -14,32 +14,32 @@
 //! generated        actions and their parameters, generated from the AWS service model
 //! ```
 
-mod absent;
 mod access_keys;
 mod attached_policies;
 mod context;
 pub(crate) mod documents;
 mod entities;
+mod entity_kind;
 mod error;
+pub(crate) mod formatting;
 mod generated;
-mod holder;
 mod inline_policies;
 mod managed_policies;
 mod matched_statements;
 mod operation;
 mod paging;
 mod policies;
-mod policy_users;
+mod policy_entities;
 mod policy_versions;
 mod records;
 mod roles;
 mod run;
-pub(crate) mod shown;
 mod simulated_keys;
 mod simulation;
 mod subject;
 mod tags;
 pub(crate) mod trust;
+mod unsupported;
 mod users;
 
 pub(crate) use self::context::Context;

@@ -9,7 +9,7 @@ use squorum_types::service::Authorized;
 
 use super::{Action, Context, IamError, NAMESPACE, SERVICE, Subject, run};
 use crate::protocol::Response;
-use crate::protocol::query::{Layout, Namespace, Notation, Parameter, model};
+use crate::protocol::query::{Layout, Namespace, Parameters, ResponseFormat, model};
 
 impl Action {
     /// Describes the action to the pipeline. Every IAM action requires the permission of the same
@@ -52,15 +52,15 @@ impl Action {
 
 pub(crate) struct Operation {
     action: Action,
-    notation: Notation,
-    parameters: Parameter,
+    format: ResponseFormat,
+    parameters: Parameters,
 }
 
 impl Operation {
-    pub(crate) fn new(action: Action, notation: Notation, parameters: Parameter) -> Operation {
+    pub(crate) fn new(action: Action, format: ResponseFormat, parameters: Parameters) -> Operation {
         Operation {
             action,
-            notation,
+            format,
             parameters,
         }
     }
@@ -89,8 +89,8 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     }
 
     async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Subject, IamError> {
-        let context = Context::of(call)?;
-        context.refuse_plain_session()?;
+        let context = Context::from_call(call)?;
+        context.reject_plain_session()?;
         Subject::load(&context, self.action, request)
     }
 
@@ -118,10 +118,10 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         // Renaming a user requires permission on both the old and the new name.
         if self.action == Action::UpdateUser {
             let mut renamed = subject.describe(&call.caller, &request);
-            renamed.resource.arn = subject.renamed(&request);
+            renamed.resource.arn = subject.renamed_arn(&request);
             call.authorize(self.action.permission(), &renamed)?;
         }
-        run::run(&Context::of(call)?, self.action, request).await
+        run::run(&Context::from_call(call)?, self.action, request).await
     }
 
     fn response_elements(&self, result: &Value) -> Option<Value> {
@@ -130,7 +130,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     fn encode(&self, request_id: &str, result: Result<Value, IamError>) -> Response {
         encode(
-            self.notation,
+            self.format,
             NAMESPACE,
             self.action.as_str(),
             request_id,
@@ -141,20 +141,20 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
 /// Encodes the result of an IAM or STS action as a response.
 pub(crate) fn encode(
-    notation: Notation,
+    format: ResponseFormat,
     namespace: Namespace,
     action: &str,
     request_id: &str,
     result: Result<Value, IamError>,
 ) -> Response {
     match result {
-        Ok(Value::Null) => notation.respond(namespace, action, None, request_id),
-        Ok(result) => notation.respond(
+        Ok(Value::Null) => format.respond(namespace, action, None, request_id),
+        Ok(result) => format.respond(
             namespace,
             action,
             Some((&Layout::Plain, &result)),
             request_id,
         ),
-        Err(error) => notation.refuse(namespace, &error.fault(), request_id),
+        Err(error) => format.error_response(namespace, &error.fault(), request_id),
     }
 }

@@ -62,7 +62,7 @@ impl Paging {
     }
 
     /// Returns the requested page of a short list, using each item's index as its key.
-    pub(crate) fn page_of_short(
+    pub(crate) fn page_by_index(
         &self,
         name: &str,
         items: impl IntoIterator<Item = Value>,
@@ -70,7 +70,7 @@ impl Paging {
         let items = items.into_iter().enumerate();
         self.page(
             name,
-            items.map(|(place, item)| Ok((format!("{place:06}"), item))),
+            items.map(|(index, item)| Ok((format!("{index:06}"), item))),
         )
     }
 }

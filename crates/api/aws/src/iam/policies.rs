@@ -9,12 +9,12 @@ use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::documents;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
-use super::managed_policies::{arn_of, of_aws};
+use super::formatting;
+use super::managed_policies::{arn_of, from_aws_managed};
 use super::paging::Paging;
-use super::shown;
-use super::tags::{NewTag, checked};
+use super::tags::{NewTag, validate};
 
 pub(super) const SIZE_QUOTA: &str = "PolicySize";
 pub(super) const SIZE_MAX: usize = 6_144;
@@ -22,7 +22,7 @@ const COUNT_QUOTA: &str = "PoliciesPerAccount";
 const COUNT_MAX: usize = 1_500;
 /// Prefix for the pagination keys of AWS managed policies. It sorts before every character that is
 /// allowed in a policy name.
-const OF_AWS: char = '!';
+const AWS_MANAGED_PREFIX: char = '!';
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -38,7 +38,7 @@ pub(super) struct NewPolicy {
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct PolicyNamed {
+pub(super) struct PolicyRequest {
     policy_arn: String,
 }
 
@@ -59,8 +59,8 @@ pub(super) async fn create(
     request: NewPolicy,
 ) -> Result<Value, IamError> {
     let (text, kind) = (&request.policy_document, PolicyKind::Identity);
-    let document = documents::checked_of_size(text, kind, SIZE_QUOTA, SIZE_MAX)?;
-    let tags = checked(&request.tags, "TagsPerPolicy")?;
+    let document = documents::validate_with_limit(text, kind, SIZE_QUOTA, SIZE_MAX)?;
+    let tags = validate(&request.tags, "TagsPerPolicy")?;
     let key = RecordKey::managed_policy(context.account(), &request.policy_name);
     let created = context.identities.update(|| {
         if context.identities.read(&key)?.is_some() {
@@ -87,24 +87,24 @@ pub(super) async fn create(
             tags: tags.clone(),
             ..ManagedPolicy::default()
         };
-        let answer = json!({"Policy": shown_whole(&policy)});
-        Ok((Change::default().put(&key, &Record::new(policy)), answer))
+        let result = json!({"Policy": render_full(&policy)});
+        Ok((Change::default().put(&key, &Record::new(policy)), result))
     });
     created.await
 }
 
 pub(super) fn get(
     context: &Context<'_, impl Records>,
-    request: &PolicyNamed,
+    request: &PolicyRequest,
 ) -> Result<Value, IamError> {
     let mut policy = context.policy(&request.policy_arn)?;
     if AwsManaged::find(&request.policy_arn).is_some() {
-        uses_of_aws(context)?.write(&mut policy);
+        aws_managed_usage(context)?.write(&mut policy);
     }
-    let mut shown = shown_whole(&policy);
+    let mut rendered = render_full(&policy);
     // Unlike CreatePolicy, GetPolicy returns the list of tags even if it is empty.
-    shown["Tags"] = policy.tags.iter().map(shown::tag).collect();
-    Ok(json!({"Policy": shown}))
+    rendered["Tags"] = policy.tags.iter().map(formatting::tag).collect();
+    Ok(json!({"Policy": rendered}))
 }
 
 /// Lists managed policies. AWS managed policies are listed before the account's own policies.
@@ -113,44 +113,45 @@ pub(super) fn list(
     request: &ListPolicies,
 ) -> Result<Value, IamError> {
     let scope = request.scope.as_deref().unwrap_or("All");
-    let mut of_aws_sorted = BTreeMap::new();
+    let mut aws_managed = BTreeMap::new();
     if scope != "Local" {
-        let uses = uses_of_aws(context)?;
+        let uses = aws_managed_usage(context)?;
         for policy in &AWS_MANAGED {
-            let mut policy = of_aws(policy);
+            let mut policy = from_aws_managed(policy);
             uses.write(&mut policy);
-            of_aws_sorted.insert(format!("{OF_AWS}{}", policy.name), policy);
+            aws_managed.insert(format!("{AWS_MANAGED_PREFIX}{}", policy.name), policy);
         }
     }
     let after = request.paging.marker.as_deref();
-    let after = after.filter(|marker| !marker.starts_with(OF_AWS));
+    let after = after.filter(|marker| !marker.starts_with(AWS_MANAGED_PREFIX));
     let own = (scope != "AWS").then(|| context.records::<ManagedPolicy>(after));
-    let of_aws_sorted = of_aws_sorted.into_iter().map(Ok);
-    let all = of_aws_sorted.chain(own.into_iter().flatten());
+    let aws_managed = aws_managed.into_iter().map(Ok);
+    let all = aws_managed.chain(own.into_iter().flatten());
     let prefix = request.path_prefix.as_deref().unwrap_or("/");
     let usage = request.policy_usage_filter.as_deref();
     let is_listed = |policy: &ManagedPolicy| {
         let (attachments, boundaries) = (policy.attachments > 0, policy.boundaries > 0);
-        let is_used_so = match usage {
+        let matches_usage = match usage {
             Some("PermissionsPolicy") => attachments,
             Some(_) => boundaries,
             None => !request.only_attached || attachments,
         };
-        policy.path.starts_with(prefix) && is_used_so
+        policy.path.starts_with(prefix) && matches_usage
     };
-    let shown = all.filter_map(|policy| {
-        let shown = policy.map(|(key, policy)| is_listed(&policy).then(|| (key, shown(&policy))));
-        shown.transpose()
+    let rendered = all.filter_map(|policy| {
+        let rendered =
+            policy.map(|(key, policy)| is_listed(&policy).then(|| (key, render(&policy))));
+        rendered.transpose()
     });
-    request.paging.page("Policies", shown)
+    request.paging.page("Policies", rendered)
 }
 
 pub(super) async fn delete(
     context: &Context<'_, impl Records>,
-    request: PolicyNamed,
+    request: PolicyRequest,
 ) -> Result<Value, IamError> {
     let deleted = context.identities.update(|| {
-        let (key, found) = context.own_policy(&request.policy_arn)?;
+        let (key, found) = context.editable_policy(&request.policy_arn)?;
         let policy = &found.value;
         if policy.attachments > 0 || policy.boundaries > 0 {
             let text = "Cannot delete a policy attached to entities.";
@@ -169,10 +170,10 @@ pub(super) async fn delete(
 
 /// Usage counts of AWS managed policies in an account. Maps each policy ARN to its number of
 /// attachments and its number of uses as a permissions boundary.
-struct Uses(BTreeMap<String, (u32, u32)>);
+struct UsageCounts(BTreeMap<String, (u32, u32)>);
 
-fn uses_of_aws(context: &Context<'_, impl Records>) -> Result<Uses, IamError> {
-    let mut uses = Uses(BTreeMap::new());
+fn aws_managed_usage(context: &Context<'_, impl Records>) -> Result<UsageCounts, IamError> {
+    let mut uses = UsageCounts(BTreeMap::new());
     for user in context.records::<User>(None) {
         uses.add(&mut user?.1);
     }
@@ -182,9 +183,9 @@ fn uses_of_aws(context: &Context<'_, impl Records>) -> Result<Uses, IamError> {
     Ok(uses)
 }
 
-impl Uses {
-    fn add(&mut self, holder: &mut impl Holder) {
-        let entity = holder.entity();
+impl UsageCounts {
+    fn add(&mut self, principal: &mut impl EntityKind) {
+        let entity = principal.entity();
         for arn in &entity.attached_policies {
             self.0.entry(arn.clone()).or_default().0 += 1;
         }
@@ -200,7 +201,7 @@ impl Uses {
     }
 }
 
-fn shown(policy: &ManagedPolicy) -> Value {
+fn render(policy: &ManagedPolicy) -> Value {
     json!({
         "PolicyName": policy.name,
         "PolicyId": policy.id,
@@ -210,17 +211,17 @@ fn shown(policy: &ManagedPolicy) -> Value {
         "AttachmentCount": policy.attachments,
         "PermissionsBoundaryUsageCount": policy.boundaries,
         "IsAttachable": true,
-        "CreateDate": shown::time(policy.created_at_ms),
-        "UpdateDate": shown::time(policy.updated_at_ms),
+        "CreateDate": formatting::time(policy.created_at_ms),
+        "UpdateDate": formatting::time(policy.updated_at_ms),
     })
 }
 
 /// Like [`render`], but adds the description and the tags, which AWS omits from lists.
-fn shown_whole(policy: &ManagedPolicy) -> Value {
-    let mut value = shown(policy);
+fn render_full(policy: &ManagedPolicy) -> Value {
+    let mut value = render(policy);
     if !policy.description.is_empty() {
         value["Description"] = policy.description.as_str().into();
     }
-    value["Tags"] = shown::tags(&policy.tags);
+    value["Tags"] = formatting::tags(&policy.tags);
     value
 }

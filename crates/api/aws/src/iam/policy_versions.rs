@@ -7,9 +7,9 @@ use squorum_records::Records;
 use super::context::Context;
 use super::documents;
 use super::error::IamError;
+use super::formatting;
 use super::paging::Paging;
 use super::policies::{SIZE_MAX, SIZE_QUOTA};
-use super::shown;
 
 const VERSIONS_MAX: usize = 5;
 
@@ -24,7 +24,7 @@ pub(super) struct NewVersion {
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct VersionNamed {
+pub(super) struct VersionRequest {
     policy_arn: String,
     version_id: String,
 }
@@ -42,10 +42,12 @@ pub(super) async fn create(
     request: NewVersion,
 ) -> Result<Value, IamError> {
     let (text, kind) = (&request.policy_document, PolicyKind::Identity);
-    let document = documents::checked_of_size(text, kind, SIZE_QUOTA, SIZE_MAX)?;
+    let document = documents::validate_with_limit(text, kind, SIZE_QUOTA, SIZE_MAX)?;
     let edited = context.edit_policy(&request.policy_arn, |policy| {
         if policy.versions.len() >= VERSIONS_MAX {
-            return Err(IamError::TooManyVersions { most: VERSIONS_MAX });
+            return Err(IamError::TooManyVersions {
+                limit: VERSIONS_MAX,
+            });
         }
         policy.last_version += 1;
         policy.updated_at_ms = context.now_ms();
@@ -57,23 +59,23 @@ pub(super) async fn create(
         if request.set_as_default {
             policy.default_version = version.number;
         }
-        let mut shown = shown(policy, &version);
+        let mut rendered = render(policy, &version);
         // AWS omits the document from this response.
-        shown["Document"] = Value::Null;
+        rendered["Document"] = Value::Null;
         policy.versions.push(version);
-        Ok(json!({"PolicyVersion": shown}))
+        Ok(json!({"PolicyVersion": rendered}))
     });
     edited.await
 }
 
 pub(super) fn get(
     context: &Context<'_, impl Records>,
-    request: &VersionNamed,
+    request: &VersionRequest,
 ) -> Result<Value, IamError> {
     let policy = context.policy(&request.policy_arn);
-    let policy = policy.map_err(|error| request.about_version(error))?;
-    let version = &policy.versions[request.place(&policy)?];
-    Ok(json!({"PolicyVersion": shown(&policy, version)}))
+    let policy = policy.map_err(|error| request.to_version_error(error))?;
+    let version = &policy.versions[request.index(&policy)?];
+    Ok(json!({"PolicyVersion": render(&policy, version)}))
 }
 
 /// Lists the versions of a policy, newest first.
@@ -83,44 +85,48 @@ pub(super) fn list(
 ) -> Result<Value, IamError> {
     let policy = context.policy(&request.policy_arn)?;
     let versions = policy.versions.iter().rev().map(|version| {
-        let mut shown = shown(&policy, version);
-        shown["Document"] = Value::Null;
-        shown
+        let mut rendered = render(&policy, version);
+        rendered["Document"] = Value::Null;
+        rendered
     });
-    request.paging.page_of_short("Versions", versions)
+    request.paging.page_by_index("Versions", versions)
 }
 
 pub(super) async fn set_default(
     context: &Context<'_, impl Records>,
-    request: VersionNamed,
+    request: VersionRequest,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.policy_arn, |policy| {
-        policy.default_version = policy.versions[request.place(policy)?].number;
+        policy.default_version = policy.versions[request.index(policy)?].number;
         policy.updated_at_ms = context.now_ms();
         Ok(Value::Null)
     });
-    edited.await.map_err(|error| request.about_version(error))
+    edited
+        .await
+        .map_err(|error| request.to_version_error(error))
 }
 
 pub(super) async fn delete(
     context: &Context<'_, impl Records>,
-    request: VersionNamed,
+    request: VersionRequest,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.policy_arn, |policy| {
-        let place = request.place(policy)?;
-        if policy.versions[place].number == policy.default_version {
+        let index = request.index(policy)?;
+        if policy.versions[index].number == policy.default_version {
             let text = "Cannot delete the default version of a policy.";
             return Err(IamError::DeleteConflict(text));
         }
-        policy.versions.remove(place);
+        policy.versions.remove(index);
         Ok(Value::Null)
     });
-    edited.await.map_err(|error| request.about_version(error))
+    edited
+        .await
+        .map_err(|error| request.to_version_error(error))
 }
 
-impl VersionNamed {
+impl VersionRequest {
     /// Converts a missing-policy error to a missing-version error, which is how AWS reports it.
-    fn about_version(&self, error: IamError) -> IamError {
+    fn to_version_error(&self, error: IamError) -> IamError {
         match error {
             IamError::NoSuchPolicy { arn } => IamError::NoSuchVersion {
                 arn,
@@ -130,21 +136,21 @@ impl VersionNamed {
         }
     }
 
-    fn place(&self, policy: &ManagedPolicy) -> Result<usize, IamError> {
+    fn index(&self, policy: &ManagedPolicy) -> Result<usize, IamError> {
         let mut versions = policy.versions.iter();
-        let place = versions.position(|version| format!("v{}", version.number) == self.version_id);
-        place.ok_or_else(|| IamError::NoSuchVersion {
+        let index = versions.position(|version| format!("v{}", version.number) == self.version_id);
+        index.ok_or_else(|| IamError::NoSuchVersion {
             arn: self.policy_arn.clone(),
             version: self.version_id.clone(),
         })
     }
 }
 
-fn shown(policy: &ManagedPolicy, version: &PolicyVersion) -> Value {
+fn render(policy: &ManagedPolicy, version: &PolicyVersion) -> Value {
     json!({
-        "Document": shown::document(&version.document),
+        "Document": formatting::document(&version.document),
         "VersionId": format!("v{}", version.number),
         "IsDefaultVersion": version.number == policy.default_version,
-        "CreateDate": shown::time(version.created_at_ms),
+        "CreateDate": formatting::time(version.created_at_ms),
     })
 }

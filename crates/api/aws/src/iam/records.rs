@@ -3,20 +3,20 @@ use squorum_proto::identity::{ManagedPolicy, Role, User};
 use squorum_records::{RecordKey, RecordKind, Records};
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 
 /// Number of records to read per batch. A single managed policy record can be as large as 140 KiB.
-const READ_AT_ONCE: usize = 50;
+const READ_BATCH_SIZE: usize = 50;
 
 /// A type of record that is keyed by account and name.
-pub(crate) trait Named: Message + Default {
+pub(crate) trait NamedRecord: Message + Default {
     const KIND: RecordKind;
 
     fn name(&mut self) -> &str;
 }
 
-impl Named for User {
+impl NamedRecord for User {
     const KIND: RecordKind = RecordKind::User;
 
     fn name(&mut self) -> &str {
@@ -24,7 +24,7 @@ impl Named for User {
     }
 }
 
-impl Named for Role {
+impl NamedRecord for Role {
     const KIND: RecordKind = RecordKind::Role;
 
     fn name(&mut self) -> &str {
@@ -32,7 +32,7 @@ impl Named for Role {
     }
 }
 
-impl Named for ManagedPolicy {
+impl NamedRecord for ManagedPolicy {
     const KIND: RecordKind = RecordKind::ManagedPolicy;
 
     fn name(&mut self) -> &str {
@@ -44,7 +44,7 @@ impl<I: Records> Context<'_, I> {
     /// Iterates over the account's records of type `N`, starting after the name `after`. Each
     /// record is paired with its lowercase name, which determines the order. The number of records
     /// is bounded by quotas.
-    pub(crate) fn records<N: Named>(
+    pub(crate) fn records<N: NamedRecord>(
         &self,
         after: Option<&str>,
     ) -> impl Iterator<Item = Result<(String, N), IamError>> {
@@ -56,8 +56,8 @@ impl<I: Records> Context<'_, I> {
             if read.len() == 0 && !is_last {
                 let rows = self
                     .identities
-                    .list::<N>(&key(""), after.as_ref(), READ_AT_ONCE);
-                is_last = rows.as_ref().map_or(0, Vec::len) < READ_AT_ONCE;
+                    .list::<N>(&key(""), after.as_ref(), READ_BATCH_SIZE);
+                is_last = rows.as_ref().map_or(0, Vec::len) < READ_BATCH_SIZE;
                 match rows {
                     Ok(rows) => read = rows.into_iter(),
                     Err(error) => return Some(Err(error.into())),
@@ -71,13 +71,13 @@ impl<I: Records> Context<'_, I> {
     }
 
     /// Fails with a quota error if the account already has `limit` records of type `N`.
-    pub(crate) fn check_count<N: Named>(
+    pub(crate) fn check_count<N: NamedRecord>(
         &self,
         quota: &'static str,
-        most: usize,
+        limit: usize,
     ) -> Result<(), IamError> {
-        match self.records::<N>(None).take(most).count() == most {
-            true => Err(IamError::Quota { quota, most }),
+        match self.records::<N>(None).take(limit).count() == limit {
+            true => Err(IamError::Quota { quota, limit }),
             false => Ok(()),
         }
     }

@@ -5,9 +5,9 @@ use squorum_records::Records;
 
 use super::context::Context;
 use super::entities::{self, Listing, NewEntity};
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
-use super::{shown, trust};
+use super::{formatting, trust};
 
 const SESSION_SECONDS_DEFAULT: u32 = 3_600;
 
@@ -24,7 +24,7 @@ pub(super) struct NewRole {
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct RoleNamed {
+pub(super) struct RoleRequest {
     role_name: String,
 }
 
@@ -55,23 +55,23 @@ pub(super) async fn create(
         trust::set(context.identities, role, document)
     };
     let role = entities::create::<Role>(context, &request.entity, complete).await?;
-    let mut shown = shown_whole(context, role)?;
+    let mut rendered = render_full(context, role)?;
     // AWS omits these two fields from the CreateRole response, even if the request sets them.
-    shown["Description"] = Value::Null;
-    shown["MaxSessionDuration"] = Value::Null;
-    Ok(json!({"Role": shown}))
+    rendered["Description"] = Value::Null;
+    rendered["MaxSessionDuration"] = Value::Null;
+    Ok(json!({"Role": rendered}))
 }
 
 pub(super) fn get(
     context: &Context<'_, impl Records>,
-    request: &RoleNamed,
+    request: &RoleRequest,
 ) -> Result<Value, IamError> {
     let (_, found) = context.find::<Role>(&request.role_name)?;
-    let mut shown = shown_whole(context, found.value)?;
+    let mut rendered = render_full(context, found.value)?;
     // Squorum does not track role usage, so it always returns the value that AWS returns for an
     // unused role.
-    shown["RoleLastUsed"] = json!({});
-    Ok(json!({"Role": shown}))
+    rendered["RoleLastUsed"] = json!({});
+    Ok(json!({"Role": rendered}))
 }
 
 pub(super) fn list(
@@ -79,8 +79,8 @@ pub(super) fn list(
     request: &Listing,
 ) -> Result<Value, IamError> {
     entities::list::<Role>(context, request, "Roles", |role| {
-        let shown = entities::shown::<Role>(role.entity());
-        with_details(context, role, shown)
+        let rendered = entities::render::<Role>(role.entity());
+        with_details(context, role, rendered)
     })
 }
 
@@ -108,9 +108,9 @@ pub(super) async fn update_description(
 ) -> Result<Value, IamError> {
     update(context, &request).await?;
     let (_, found) = context.find::<Role>(&request.role_name)?;
-    let mut shown = shown_whole(context, found.value)?;
-    shown["MaxSessionDuration"] = Value::Null;
-    Ok(json!({"Role": shown}))
+    let mut rendered = render_full(context, found.value)?;
+    rendered["MaxSessionDuration"] = Value::Null;
+    Ok(json!({"Role": rendered}))
 }
 
 pub(super) async fn update_trust(
@@ -125,27 +125,27 @@ pub(super) async fn update_trust(
 
 pub(super) async fn delete(
     context: &Context<'_, impl Records>,
-    request: RoleNamed,
+    request: RoleRequest,
 ) -> Result<Value, IamError> {
     entities::delete::<Role>(context, &request.role_name, |_| Ok(())).await
 }
 
-fn shown_whole(context: &Context<'_, impl Records>, mut role: Role) -> Result<Value, IamError> {
-    let shown = entities::shown_whole::<Role>(role.entity());
-    with_details(context, &role, shown)
+fn render_full(context: &Context<'_, impl Records>, mut role: Role) -> Result<Value, IamError> {
+    let rendered = entities::render_full::<Role>(role.entity());
+    with_details(context, &role, rendered)
 }
 
 /// Adds the role-specific fields to a rendered entity.
 fn with_details(
     context: &Context<'_, impl Records>,
     role: &Role,
-    mut shown: Value,
+    mut rendered: Value,
 ) -> Result<Value, IamError> {
     let trust_policy = trust::current(context.identities, role)?;
-    shown["AssumeRolePolicyDocument"] = shown::document(&trust_policy);
-    shown["MaxSessionDuration"] = role.session_seconds_max.into();
+    rendered["AssumeRolePolicyDocument"] = formatting::document(&trust_policy);
+    rendered["MaxSessionDuration"] = role.session_seconds_max.into();
     if !role.description.is_empty() {
-        shown["Description"] = role.description.as_str().into();
+        rendered["Description"] = role.description.as_str().into();
     }
-    Ok(shown)
+    Ok(rendered)
 }

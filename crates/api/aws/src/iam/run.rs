@@ -7,8 +7,8 @@ use super::context::Context;
 use super::error::IamError;
 use super::generated::Action;
 use super::{
-    absent, access_keys, attached_policies, inline_policies, policies, policy_users,
-    policy_versions, roles, simulation, tags, users,
+    access_keys, attached_policies, inline_policies, policies, policy_entities, policy_versions,
+    roles, simulation, tags, unsupported, users,
 };
 
 /// Runs the handler for `action` and returns its result, or null if the action has no result.
@@ -44,19 +44,21 @@ pub(crate) async fn run(
             simulation::run(context, parse(request)?)
         }
 
-        A::ListGroupsForUser => absent::list(context, "Groups", &parse(request)?),
+        A::ListGroupsForUser => unsupported::list(context, "Groups", &parse(request)?),
         A::ListInstanceProfilesForRole => {
-            absent::list(context, "InstanceProfiles", &parse(request)?)
+            unsupported::list(context, "InstanceProfiles", &parse(request)?)
         }
-        A::ListAccountAliases => absent::list(context, "AccountAliases", &parse(request)?),
-        A::ListSSHPublicKeys => absent::list(context, "SSHPublicKeys", &parse(request)?),
-        A::ListMFADevices => absent::list(context, "MFADevices", &parse(request)?),
-        A::ListVirtualMFADevices => absent::list(context, "VirtualMFADevices", &parse(request)?),
-        A::ListSigningCertificates => absent::list(context, "Certificates", &parse(request)?),
+        A::ListAccountAliases => unsupported::list(context, "AccountAliases", &parse(request)?),
+        A::ListSSHPublicKeys => unsupported::list(context, "SSHPublicKeys", &parse(request)?),
+        A::ListMFADevices => unsupported::list(context, "MFADevices", &parse(request)?),
+        A::ListVirtualMFADevices => {
+            unsupported::list(context, "VirtualMFADevices", &parse(request)?)
+        }
+        A::ListSigningCertificates => unsupported::list(context, "Certificates", &parse(request)?),
         A::ListServiceSpecificCredentials => {
-            absent::list(context, "ServiceSpecificCredentials", &parse(request)?)
+            unsupported::list(context, "ServiceSpecificCredentials", &parse(request)?)
         }
-        A::DeleteLoginProfile => absent::delete_login_profile(context, parse(request)?),
+        A::DeleteLoginProfile => unsupported::delete_login_profile(context, parse(request)?),
 
         A::PutUserPolicy => inline_policies::put::<User>(context, parse(request)?).await,
         A::PutRolePolicy => inline_policies::put::<Role>(context, parse(request)?).await,
@@ -88,13 +90,13 @@ pub(crate) async fn run(
         A::UntagPolicy => tags::untag_policy(context, parse(request)?).await,
         A::ListUserTags => tags::list::<User>(context, &parse(request)?),
         A::ListRoleTags => tags::list::<Role>(context, &parse(request)?),
-        A::ListPolicyTags => tags::list_of_policy(context, &parse(request)?),
+        A::ListPolicyTags => tags::list_policy_tags(context, &parse(request)?),
 
         A::CreatePolicy => policies::create(context, parse(request)?).await,
         A::GetPolicy => policies::get(context, &parse(request)?),
         A::ListPolicies => policies::list(context, &parse(request)?),
         A::DeletePolicy => policies::delete(context, parse(request)?).await,
-        A::ListEntitiesForPolicy => policy_users::list(context, &parse(request)?),
+        A::ListEntitiesForPolicy => policy_entities::list(context, &parse(request)?),
         A::CreatePolicyVersion => policy_versions::create(context, parse(request)?).await,
         A::GetPolicyVersion => policy_versions::get(context, &parse(request)?),
         A::ListPolicyVersions => policy_versions::list(context, &parse(request)?),

@@ -15,8 +15,8 @@ use squorum_records::Records;
 use squorum_types::AccountId;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 use super::matched_statements::Sources;
 use super::paging::Paging;
 use super::simulated_keys::{ContextEntry, ContextIndex, SimulatedKeys};
@@ -67,8 +67,8 @@ pub(super) fn run(
     if let Some(text) = &request.resource_policy {
         sources.add(None, text);
     }
-    let trust = trusts_account(&principal.account)?;
-    let boundary = boundary_alone(&principal);
+    let trust = account_trust_policy(&principal.account)?;
+    let boundary = boundary_only_principal(&principal);
     if request.resource_arns.is_empty() {
         request.resource_arns.push("*".to_owned());
     }
@@ -85,7 +85,7 @@ pub(super) fn run(
             .get(..4)
             .is_some_and(|it| it.eq_ignore_ascii_case("sts:"))
             .then_some(&trust);
-        let asked = Request {
+        let evaluation = Request {
             principal: &principal,
             action,
             resource,
@@ -93,25 +93,25 @@ pub(super) fn run(
             resource_policy: policy.as_ref().or(trust),
             keys: &keys,
         };
-        let mut shown = shown(&asked, &evaluate(&asked, &budget)?, &sources);
+        let mut rendered = render(&evaluation, &evaluate(&evaluation, &budget)?, &sources);
         if let Some(boundary) = &boundary {
-            let asked = Request {
+            let evaluation = Request {
                 principal: boundary,
                 resource_account: &boundary.account,
                 resource_policy: trust,
-                ..asked
+                ..evaluation
             };
-            shown["PermissionsBoundaryDecisionDetail"] =
-                json!({"AllowedByPermissionsBoundary": evaluate(&asked, &budget)?.is_allowed()});
+            rendered["PermissionsBoundaryDecisionDetail"] =
+                json!({"AllowedByPermissionsBoundary": evaluate(&evaluation, &budget)?.is_allowed()});
         }
         let missing = keys.missing();
         let cost = budget.spent() + principal_steps + result_steps(resource, &missing);
         steps.set(steps.get() + cost);
-        shown["MissingContextValues"] = missing.into();
+        rendered["MissingContextValues"] = missing.into();
         if resource != "*" {
-            add_resource_results(&mut shown);
+            add_resource_results(&mut rendered);
         }
-        Ok((format!("{number:09}"), shown))
+        Ok((format!("{number:09}"), rendered))
     });
     let is_full = || steps.get() > PAGE_STEPS_MAX;
     request
@@ -132,7 +132,7 @@ fn result_steps(resource: &str, missing: &[String]) -> usize {
 
 /// Returns a trust policy that trusts the whole account, which leaves the decision to the caller's
 /// identity policies. A simulation does not read the role's actual trust policy.
-fn trusts_account(account: &str) -> Result<Policy, IamError> {
+fn account_trust_policy(account: &str) -> Result<Policy, IamError> {
     let principal = json!({"AWS": account});
     let statement = json!({"Effect": "Allow", "Action": "sts:*", "Principal": principal});
     parse(
@@ -143,7 +143,7 @@ fn trusts_account(account: &str) -> Result<Policy, IamError> {
 
 /// Returns a copy of the principal whose only policy is its permissions boundary, or `None` if it
 /// has no boundary.
-fn boundary_alone(principal: &Principal) -> Option<Principal> {
+fn boundary_only_principal(principal: &Principal) -> Option<Principal> {
     let boundary = principal.boundary.clone()?;
     Some(Principal {
         policies: vec![boundary],
@@ -193,10 +193,10 @@ fn principal(
 ) -> Result<Principal, IamError> {
     let mut principal = match &request.policy_source_arn {
         Some(arn) => existing(context, arn, sources)?,
-        None => imagined(context.account(), request.caller_arn.as_deref())?,
+        None => hypothetical_user(context.account(), request.caller_arn.as_deref())?,
     };
-    for (place, text) in request.policy_input_list.iter().enumerate() {
-        let name = format!("PolicyInputList.{}", place + 1);
+    for (index, text) in request.policy_input_list.iter().enumerate() {
+        let name = format!("PolicyInputList.{}", index + 1);
         principal.policies.push(attached(name, text, sources)?);
     }
     match &request.permissions_boundary_policy_input_list[..] {
@@ -222,18 +222,18 @@ fn existing(
 ) -> Result<Principal, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let invalid = || IamError::InvalidInput(format!("Invalid Entity Arn: {arn}"));
-    let is_meant = |own: String| (own == arn).then_some(()).ok_or_else(invalid);
+    let is_match = |own: String| (own == arn).then_some(()).ok_or_else(invalid);
     if arn.contains(":user/") {
         let (_, mut found) = context.find::<User>(name)?;
         let entity = found.value.entity();
-        is_meant(User::arn(entity))?;
+        is_match(User::arn(entity))?;
         add_sources::<User>(context, entity, sources)?;
         return Ok(user_principal(context.identities, entity)?);
     }
     if arn.contains(":role/") {
         let (_, mut found) = context.find::<Role>(name)?;
         let entity = found.value.entity();
-        is_meant(Role::arn(entity))?;
+        is_match(Role::arn(entity))?;
         add_sources::<Role>(context, entity, sources)?;
         return Ok(role_principal(context.identities, entity, "simulation")?);
     }
@@ -246,13 +246,13 @@ fn existing(
 
 /// Adds the entity's policy documents to `sources`, and renames its inline policies to match the
 /// names that AWS reports in simulations.
-fn add_sources<H: Holder>(
+fn add_sources<H: EntityKind>(
     context: &Context<'_, impl Records>,
     entity: &mut Entity,
     sources: &mut Sources,
 ) -> Result<(), IamError> {
     for policy in &mut entity.inline_policies {
-        policy.name = format!("{}_{}_{}", H::WORD, entity.name, policy.name);
+        policy.name = format!("{}_{}_{}", H::NOUN, entity.name, policy.name);
         sources.add(Some(&policy.name), &policy.document);
     }
     let boundary = Some(&entity.permissions_boundary).filter(|arn| !arn.is_empty());
@@ -267,7 +267,7 @@ fn add_sources<H: Holder>(
 }
 
 /// Builds a principal for a hypothetical user with no policies. The user does not have to exist.
-fn imagined(account: &AccountId, arn: Option<&str>) -> Result<Principal, IamError> {
+fn hypothetical_user(account: &AccountId, arn: Option<&str>) -> Result<Principal, IamError> {
     let entity = Entity {
         account: account.to_string(),
         name: "simulated".to_owned(),
@@ -306,7 +306,7 @@ fn parse(text: &str, kind: PolicyKind) -> Result<Policy, IamError> {
     policy.map_err(|error| IamError::InvalidInput(error.to_string()))
 }
 
-fn shown(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) -> Value {
+fn render(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) -> Value {
     let (decision, reason) = match decision {
         PolicyDecision::Allowed(reason) => ("allowed", reason.as_ref()),
         PolicyDecision::Denied(reason) => ("explicitDeny", Some(reason)),

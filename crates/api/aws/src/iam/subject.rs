@@ -8,9 +8,9 @@ use squorum_records::{RecordKey, Records};
 use squorum_types::Caller;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
 use super::generated::Action;
-use super::holder::Holder;
 use crate::protocol::query::model;
 
 /// The user, role or policy that an action applies to. It does not have to exist.
@@ -30,7 +30,7 @@ impl Subject {
         subject(context, action, request)
     }
 
-    pub(crate) fn of_arn(arn: String) -> Subject {
+    pub(crate) fn from_arn(arn: String) -> Subject {
         Subject {
             arn,
             ..Subject::default()
@@ -61,7 +61,7 @@ impl Subject {
     }
 
     /// Returns the ARN that the user will have after `UpdateUser`.
-    pub(super) fn renamed(&self, request: &Value) -> String {
+    pub(super) fn renamed_arn(&self, request: &Value) -> String {
         let arn = &self.arn;
         let name = arn.rfind('/').map_or(arn.len(), |slash| slash + 1);
         let path = arn.find('/').unwrap_or(name);
@@ -79,9 +79,9 @@ fn subject(
     let text = |name| text(request, name);
     let has = |name: &str| action.members().iter().any(|member| member.name == name);
     let account = context.account().as_str();
-    let below = |kind: &str| {
+    let path_subject = |kind: &str| {
         let path = text("PathPrefix").unwrap_or("/");
-        Subject::of_arn(format!("arn:aws:iam::{account}:{kind}{path}"))
+        Subject::from_arn(format!("arn:aws:iam::{account}:{kind}{path}"))
     };
     Ok(match action {
         Action::CreateUser => created::<User>(account, text("Path"), text("UserName")),
@@ -89,28 +89,28 @@ fn subject(
         Action::CreatePolicy => {
             let path = text("Path").unwrap_or("/");
             let name = text("PolicyName").unwrap_or_default();
-            Subject::of_arn(policy_arn(account, path, name))
+            Subject::from_arn(policy_arn(account, path, name))
         }
-        Action::ListUsers => below("user"),
-        Action::ListRoles => below("role"),
-        Action::ListPolicies => below("policy"),
+        Action::ListUsers => path_subject("user"),
+        Action::ListRoles => path_subject("role"),
+        Action::ListPolicies => path_subject("policy"),
         Action::GetAccessKeyLastUsed => {
             let key = RecordKey::access_key_owner(text("AccessKeyId").unwrap_or_default());
             match context
                 .get::<AccessKeyOwner>(&key)?
-                .filter(|holder| holder.account == account)
+                .filter(|key_owner| key_owner.account == account)
             {
-                Some(holder) if holder.user.is_empty() => {
-                    Subject::of_arn(format!("arn:aws:iam::{account}:root"))
+                Some(key_owner) if key_owner.user.is_empty() => {
+                    Subject::from_arn(format!("arn:aws:iam::{account}:root"))
                 }
-                Some(holder) => existing::<User>(context, &holder.user)?,
-                None => Subject::of_arn("*".to_owned()),
+                Some(key_owner) => existing::<User>(context, &key_owner.user)?,
+                None => Subject::from_arn("*".to_owned()),
             }
         }
         _ if has("RoleName") => existing::<Role>(context, text("RoleName").unwrap_or_default())?,
         _ if has("UserName") => match context.user_name(text("UserName"))? {
             Some(name) => existing::<User>(context, name)?,
-            None => Subject::of_arn(context.credential.principal.arn()),
+            None => Subject::from_arn(context.credential.principal.arn()),
         },
         _ if has("PolicyArn") => existing_policy(context, text("PolicyArn").unwrap_or_default())?,
         _ => simulated(context, text("PolicySourceArn").unwrap_or("*"))?,
@@ -126,12 +126,12 @@ fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, 
         _ => None,
     };
     let found = found.filter(|found| found.arn == arn);
-    Ok(found.unwrap_or_else(|| Subject::of_arn(arn.to_owned())))
+    Ok(found.unwrap_or_else(|| Subject::from_arn(arn.to_owned())))
 }
 
 /// Returns the subject for a user or role that does not exist yet.
-fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> Subject {
-    Subject::of_arn(H::arn(&Entity {
+fn created<H: EntityKind>(account: &str, path: Option<&str>, name: Option<&str>) -> Subject {
+    Subject::from_arn(H::arn(&Entity {
         account: account.to_owned(),
         name: name.unwrap_or_default().to_owned(),
         path: path.unwrap_or("/").to_owned(),
@@ -141,7 +141,7 @@ fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> 
 
 /// Looks up the subject for a user or role. A missing entity is not an error at this stage, so that
 /// unauthorized callers cannot find out whether it exists.
-fn existing<H: Holder>(
+fn existing<H: EntityKind>(
     context: &Context<'_, impl Records>,
     name: &str,
 ) -> Result<Subject, IamError> {
@@ -168,7 +168,7 @@ fn existing_policy(context: &Context<'_, impl Records>, arn: &str) -> Result<Sub
     };
     Ok(Subject {
         tags,
-        ..Subject::of_arn(arn.to_owned())
+        ..Subject::from_arn(arn.to_owned())
     })
 }
 

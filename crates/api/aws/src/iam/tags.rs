@@ -4,10 +4,10 @@ use squorum_proto::identity::Tag;
 use squorum_records::Records;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
+use super::formatting;
 use super::paging::Paging;
-use super::shown;
 
 pub(crate) const TAGS_MAX: usize = 50;
 
@@ -32,28 +32,28 @@ pub(super) struct Tagging {
     paging: Paging,
 }
 
-pub(super) async fn tag<H: Holder>(
+pub(super) async fn tag<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
-    let edited = context.edit::<H>(&request.subject, |holder| {
-        add(&mut holder.entity().tags, &request.tags, H::TAGS_QUOTA)
+    let edited = context.edit::<H>(&request.subject, |principal| {
+        add(&mut principal.entity().tags, &request.tags, H::TAGS_QUOTA)
     });
     edited.await
 }
 
-pub(super) async fn untag<H: Holder>(
+pub(super) async fn untag<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
-    let edited = context.edit::<H>(&request.subject, |holder| {
-        remove(&mut holder.entity().tags, &request.tag_keys);
+    let edited = context.edit::<H>(&request.subject, |principal| {
+        remove(&mut principal.entity().tags, &request.tag_keys);
         Ok(())
     });
     edited.await
 }
 
-pub(super) fn list<H: Holder>(
+pub(super) fn list<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
@@ -83,7 +83,7 @@ pub(super) async fn untag_policy(
     edited.await
 }
 
-pub(super) fn list_of_policy(
+pub(super) fn list_policy_tags(
     context: &Context<'_, impl Records>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
@@ -92,11 +92,11 @@ pub(super) fn list_of_policy(
 }
 
 fn page(tags: &[Tag], paging: &Paging) -> Result<Value, IamError> {
-    paging.page_of_short("Tags", tags.iter().map(shown::tag))
+    paging.page_by_index("Tags", tags.iter().map(formatting::tag))
 }
 
 /// Validates and returns the initial tags of a new user, role or policy.
-pub(crate) fn checked(new: &[NewTag], quota: &'static str) -> Result<Vec<Tag>, IamError> {
+pub(crate) fn validate(new: &[NewTag], quota: &'static str) -> Result<Vec<Tag>, IamError> {
     let mut tags = Vec::new();
     add(&mut tags, new, quota)?;
     Ok(tags)
@@ -104,9 +104,9 @@ pub(crate) fn checked(new: &[NewTag], quota: &'static str) -> Result<Vec<Tag>, I
 
 /// Adds tags, replacing any existing tags with the same keys. Keys are compared case-insensitively.
 fn add(tags: &mut Vec<Tag>, new: &[NewTag], quota: &'static str) -> Result<(), IamError> {
-    for (place, tag) in new.iter().enumerate() {
+    for (index, tag) in new.iter().enumerate() {
         let is_same = |other: &NewTag| other.key.eq_ignore_ascii_case(&tag.key);
-        if new[..place].iter().any(is_same) {
+        if new[..index].iter().any(is_same) {
             let text = "Duplicate tag keys found. Please note that Tag keys are case insensitive.";
             return Err(IamError::InvalidInput(text.to_owned()));
         }
@@ -128,7 +128,7 @@ fn add(tags: &mut Vec<Tag>, new: &[NewTag], quota: &'static str) -> Result<(), I
     match tags.len() > TAGS_MAX {
         true => Err(IamError::Quota {
             quota,
-            most: TAGS_MAX,
+            limit: TAGS_MAX,
         }),
         false => Ok(()),
     }

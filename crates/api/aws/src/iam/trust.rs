@@ -18,7 +18,7 @@ pub(super) fn set(
     document: &str,
 ) -> Result<(), IamError> {
     let kind = PolicyKind::Trust;
-    let document = documents::checked_of_size(document, kind, SIZE_QUOTA, SIZE_MAX)?;
+    let document = documents::validate_with_limit(document, kind, SIZE_QUOTA, SIZE_MAX)?;
     role.principals = named_principals::bind(identities, &document)?;
     role.trust_policy = document;
     Ok(())

@@ -5,13 +5,13 @@ use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
 use super::entities::{self, Listing, NewEntity};
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
-use super::shown;
+use super::formatting;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct UserNamed {
+pub(super) struct UserRequest {
     pub(super) user_name: Option<String>,
 }
 
@@ -28,18 +28,18 @@ pub(super) async fn create(
     request: NewEntity,
 ) -> Result<Value, IamError> {
     let mut user = entities::create::<User>(context, &request, |_| Ok(())).await?;
-    Ok(json!({"User": entities::shown_whole::<User>(user.entity())}))
+    Ok(json!({"User": entities::render_full::<User>(user.entity())}))
 }
 
 pub(super) fn get(
     context: &Context<'_, impl Records>,
-    request: &UserNamed,
+    request: &UserRequest,
 ) -> Result<Value, IamError> {
     let Some(name) = context.user_name(request.user_name.as_deref())? else {
         return root(context);
     };
     let (_, mut found) = context.find::<User>(name)?;
-    Ok(json!({"User": entities::shown_whole::<User>(found.value.entity())}))
+    Ok(json!({"User": entities::render_full::<User>(found.value.entity())}))
 }
 
 fn root(context: &Context<'_, impl Records>) -> Result<Value, IamError> {
@@ -48,7 +48,7 @@ fn root(context: &Context<'_, impl Records>) -> Result<Value, IamError> {
     Ok(json!({"User": {
         "UserId": context.account().as_str(),
         "Arn": context.credential.principal.arn(),
-        "CreateDate": shown::time(created_at_ms),
+        "CreateDate": formatting::time(created_at_ms),
     }}))
 }
 
@@ -56,8 +56,8 @@ pub(super) fn list(
     context: &Context<'_, impl Records>,
     request: &Listing,
 ) -> Result<Value, IamError> {
-    let show = |user: &mut User| Ok(entities::shown::<User>(user.entity()));
-    entities::list(context, request, "Users", show)
+    let render = |user: &mut User| Ok(entities::render::<User>(user.entity()));
+    entities::list(context, request, "Users", render)
 }
 
 pub(super) async fn update(
@@ -79,16 +79,16 @@ pub(super) async fn update(
             return Ok((Change::default().put(&old_key, &found), Value::Null));
         }
         if context.identities.read(&new_key)?.is_some() {
-            let kind = User::TITLE;
+            let kind = User::TYPE_NAME;
             return Err(IamError::EntityExists { kind, name });
         }
         let mut change = Change::default().delete(&old_key, found.revision);
         for access_key in &found.value.access_keys {
-            let holder = AccessKeyOwner {
+            let key_owner = AccessKeyOwner {
                 account: context.account().to_string(),
                 user: name.clone(),
             };
-            change = change.overwrite(&RecordKey::access_key_owner(&access_key.id), &holder);
+            change = change.overwrite(&RecordKey::access_key_owner(&access_key.id), &key_owner);
         }
         Ok((change.put(&new_key, &Record::new(found.value)), Value::Null))
     });
@@ -97,7 +97,7 @@ pub(super) async fn update(
 
 pub(super) async fn delete(
     context: &Context<'_, impl Records>,
-    request: UserNamed,
+    request: UserRequest,
 ) -> Result<Value, IamError> {
     let name = request.user_name.unwrap_or_default();
     let deleted = entities::delete::<User>(context, &name, |user| match user.access_keys[..] {

@@ -31,21 +31,21 @@ use super::FrontEnd;
 
 /// A backend that responds immediately. Operations that the benchmark does not measure return an
 /// error.
-struct Instantly {
+struct InstantBackend {
     queue: Arc<QueueInfo>,
     message: ReceivedMessage,
     identities: InMemory,
 }
 
-impl HasRecords for Instantly {
+impl HasRecords for InstantBackend {
     fn records(&self) -> &InMemory {
         &self.identities
     }
 }
 
-const NOTHING: ServiceError = ServiceError::Throttled;
+const NOT_MEASURED: ServiceError = ServiceError::Throttled;
 
-impl Quotas for Instantly {
+impl Quotas for InstantBackend {
     async fn admit_creation(
         &self,
         _: &Caller,
@@ -55,13 +55,13 @@ impl Quotas for Instantly {
     }
 }
 
-impl Topics for Instantly {
+impl Topics for InstantBackend {
     async fn catch_up(&self) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn recipient(&self, _: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn check_key(&self, _: &QueueInfo) -> Result<(), ServiceError> {
@@ -73,17 +73,17 @@ impl Topics for Instantly {
         _: &Caller,
         _: Authorized<Publish>,
     ) -> Result<Vec<SentMessage>, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 }
 
-impl Queues for Instantly {
+impl Queues for InstantBackend {
     async fn create_queue(
         &self,
         _: &Caller,
         _: Authorized<CreateQueue>,
     ) -> Result<Arc<QueueInfo>, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn find_queue(
@@ -96,7 +96,7 @@ impl Queues for Instantly {
     }
 
     async fn effect_of_attempts(&self, _: &Caller) -> Result<Option<Effect>, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn list_queues(
@@ -104,7 +104,7 @@ impl Queues for Instantly {
         _: &Caller,
         _: Authorized<ListQueues>,
     ) -> Result<QueueList, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn list_dead_letter_sources(
@@ -113,7 +113,7 @@ impl Queues for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: Page,
     ) -> Result<QueueList, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn delete_queue(
@@ -121,7 +121,7 @@ impl Queues for Instantly {
         _: &Caller,
         _: &Authorized<Arc<QueueInfo>>,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn describe_queue(
@@ -129,7 +129,7 @@ impl Queues for Instantly {
         _: &Caller,
         _: &Authorized<Arc<QueueInfo>>,
     ) -> Result<QueueDescription, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn set_queue_attributes(
@@ -138,7 +138,7 @@ impl Queues for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: AttributeChanges,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn purge_queue(
@@ -146,7 +146,7 @@ impl Queues for Instantly {
         _: &Caller,
         _: &Authorized<Arc<QueueInfo>>,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn tag_queue(
@@ -155,7 +155,7 @@ impl Queues for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: QueueTags,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn untag_queue(
@@ -164,7 +164,7 @@ impl Queues for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: Vec<String>,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn list_queue_tags(
@@ -172,7 +172,7 @@ impl Queues for Instantly {
         _: &Caller,
         _: &Authorized<Arc<QueueInfo>>,
     ) -> Result<QueueTags, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     fn known_tags(&self, _: &QueueInfo) -> Result<QueueTags, ServiceError> {
@@ -185,7 +185,7 @@ impl Queues for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: Permission,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn remove_permission(
@@ -194,11 +194,11 @@ impl Queues for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: String,
     ) -> Result<(), ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 }
 
-impl Messages for Instantly {
+impl Messages for InstantBackend {
     async fn send(
         &self,
         _: &Caller,
@@ -241,18 +241,18 @@ impl Messages for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: Vec<ChangeVisibilityEntry>,
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 }
 
-impl MoveTasks for Instantly {
+impl MoveTasks for InstantBackend {
     async fn start_move(
         &self,
         _: &Caller,
         _: &Authorized<Arc<QueueInfo>>,
         _: StartMove,
     ) -> Result<MoveTask, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn list_moves(
@@ -260,7 +260,7 @@ impl MoveTasks for Instantly {
         _: &Caller,
         _: &Authorized<Arc<QueueInfo>>,
     ) -> Result<Vec<MoveTask>, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 
     async fn cancel_move(
@@ -269,21 +269,21 @@ impl MoveTasks for Instantly {
         _: &Authorized<Arc<QueueInfo>>,
         _: [u8; 16],
     ) -> Result<MoveTask, ServiceError> {
-        Err(NOTHING)
+        Err(NOT_MEASURED)
     }
 }
 
 #[derive(Default)]
-struct Counting(AtomicU64);
+struct CounterEntropy(AtomicU64);
 
-impl Entropy for Counting {
+impl Entropy for CounterEntropy {
     fn fill(&self, bytes: &mut [u8]) {
         let number = self.0.fetch_add(1, Ordering::Relaxed).to_be_bytes();
         bytes[..8].copy_from_slice(&number);
     }
 }
 
-fn service() -> Instantly {
+fn service() -> InstantBackend {
     let queue = QueueInfo {
         id: QueueId(1),
         account: AccountId::default(),
@@ -313,7 +313,7 @@ fn service() -> Instantly {
         trace_header: String::new(),
         dead_letter_source: String::new(),
     };
-    Instantly {
+    InstantBackend {
         queue: Arc::new(queue),
         message,
         identities: InMemory::default(),
@@ -327,7 +327,7 @@ async fn per_message() {
     let front_end = FrontEnd::new(
         Arc::new(service()),
         pipeline,
-        Arc::new(Counting::default()),
+        Arc::new(CounterEntropy::default()),
         None,
     );
     let url = "http://localhost:9324/000000000000/orders";
@@ -383,8 +383,8 @@ async fn per_message() {
             let requests = 5_000;
             let start = Instant::now();
             for _ in 0..requests {
-                let answer = front_end.respond_locally(&head, &body).await;
-                assert_eq!(black_box(answer).status, 200);
+                let response = front_end.respond_locally(&head, &body).await;
+                assert_eq!(black_box(response).status, 200);
             }
             let elapsed_us = start.elapsed().as_secs_f64() * 1e6;
             best = best.min(elapsed_us / f64::from(requests * messages));

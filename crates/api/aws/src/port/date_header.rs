@@ -9,21 +9,21 @@ use squorum_types::Timestamp;
 #[derive(Debug, Default)]
 pub(crate) struct DateHeader {
     // The lock is held only to compare the timestamp and, once per second, to format the date.
-    written: Mutex<Option<(u64, HeaderValue)>>,
+    cached: Mutex<Option<(u64, HeaderValue)>>,
 }
 
 impl DateHeader {
     pub(crate) fn at(&self, now: Timestamp) -> Option<HeaderValue> {
         let second = now.0 / 1000;
-        let mut written = self.written.lock();
-        if let Some((of, header)) = &*written
-            && *of == second
+        let mut cached = self.cached.lock();
+        if let Some((cached_second, header)) = &*cached
+            && *cached_second == second
         {
             return Some(header.clone());
         }
         let date = httpdate::fmt_http_date(now.to_utc()?.into());
         let header = HeaderValue::try_from(date).ok()?;
-        *written = Some((second, header.clone()));
+        *cached = Some((second, header.clone()));
         Some(header)
     }
 }
@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_those_of_http() {
+    fn dates_use_the_http_format() {
         let header = DateHeader::default();
         // This is the example date from RFC 9110.
         let date = header.at(Timestamp(784_111_777_999)).unwrap();

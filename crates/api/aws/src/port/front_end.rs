@@ -12,7 +12,7 @@ use squorum_pipeline::{
 };
 use squorum_types::{Entropy, MessageId, Timestamp};
 
-use super::metrics::OpenRequest;
+use super::metrics::PendingRequest;
 use super::route::Route;
 use crate::backend::Backend;
 use crate::hex::uuid;
@@ -44,7 +44,7 @@ pub(crate) struct FrontEnd<S> {
 
 /// Properties of the connection that a request arrived on.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Arrival {
+pub(super) struct ConnectionInfo {
     pub(super) local: SocketAddr,
     /// Whether the request used plain HTTP although the node requires TLS.
     pub(super) lacks_tls: bool,
@@ -82,8 +82,8 @@ impl<S: Backend> FrontEnd<S> {
     pub(super) async fn respond(
         &self,
         request: Request<'_>,
-        arrival: Arrival,
-        open: Option<&mut OpenRequest>,
+        connection_info: ConnectionInfo,
+        pending: Option<&mut PendingRequest>,
     ) -> Served<Response> {
         let reservation = match is_large(request) {
             true => Some(Box::pin(self.large_requests.reserve()).await),
@@ -94,8 +94,8 @@ impl<S: Backend> FrontEnd<S> {
             front_end: self,
             request,
             protocol: protocol_of(request.head),
-            arrival,
-            open,
+            connection_info,
+            pending,
         };
         let mut serving = pin!(self.pipeline.serve(&*self.service, exchange, request));
         if let Some(Ok(reservation)) = reservation
@@ -122,7 +122,7 @@ impl<S: Backend> FrontEnd<S> {
             is_loopback_only: true,
         };
         let lacks_tls = false;
-        let served = self.respond(request, Arrival { local, lacks_tls }, None);
+        let served = self.respond(request, ConnectionInfo { local, lacks_tls }, None);
         served.await.response
     }
 
@@ -163,8 +163,8 @@ struct Exchange<'a, S> {
     front_end: &'a FrontEnd<S>,
     request: Request<'a>,
     protocol: Protocol,
-    arrival: Arrival,
-    open: Option<&'a mut OpenRequest>,
+    connection_info: ConnectionInfo,
+    pending: Option<&'a mut PendingRequest>,
     /// Whether the request is large and timed out waiting for a thread.
     is_overloaded: bool,
 }
@@ -185,7 +185,7 @@ impl<S: Backend> Port for Exchange<'_, S> {
 
     async fn authentication(&self, _: &S) -> Result<Authentication, AccessError> {
         match self.protocol {
-            _ if self.arrival.lacks_tls => Err(AccessError::PlainHttp),
+            _ if self.connection_info.lacks_tls => Err(AccessError::PlainHttp),
             _ if self.is_overloaded => Err(AccessError::Unavailable),
             // Only SQS uses AWS JSON.
             Protocol::Json => Ok(Authentication::Signature(&[sqs::SERVICE])),
@@ -200,18 +200,20 @@ impl<S: Backend> Port for Exchange<'_, S> {
 
     async fn route(self, mut call: Call<'_, S>) -> Served<Response> {
         let Request { head, body, id, .. } = self.request;
-        let route = match Route::of(self.protocol, head, body, id) {
+        let route = match Route::resolve(self.protocol, head, body, id) {
             Ok(route) => route,
             Err(response) => return call.respond(*response),
         };
-        if let Some(open) = self.open {
-            open.set_route(&route);
+        if let Some(pending) = self.pending {
+            pending.set_route(&route);
         }
         let sns = &*self.front_end.sns;
-        let base_url = &self.front_end.base_url(self.request, self.arrival.local);
+        let base_url = &self
+            .front_end
+            .base_url(self.request, self.connection_info.local);
         match route {
             Route::Sqs(action, body) => {
-                call.caller.attempt = sqs::attempt::of_request(action, head, &body, &call.caller);
+                call.caller.attempt = sqs::attempt::from_request(action, head, &body, &call.caller);
                 let operation = sqs::Operation::new(action, self.protocol, &body, base_url);
                 call.run(operation).await
             }
@@ -219,12 +221,12 @@ impl<S: Backend> Port for Exchange<'_, S> {
                 let operation = sns::Operation::new(action, parameters, sns, base_url);
                 call.run(operation).await
             }
-            Route::Iam(action, notation, parameters) => {
-                call.run(iam::Operation::new(action, notation, parameters))
+            Route::Iam(action, format, parameters) => {
+                call.run(iam::Operation::new(action, format, parameters))
                     .await
             }
-            Route::Sts(action, notation, parameters) => {
-                call.run(sts::Operation::new(action, notation, parameters))
+            Route::Sts(action, format, parameters) => {
+                call.run(sts::Operation::new(action, format, parameters))
                     .await
             }
             Route::SigningCertificate => call.run(sns::GetCertificate).await,

@@ -15,14 +15,14 @@ use crate::sns;
 use crate::sqs::Action;
 
 /// The index of the first SNS action in `RequestMetrics::actions`.
-const FIRST_OF_SNS: usize = Action::ALL.len() + 1;
+const FIRST_SNS_SLOT: usize = Action::ALL.len() + 1;
 
 /// The request metrics of one server.
 #[derive(Debug)]
 pub(crate) struct RequestMetrics {
     /// Metrics for each SQS action in the order of [`Action::ALL`], followed by one slot for
     /// requests with no known action, and then by the SNS actions.
-    actions: [ActionMetrics; FIRST_OF_SNS + sns::Action::ALL.len()],
+    actions: [ActionMetrics; FIRST_SNS_SLOT + sns::Action::ALL.len()],
 }
 
 #[derive(Debug, Default)]
@@ -52,11 +52,11 @@ impl RequestMetrics {
     }
 
     /// Starts tracking a new request.
-    pub(crate) fn begin(self: &Arc<Self>, action: Option<Action>) -> OpenRequest {
-        OpenRequest {
+    pub(crate) fn begin(self: &Arc<Self>, action: Option<Action>) -> PendingRequest {
+        PendingRequest {
             metrics: Arc::clone(self),
             slot: action.map_or(Action::ALL.len(), |action| action as usize),
-            begun: Instant::now(),
+            started_at: Instant::now(),
             class: ResponseClass::Abandoned,
         }
     }
@@ -90,39 +90,39 @@ impl ActionMetrics {
 /// A pending request, which is counted when this value is dropped. The request is counted as
 /// abandoned unless [`PendingRequest::complete`] was called.
 #[derive(Debug)]
-pub(crate) struct OpenRequest {
+pub(crate) struct PendingRequest {
     metrics: Arc<RequestMetrics>,
     slot: usize,
-    begun: Instant,
+    started_at: Instant,
     class: ResponseClass,
 }
 
-impl OpenRequest {
+impl PendingRequest {
     /// Records the action after routing, because some requests specify it only in the body.
     pub(super) fn set_route(&mut self, route: &Route) {
         match route {
             Route::Sqs(action, _) => self.slot = *action as usize,
-            Route::Sns(action, _) => self.slot = FIRST_OF_SNS + *action as usize,
+            Route::Sns(action, _) => self.slot = FIRST_SNS_SLOT + *action as usize,
             Route::Iam(..) | Route::Sts(..) | Route::SigningCertificate => {}
         }
     }
 
     /// Starts the latency timer. Called once the whole request body has been received.
-    pub(crate) fn has_arrived(&mut self) {
-        self.begun = Instant::now();
+    pub(crate) fn start_timer(&mut self) {
+        self.started_at = Instant::now();
     }
 
-    pub(crate) fn answered(mut self, class: ResponseClass) {
+    pub(crate) fn complete(mut self, class: ResponseClass) {
         self.class = class;
     }
 }
 
-impl Drop for OpenRequest {
+impl Drop for PendingRequest {
     fn drop(&mut self) {
         let metrics = &self.metrics.actions[self.slot];
         metrics.responses[self.class as usize].increment();
         if self.class != ResponseClass::Abandoned {
-            metrics.durations.record(self.begun.elapsed());
+            metrics.durations.record(self.started_at.elapsed());
         }
     }
 }
@@ -132,14 +132,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_action_and_class_has_its_own_place() {
+    fn every_action_and_class_has_its_own_counter() {
         let metrics = Arc::new(RequestMetrics::new());
         for action in Action::ALL {
             for class in ResponseClass::ALL {
-                metrics.begin(Some(action)).answered(class);
+                metrics.begin(Some(action)).complete(class);
             }
         }
-        metrics.begin(None).answered(ResponseClass::ClientError);
+        metrics.begin(None).complete(ResponseClass::ClientError);
         let read = metrics.read();
         let names: Vec<_> = read.iter().map(|counts| counts.action).collect();
         let expected = Action::ALL.iter().map(|action| action.as_str());
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn who_goes_is_counted_and_not_timed() {
+    fn abandoned_requests_are_counted_but_not_timed() {
         let metrics = Arc::new(RequestMetrics::new());
         drop(metrics.begin(Some(Action::ReceiveMessage)));
         let read = metrics.read();

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use http::request::Parts;
 
 use crate::iam::IamError;
-use crate::protocol::query::{Notation, Parameter};
+use crate::protocol::query::{Parameters, ResponseFormat};
 use crate::protocol::{Protocol, Response};
 use crate::sqs::ApiError;
 use crate::{iam, sns, sqs, sts};
@@ -14,33 +14,33 @@ pub(super) enum Route {
     /// An SQS action and its parameters. The parameters are in AWS JSON, regardless of the protocol
     /// that the client used.
     Sqs(sqs::Action, Bytes),
-    Sns(sns::Action, Parameter),
-    Iam(iam::Action, Notation, Parameter),
-    Sts(sts::Action, Notation, Parameter),
+    Sns(sns::Action, Parameters),
+    Iam(iam::Action, ResponseFormat, Parameters),
+    Sts(sts::Action, ResponseFormat, Parameters),
     SigningCertificate,
 }
 
 impl Route {
     /// Determines the route of a request. Returns an error response if the request does not specify
     /// a known action.
-    pub(super) fn of(
+    pub(super) fn resolve(
         protocol: Protocol,
         head: &Parts,
         body: &Bytes,
         request_id: &str,
     ) -> Result<Route, Box<Response>> {
         let sqs_error = |error: ApiError| Box::new(error.response(protocol, request_id));
-        let notation = match protocol {
+        let format = match protocol {
             Protocol::Json => {
                 let action = sqs::action_of(head).map_err(sqs_error)?;
                 return Ok(Route::Sqs(action, body.clone()));
             }
-            Protocol::Query(notation) => notation,
+            Protocol::Query(format) => format,
             Protocol::None => return Route::without_action(head),
         };
         // Parameters in the body take precedence over those in the URL.
         let query = head.uri.query().unwrap_or("");
-        let parameters = Parameter::read(&[query.as_bytes(), body]);
+        let parameters = Parameters::read(&[query.as_bytes(), body]);
         let parameters = parameters.map_err(|error| sqs_error(error.into()))?;
         let Some(name) = parameters.text("Action").filter(|name| !name.is_empty()) else {
             return Route::without_action(head);
@@ -52,7 +52,7 @@ impl Route {
         };
         let unknown = |version, namespace| {
             let fault = IamError::unknown_action(name, version).fault();
-            Box::new(notation.refuse(namespace, &fault, request_id))
+            Box::new(format.error_response(namespace, &fault, request_id))
         };
         match version {
             sns::VERSION => match sns::Action::parse(name) {
@@ -60,15 +60,15 @@ impl Route {
                 None => Err(Box::new(sns::unknown_action(name, request_id))),
             },
             iam::VERSION => match iam::Action::parse(name) {
-                Some(action) => Ok(Route::Iam(action, notation, parameters)),
+                Some(action) => Ok(Route::Iam(action, format, parameters)),
                 None => Err(unknown(iam::VERSION, iam::NAMESPACE)),
             },
             sts::VERSION => match sts::Action::parse(name) {
-                Some(action) => Ok(Route::Sts(action, notation, parameters)),
+                Some(action) => Ok(Route::Sts(action, format, parameters)),
                 None => Err(unknown(sts::VERSION, sts::NAMESPACE)),
             },
             _ => {
-                let translated = sqs::of_query(name, &parameters, head.uri.path());
+                let translated = sqs::from_query(name, &parameters, head.uri.path());
                 let (action, body) = translated.map_err(sqs_error)?;
                 Ok(Route::Sqs(action, body))
             }

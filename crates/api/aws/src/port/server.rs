@@ -18,8 +18,8 @@ use squorum_types::Entropy;
 use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
 
 use super::date_header::DateHeader;
-use super::front_end::{Arrival, FrontEnd};
-use super::metrics::{ActionCounts, OpenRequest, RequestMetrics};
+use super::front_end::{ConnectionInfo, FrontEnd};
+use super::metrics::{ActionCounts, PendingRequest, RequestMetrics};
 use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
 use crate::sns::{Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of};
@@ -146,8 +146,8 @@ impl<S: Backend> Handler for SqsHandler<S> {
     ) -> Response<ResponseBody> {
         let request_id = self.front_end.request_id();
         let (head, body) = request.into_parts();
-        let mut open = self.requests.begin(action_of(&head).ok());
-        let response = self.handle(&head, body, connection, &request_id, &mut open);
+        let mut pending = self.requests.begin(action_of(&head).ok());
+        let response = self.handle(&head, body, connection, &request_id, &mut pending);
         let mut response = response.await;
         let body = loop {
             match body_of(&mut response, connection) {
@@ -160,7 +160,7 @@ impl<S: Backend> Handler for SqsHandler<S> {
                 }
             }
         };
-        open.answered(response.class);
+        pending.complete(response.class);
         let date = self.date.at(self.front_end.now());
         http_response(response, body, request_id, date)
     }
@@ -173,14 +173,14 @@ impl<S: Backend> SqsHandler<S> {
         body: Incoming,
         connection: &Connection,
         request_id: &str,
-        open: &mut OpenRequest,
+        pending: &mut PendingRequest,
     ) -> protocol::Response {
         let body = connection.read_body(body).await;
-        open.has_arrived();
+        pending.start_timer();
         match body {
             Ok(body) => {
                 let origin = connection.origin(&head.headers);
-                let arrival = Arrival {
+                let connection_info = ConnectionInfo {
                     local: connection.peers().local,
                     lacks_tls: connection.refuses(&origin),
                 };
@@ -191,7 +191,10 @@ impl<S: Backend> SqsHandler<S> {
                     origin: &origin,
                     is_loopback_only: false,
                 };
-                let served = self.front_end.respond(request, arrival, Some(open)).await;
+                let served = self
+                    .front_end
+                    .respond(request, connection_info, Some(pending))
+                    .await;
                 drop(body);
                 // Skip a zero delay, because even that would sleep until the next timer tick.
                 if !served.delay.is_zero() {

@@ -3,14 +3,14 @@
 use memchr::memchr3_iter;
 use serde::Deserialize;
 
-use super::{Unreadable, echo};
+use super::{DecodeError, echo};
 
 /// Maximum number of JSON values in a request. A valid request has fewer than a thousand, and
 /// skipping over millions of values would take too long.
 const VALUES_MAX: usize = 1_000_000;
 
 /// Deserializes a request body. An empty body is treated as an empty object.
-pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Unreadable> {
+pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, DecodeError> {
     let body = match body.trim_ascii_start() {
         [] => b"{}",
         body => body,
@@ -19,11 +19,11 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Unreada
     // fields.
     if body[0] != b'{' {
         let message = "Request body is not a JSON object".to_owned();
-        return Err(Unreadable::Malformed(message));
+        return Err(DecodeError::Malformed(message));
     }
     if has_too_many_values(body) {
         let message = format!("Request body has more than {VALUES_MAX} JSON values");
-        return Err(Unreadable::Malformed(message));
+        return Err(DecodeError::Malformed(message));
     }
     serde_json::from_slice(body).map_err(|error| parse_error(&error))
 }
@@ -53,19 +53,19 @@ fn has_too_many_values(body: &[u8]) -> bool {
         .is_some()
 }
 
-fn parse_error(error: &serde_json::Error) -> Unreadable {
+fn parse_error(error: &serde_json::Error) -> DecodeError {
     let text = error.to_string();
     // An unpaired surrogate is not a valid character. serde_json reports it as a malformed hex
     // escape.
     if text.contains("hex escape") {
-        return Unreadable::InvalidCharacters;
+        return DecodeError::InvalidCharacters;
     }
     let (text, _) = text.rsplit_once(" at line ").unwrap_or((&text, ""));
     let message = match error.is_data() {
         true => echo(text),
         false => format!("Request body is not valid JSON: {text}"),
     };
-    Unreadable::Malformed(message)
+    DecodeError::Malformed(message)
 }
 
 #[cfg(test)]

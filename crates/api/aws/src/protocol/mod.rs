@@ -5,21 +5,21 @@
 //! [tables](query::Layout) generated from the service model. As a result, both protocols share a
 //! single implementation of the validation rules.
 
+mod decode_error;
 mod fault;
 mod json;
 pub(crate) mod query;
 mod response;
-mod unreadable;
 
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Method, header};
 use squorum_types::limits::MESSAGE_BYTES_MAX;
 
+pub(crate) use self::decode_error::{DecodeError, echo, truncate};
 pub(crate) use self::fault::Fault;
 pub(crate) use self::json::parse;
 pub use self::response::ResponseClass;
-pub(crate) use self::response::{Response, Unwritable};
-pub(crate) use self::unreadable::{Unreadable, echo, start_of};
+pub(crate) use self::response::{EncodeError, Response};
 
 /// Maximum size of a request body. A 1 MiB message can take up to 6 MiB in JSON, because an escape
 /// sequence turns one character into six. Another 1 MiB is allowed for the rest of the request, so
@@ -32,13 +32,13 @@ pub(crate) enum Protocol {
     Json,
     /// The Query protocol. Requests are form-encoded, and the response format depends on the
     /// `Accept` header.
-    Query(query::Notation),
+    Query(query::ResponseFormat),
     /// No AWS protocol, as with a request from a browser or a health probe.
     None,
 }
 
 impl Protocol {
-    pub(crate) fn refuse(
+    pub(crate) fn error_response(
         self,
         namespace: query::Namespace,
         fault: &Fault,
@@ -46,7 +46,7 @@ impl Protocol {
     ) -> Response {
         match self {
             Protocol::Json | Protocol::None => Response::json_fault(fault),
-            Protocol::Query(notation) => notation.refuse(namespace, fault, request_id),
+            Protocol::Query(format) => format.error_response(namespace, fault, request_id),
         }
     }
 }
@@ -55,7 +55,7 @@ impl Protocol {
 /// protocol clients also send an `X-Amz-Target` header.
 pub(crate) fn protocol_of(head: &Parts) -> Protocol {
     let is_post = head.method == Method::POST;
-    let query = Protocol::Query(notation_of(head));
+    let query = Protocol::Query(response_format_of(head));
     if is_post
         && begins_with(
             head,
@@ -69,16 +69,16 @@ pub(crate) fn protocol_of(head: &Parts) -> Protocol {
     if is_post && (is_json || head.headers.contains_key("x-amz-target")) {
         return Protocol::Json;
     }
-    match query::names_action(head.uri.query().unwrap_or("")) {
+    match query::has_action_parameter(head.uri.query().unwrap_or("")) {
         true => query,
         false => Protocol::None,
     }
 }
 
-fn notation_of(head: &Parts) -> query::Notation {
+fn response_format_of(head: &Parts) -> query::ResponseFormat {
     match begins_with(head, header::ACCEPT, "application/json") {
-        true => query::Notation::Json,
-        false => query::Notation::Xml,
+        true => query::ResponseFormat::Json,
+        false => query::ResponseFormat::Xml,
     }
 }
 

@@ -52,7 +52,7 @@ impl ResponseClass {
 
 /// An internal error indicating that a result could not be encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Unwritable;
+pub(crate) struct EncodeError;
 
 /// A response to a client. If `delivery` is set, it is confirmed once the whole response has been
 /// sent.
@@ -77,7 +77,7 @@ impl Response {
         Response::success(JSON, Bytes::new())
     }
 
-    pub(crate) fn json(result: &impl Serialize) -> Result<Response, Unwritable> {
+    pub(crate) fn json(result: &impl Serialize) -> Result<Response, EncodeError> {
         Response::json_of_size(result, 256)
     }
 
@@ -86,13 +86,13 @@ impl Response {
     pub(crate) fn json_of_size(
         result: &impl Serialize,
         size_hint: usize,
-    ) -> Result<Response, Unwritable> {
+    ) -> Result<Response, EncodeError> {
         let mut body = Vec::with_capacity(size_hint);
         match serde_json::to_writer(&mut body, result) {
             Ok(()) => Ok(Response::success(JSON, Bytes::from(body))),
             Err(error) => {
                 tracing::error!(%error, "could not serialize a response");
-                Err(Unwritable)
+                Err(EncodeError)
             }
         }
     }

@@ -7,21 +7,21 @@ use std::fmt;
 
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Unexpected, Visitor};
 
-use crate::protocol::start_of;
+use crate::protocol::truncate;
 
 /// An element of a list or a value of a map.
 pub(super) struct Element<T>(pub(super) T);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Element<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        T::deserialize(Brief(deserializer)).map(Element)
+        T::deserialize(Truncating(deserializer)).map(Element)
     }
 }
 
 /// A wrapper for a deserializer or a struct visitor that truncates strings in type errors.
-struct Brief<T>(T);
+struct Truncating<T>(T);
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Brief<D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for Truncating<D> {
     type Error = D::Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
@@ -34,7 +34,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Brief<D> {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_any(Brief(visitor))
+        self.0.deserialize_any(Truncating(visitor))
     }
 
     serde::forward_to_deserialize_any! {
@@ -43,7 +43,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Brief<D> {
     }
 }
 
-impl<'de, V: Visitor<'de>> Visitor<'de> for Brief<V> {
+impl<'de, V: Visitor<'de>> Visitor<'de> for Truncating<V> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -59,6 +59,6 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Brief<V> {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<V::Value, E> {
-        Err(E::invalid_type(Unexpected::Str(start_of(text)), &self))
+        Err(E::invalid_type(Unexpected::Str(truncate(text)), &self))
     }
 }

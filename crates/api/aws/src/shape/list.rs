@@ -9,19 +9,19 @@ use super::{ELEMENTS_MAX, MAP_UNEXPECTED};
 
 /// A list that stores at most `CAPACITY` elements and only counts the rest.
 #[derive(Clone, Debug)]
-pub(crate) struct List<T, const KEPT: usize = ELEMENTS_MAX> {
+pub(crate) struct List<T, const CAPACITY: usize = ELEMENTS_MAX> {
     pub(crate) items: Vec<T>,
     /// The number of elements in the request, including those that were not stored.
     pub(crate) total: usize,
 }
 
-impl<T, const KEPT: usize> List<T, KEPT> {
+impl<T, const CAPACITY: usize> List<T, CAPACITY> {
     pub(crate) fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 }
 
-impl<T, const KEPT: usize> Default for List<T, KEPT> {
+impl<T, const CAPACITY: usize> Default for List<T, CAPACITY> {
     fn default() -> Self {
         List {
             items: Vec::new(),
@@ -30,29 +30,29 @@ impl<T, const KEPT: usize> Default for List<T, KEPT> {
     }
 }
 
-impl<T, const KEPT: usize> From<Vec<T>> for List<T, KEPT> {
+impl<T, const CAPACITY: usize> From<Vec<T>> for List<T, CAPACITY> {
     fn from(items: Vec<T>) -> Self {
         let total = items.len();
         List { items, total }
     }
 }
 
-impl<T: Serialize, const KEPT: usize> Serialize for List<T, KEPT> {
+impl<T: Serialize, const CAPACITY: usize> Serialize for List<T, CAPACITY> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(&self.items)
     }
 }
 
-impl<'de, T: Deserialize<'de>, const KEPT: usize> Deserialize<'de> for List<T, KEPT> {
+impl<'de, T: Deserialize<'de>, const CAPACITY: usize> Deserialize<'de> for List<T, CAPACITY> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(ListVisitor(PhantomData))
     }
 }
 
-struct ListVisitor<T, const KEPT: usize>(PhantomData<T>);
+struct ListVisitor<T, const CAPACITY: usize>(PhantomData<T>);
 
-impl<'de, T: Deserialize<'de>, const KEPT: usize> Visitor<'de> for ListVisitor<T, KEPT> {
-    type Value = List<T, KEPT>;
+impl<'de, T: Deserialize<'de>, const CAPACITY: usize> Visitor<'de> for ListVisitor<T, CAPACITY> {
+    type Value = List<T, CAPACITY>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a list")
@@ -60,7 +60,7 @@ impl<'de, T: Deserialize<'de>, const KEPT: usize> Visitor<'de> for ListVisitor<T
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Self::Value, A::Error> {
         let mut list = List::default();
-        while list.items.len() < KEPT {
+        while list.items.len() < CAPACITY {
             match elements.next_element()? {
                 Some(Element(item)) => list.items.push(item),
                 None => break,

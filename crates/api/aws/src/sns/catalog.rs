@@ -41,12 +41,12 @@ struct Cached {
     /// one.
     revision: u64,
     bytes: usize,
-    topics: HashMap<TopicArn, Arc<Audience>>,
+    topics: HashMap<TopicArn, Arc<ParsedTopic>>,
 }
 
 /// A topic and its confirmed subscriptions, in parsed form.
 #[derive(Debug)]
-pub(super) struct Audience {
+pub(super) struct ParsedTopic {
     pub(super) topic: Topic,
     pub(super) subscribers: Vec<Subscriber>,
 }
@@ -68,12 +68,12 @@ struct Stored {
 }
 
 impl Catalog {
-    pub(super) async fn audience(
+    pub(super) async fn parsed_topic(
         &self,
         records: &impl Identities,
         arn: &TopicArn,
         threads: &Offload,
-    ) -> Result<Option<Arc<Audience>>, SnsError> {
+    ) -> Result<Option<Arc<ParsedTopic>>, SnsError> {
         let revision = records.access().await?.revision;
         if let Some(known) = self.cached.lock().get(arn, revision) {
             return Ok(Some(known));
@@ -87,20 +87,20 @@ impl Catalog {
         arn: &TopicArn,
         revision: u64,
         threads: &Offload,
-    ) -> Result<Option<Arc<Audience>>, SnsError> {
+    ) -> Result<Option<Arc<ParsedTopic>>, SnsError> {
         let Some(mut stored) = Stored::read(records, arn)? else {
             return Ok(None);
         };
         let filters = stored.subscriptions.iter().map(|it| it.filter_policy.len());
         if filters.sum::<usize>() <= INLINE_FILTER_BYTES_MAX {
-            return Ok(Some(self.keep(stored.parse()?, revision)));
+            return Ok(Some(self.insert(stored.parse()?, revision)));
         }
-        let _turn = match self.large.try_lock() {
-            Ok(turn) => turn,
+        let _guard = match self.large.try_lock() {
+            Ok(guard) => guard,
             Err(_) => {
                 drop(stored);
-                let turn = timeout(LARGE_WAIT_MAX, self.large.lock()).await;
-                let turn = turn.map_err(|_| throttled())?;
+                let guard = timeout(LARGE_WAIT_MAX, self.large.lock()).await;
+                let guard = guard.map_err(|_| throttled())?;
                 if let Some(known) = self.cached.lock().get(arn, revision) {
                     return Ok(Some(known));
                 }
@@ -108,17 +108,21 @@ impl Catalog {
                     return Ok(None);
                 };
                 stored = current;
-                turn
+                guard
             }
         };
         let parsed = threads.run(move || stored.parse()).await??;
-        Ok(Some(self.keep(parsed, revision)))
+        Ok(Some(self.insert(parsed, revision)))
     }
 
-    fn keep(&self, (audience, bytes): (Audience, usize), revision: u64) -> Arc<Audience> {
-        let audience = Arc::new(audience);
-        self.cached.lock().insert(&audience, revision, bytes);
-        audience
+    fn insert(
+        &self,
+        (parsed_topic, bytes): (ParsedTopic, usize),
+        revision: u64,
+    ) -> Arc<ParsedTopic> {
+        let parsed_topic = Arc::new(parsed_topic);
+        self.cached.lock().insert(&parsed_topic, revision, bytes);
+        parsed_topic
     }
 }
 
@@ -136,27 +140,27 @@ impl Stored {
     }
 
     /// Parses the records, and returns the result together with their encoded size in bytes.
-    fn parse(self) -> Result<(Audience, usize), SnsError> {
+    fn parse(self) -> Result<(ParsedTopic, usize), SnsError> {
         let (topic, subscriptions) = (self.topic, self.subscriptions);
         let sizes = subscriptions.iter().map(Message::encoded_len);
         let bytes = topic.record.value.encoded_len() + sizes.sum::<usize>();
-        let subscribers = subscriptions.into_iter().map(|it| Subscriber::of(&it));
+        let subscribers = subscriptions.into_iter().map(|it| Subscriber::parse(&it));
         let subscribers: Option<_> = subscribers.collect();
         let subscribers =
             subscribers.ok_or_else(|| internal("could not parse a stored subscription"))?;
-        Ok((Audience { topic, subscribers }, bytes))
+        Ok((ParsedTopic { topic, subscribers }, bytes))
     }
 }
 
 impl Cached {
-    fn get(&self, arn: &TopicArn, revision: u64) -> Option<Arc<Audience>> {
+    fn get(&self, arn: &TopicArn, revision: u64) -> Option<Arc<ParsedTopic>> {
         self.topics
             .get(arn)
             .filter(|_| self.revision >= revision)
             .cloned()
     }
 
-    fn insert(&mut self, audience: &Arc<Audience>, revision: u64, bytes: usize) {
+    fn insert(&mut self, parsed_topic: &Arc<ParsedTopic>, revision: u64, bytes: usize) {
         if revision != self.revision || self.bytes > CACHED_BYTES_MAX {
             *self = Cached {
                 revision,
@@ -165,12 +169,12 @@ impl Cached {
         }
         self.bytes += bytes;
         self.topics
-            .insert(audience.topic.arn.clone(), Arc::clone(audience));
+            .insert(parsed_topic.topic.arn.clone(), Arc::clone(parsed_topic));
     }
 }
 
 impl Subscriber {
-    fn of(subscription: &Subscription) -> Option<Subscriber> {
+    fn parse(subscription: &Subscription) -> Option<Subscriber> {
         Some(Subscriber {
             id: SubscriptionArn::parse(&subscription.arn)?.id,
             queue: QueueArn::parse(&subscription.endpoint)?,

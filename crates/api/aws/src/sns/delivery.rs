@@ -13,11 +13,11 @@ use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use thiserror::Error;
 
 use super::Context;
-use super::catalog::Audience;
+use super::catalog::ParsedTopic;
 use super::error::SnsError;
 use super::metrics::TopicCounts;
 use super::topic::Topic;
-use super::validation::message::Checked;
+use super::validation::message::ValidatedMessage;
 use crate::backend::Backend;
 use crate::offload::Pacer;
 
@@ -26,7 +26,7 @@ const SEND: &str = "sqs:SendMessage";
 /// The reason why a message cannot be delivered to a queue. As on AWS, these failures are not
 /// retried.
 #[derive(Clone, Copy, Debug, Error)]
-pub(super) enum Obstacle {
+pub(super) enum DeliveryFailure {
     #[error("the queue does not exist")]
     NoQueue,
     #[error("the queue's policy does not allow the topic to send messages")]
@@ -43,46 +43,50 @@ pub(super) enum Obstacle {
 
 /// The delivery outcome of one published message across all subscriptions.
 #[derive(Debug, Default)]
-pub(super) struct Fate {
+pub(super) struct DeliveryOutcome {
     counts: TopicCounts,
-    last_dropped: Option<(QueueArn, Obstacle)>,
+    last_dropped: Option<(QueueArn, DeliveryFailure)>,
 }
 
 impl<S: Backend> Context<'_, S> {
     /// Adds the recipient queues to a message. Also signs the message if any recipient gets the
     /// JSON envelope rather than a raw delivery.
-    pub(super) async fn address(
+    pub(super) async fn add_recipients(
         &self,
-        audience: &Arc<Audience>,
-        message: &mut Checked,
-    ) -> Result<Fate, SnsError> {
-        let topic = &audience.topic;
+        parsed_topic: &Arc<ParsedTopic>,
+        message: &mut ValidatedMessage,
+    ) -> Result<DeliveryOutcome, SnsError> {
+        let topic = &parsed_topic.topic;
         let notification = &message.publication.notification;
-        let takers = self.sns.filtering.select(audience, notification).await?;
-        let mut fate = Fate::default();
-        fate.counts.published = 1;
-        fate.counts.published_bytes = message.size_bytes as u64;
-        fate.counts.filtered_out = (audience.subscribers.len() - takers.len()) as u64;
-        if takers.iter().any(|subscriber| !subscriber.is_raw) {
-            self.complete_document(topic, message).await?;
+        let matching = self
+            .sns
+            .filtering
+            .select(parsed_topic, notification)
+            .await?;
+        let mut outcome = DeliveryOutcome::default();
+        outcome.counts.published = 1;
+        outcome.counts.published_bytes = message.size_bytes as u64;
+        outcome.counts.filtered_out = (parsed_topic.subscribers.len() - matching.len()) as u64;
+        if matching.iter().any(|subscriber| !subscriber.is_raw) {
+            self.complete_envelope(topic, message).await?;
         } else {
             message.publication.notification.attributes.clear();
         }
         let mut pacer = Pacer::start();
-        for subscriber in takers {
+        for subscriber in matching {
             pacer.pace().await;
             let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
             let is_valid = !is_raw || message.is_valid_raw;
             let mut queue = self
                 .recipient(&topic.arn, &subscriber.queue, is_valid)
                 .await?;
-            fate.counts.delivered += u64::from(queue.is_ok());
+            outcome.counts.delivered += u64::from(queue.is_ok());
             if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
                 queue = match self.recipient(&topic.arn, dead_letters, is_valid).await? {
-                    fallback @ (Ok(_) | Err(Obstacle::KeyDenied(_))) => fallback,
+                    fallback @ (Ok(_) | Err(DeliveryFailure::KeyDenied(_))) => fallback,
                     Err(_) => queue,
                 };
-                fate.counts.dead_letters += u64::from(queue.is_ok());
+                outcome.counts.dead_letters += u64::from(queue.is_ok());
             }
             match queue {
                 Ok(queue) => message.publication.recipients.push(Recipient {
@@ -90,24 +94,24 @@ impl<S: Backend> Context<'_, S> {
                     subscription,
                     is_raw,
                 }),
-                Err(Obstacle::KeyDenied(rejection)) => {
+                Err(DeliveryFailure::KeyDenied(rejection)) => {
                     let queue = subscriber.queue.name.to_string();
                     return Err(SnsError::KeyDenied { rejection, queue });
                 }
-                Err(obstacle) => {
-                    fate.counts.dropped += 1;
-                    fate.last_dropped = Some((subscriber.queue.clone(), obstacle));
+                Err(failure) => {
+                    outcome.counts.dropped += 1;
+                    outcome.last_dropped = Some((subscriber.queue.clone(), failure));
                 }
             }
         }
-        Ok(fate)
+        Ok(outcome)
     }
 
     /// Fills in the fields that appear only in the JSON envelope, such as the signature.
-    async fn complete_document(
+    async fn complete_envelope(
         &self,
         topic: &Topic,
-        message: &mut Checked,
+        message: &mut ValidatedMessage,
     ) -> Result<(), SnsError> {
         let (id, stored) = (
             message.publication.id,
@@ -136,31 +140,31 @@ impl<S: Backend> Context<'_, S> {
         topic: &TopicArn,
         queue: &QueueArn,
         is_valid: bool,
-    ) -> Result<Result<Authorized<Arc<QueueInfo>>, Obstacle>, SnsError> {
+    ) -> Result<Result<Authorized<Arc<QueueInfo>>, DeliveryFailure>, SnsError> {
         let queue = match self.service.recipient(queue).await {
-            Err(ServiceError::QueueDoesNotExist) => return Ok(Err(Obstacle::NoQueue)),
+            Err(ServiceError::QueueDoesNotExist) => return Ok(Err(DeliveryFailure::NoQueue)),
             found => found?,
         };
         if self.call.requester().has_policies() {
             let access = delivery_access(topic, self.call.queue(&queue)?);
             match self.call.authorize_service(&sender(topic), SEND, &access) {
-                Err(AccessError::Denied(_)) => return Ok(Err(Obstacle::Forbidden)),
+                Err(AccessError::Denied(_)) => return Ok(Err(DeliveryFailure::Forbidden)),
                 authorized => authorized?,
             }
         }
         let queue = Authorized::new(queue);
         if !is_valid {
-            return Ok(Err(Obstacle::Content));
+            return Ok(Err(DeliveryFailure::Content));
         }
         Ok(self.check_key(&queue).await?.map(|()| queue))
     }
 
     /// Checks that the queue's KMS key is usable. A transient KMS error fails the whole request, so
     /// that the client retries it.
-    async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), Obstacle>, SnsError> {
+    async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), DeliveryFailure>, SnsError> {
         match self.service.check_key(queue).await {
             Err(ServiceError::KeyDenied { rejection, .. }) if rejection != KeyDenial::Throttled => {
-                Ok(Err(Obstacle::KeyDenied(rejection)))
+                Ok(Err(DeliveryFailure::KeyDenied(rejection)))
             }
             checked => Ok(Ok(checked?)),
         }
@@ -168,10 +172,10 @@ impl<S: Backend> Context<'_, S> {
 
     /// Updates the metrics for a published message. Logs a warning each time the topic's number of
     /// dropped messages doubles.
-    pub(super) fn note(&self, topic: &TopicArn, fate: &Fate) {
-        let dropped = self.sns.metrics.add(topic, &fate.counts).dropped;
-        if let Some((queue, reason)) = &fate.last_dropped
-            && dropped.checked_ilog2() > (dropped - fate.counts.dropped).checked_ilog2()
+    pub(super) fn record_outcome(&self, topic: &TopicArn, outcome: &DeliveryOutcome) {
+        let dropped = self.sns.metrics.add(topic, &outcome.counts).dropped;
+        if let Some((queue, reason)) = &outcome.last_dropped
+            && dropped.checked_ilog2() > (dropped - outcome.counts.dropped).checked_ilog2()
         {
             tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
         }

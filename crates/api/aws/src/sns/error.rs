@@ -62,7 +62,7 @@ pub(crate) enum SnsError {
         "Topics are not available until the cluster upgrade is complete. Upgrade all \
          nodes, then run `squorum upgrade finish`."
     )]
-    UpdateUnfinished,
+    UpgradeIncomplete,
     #[error(
         "The message was not delivered because the KMS denied access to the key of the \
          subscribed queue {queue} or of the subscription's dead-letter queue"
@@ -92,7 +92,7 @@ pub(super) fn throttled() -> SnsError {
 impl SnsError {
     /// Rewords an attribute error in the form that `CreateTopic` and `Subscribe` use for their
     /// `Attributes` parameter.
-    pub(super) fn among_attributes(self) -> SnsError {
+    pub(super) fn in_attributes_parameter(self) -> SnsError {
         match self {
             SnsError::InvalidParameter(reason) => {
                 invalid(format_args!("Attributes Reason: {reason}"))
@@ -119,7 +119,7 @@ impl SnsError {
             E::EntryId { .. } => (400, "InvalidBatchEntryId"),
             E::BatchTooLong => (400, "BatchRequestTooLong"),
             E::TooManyTags => (400, "TagLimitExceeded"),
-            E::UpdateUnfinished => (400, "InvalidState"),
+            E::UpgradeIncomplete => (400, "InvalidState"),
             E::TooManySubscriptions => (403, "SubscriptionLimitExceeded"),
             E::TooManyFilterPolicies => (403, "FilterPolicyLimitExceeded"),
             E::Quota(QuotaError::TooMany { .. } | QuotaError::TooManyRegions { .. }) => {
@@ -192,7 +192,7 @@ impl From<ChangeError> for SnsError {
     fn from(error: ChangeError) -> SnsError {
         match error {
             ChangeError::Conflict => throttled(),
-            ChangeError::NotYet => SnsError::UpdateUnfinished,
+            ChangeError::NotYet => SnsError::UpgradeIncomplete,
             ChangeError::Store(error) => error.into(),
         }
     }

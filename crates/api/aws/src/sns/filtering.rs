@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use squorum_proto::topic::Notification;
 use squorum_topics::Filterable;
 
-use super::catalog::{Audience, Subscriber};
+use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use crate::offload::Offload;
 
@@ -18,7 +18,7 @@ use crate::offload::Offload;
 const INLINE_BYTES_MAX: usize = 64 * 1024;
 /// Time that a filtering job may run before it gives up its thread and rejoins the queue. This
 /// keeps large messages from delaying small ones.
-const TURN: Duration = Duration::from_millis(5);
+const TIME_SLICE: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
 pub(super) struct Filtering {
@@ -36,36 +36,36 @@ impl Filtering {
     /// Returns the subscribers whose filter policies match the message.
     pub(super) async fn select<'a>(
         &self,
-        audience: &'a Arc<Audience>,
+        parsed_topic: &'a Arc<ParsedTopic>,
         message: &Notification,
     ) -> Result<Vec<&'a Subscriber>, SnsError> {
-        let subscribers = &audience.subscribers;
+        let subscribers = &parsed_topic.subscribers;
         if bytes_to_read(subscribers, message) <= INLINE_BYTES_MAX {
-            let mut parsed = Parsed::default();
+            let mut parsed = ParsedMessage::default();
             let accepted = subscribers.iter().filter(|it| parsed.passes(it, message));
             return Ok(accepted.collect());
         }
-        let accepted = Box::pin(self.decide_in_turns(audience, message)).await?;
+        let accepted = Box::pin(self.evaluate_in_slices(parsed_topic, message)).await?;
         let decided = subscribers.iter().zip(accepted);
         Ok(decided
             .filter_map(|(it, passes)| passes.then_some(it))
             .collect())
     }
 
-    async fn decide_in_turns(
+    async fn evaluate_in_slices(
         &self,
-        audience: &Arc<Audience>,
+        parsed_topic: &Arc<ParsedTopic>,
         message: &Notification,
     ) -> Result<Vec<bool>, SnsError> {
         let mut job = Job {
-            audience: Arc::clone(audience),
+            parsed_topic: Arc::clone(parsed_topic),
             message: message.clone(),
-            parsed: Parsed::default(),
+            parsed: ParsedMessage::default(),
             accepted: Vec::new(),
         };
         // The loop terminates because every slice evaluates at least one subscriber.
-        while job.accepted.len() < audience.subscribers.len() {
-            job = self.threads.run(move || job.take_turn()).await?;
+        while job.accepted.len() < parsed_topic.subscribers.len() {
+            job = self.threads.run(move || job.run_slice()).await?;
         }
         Ok(job.accepted)
     }
@@ -83,20 +83,20 @@ fn bytes_to_read(subscribers: &[Subscriber], message: &Notification) -> usize {
 }
 
 struct Job {
-    audience: Arc<Audience>,
+    parsed_topic: Arc<ParsedTopic>,
     message: Notification,
-    parsed: Parsed,
+    parsed: ParsedMessage,
     /// The results computed so far, in subscriber order.
     accepted: Vec<bool>,
 }
 
 impl Job {
-    fn take_turn(mut self) -> Job {
+    fn run_slice(mut self) -> Job {
         let started = Instant::now();
-        for subscriber in &self.audience.subscribers[self.accepted.len()..] {
+        for subscriber in &self.parsed_topic.subscribers[self.accepted.len()..] {
             self.accepted
                 .push(self.parsed.passes(subscriber, &self.message));
-            if started.elapsed() >= TURN {
+            if started.elapsed() >= TIME_SLICE {
                 break;
             }
         }
@@ -106,12 +106,12 @@ impl Job {
 
 /// The body and attributes of a message, each parsed when a filter first needs it.
 #[derive(Default)]
-struct Parsed {
+struct ParsedMessage {
     body: Option<Filterable>,
     attributes: Option<Filterable>,
 }
 
-impl Parsed {
+impl ParsedMessage {
     fn passes(&mut self, subscriber: &Subscriber, message: &Notification) -> bool {
         let Some(filter) = &subscriber.filter else {
             return true;

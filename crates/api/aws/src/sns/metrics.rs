@@ -7,7 +7,7 @@ use squorum_topics::TopicArn;
 
 /// Maximum number of topics that have their own counters. Counters are assigned to the first topics
 /// that receive a message.
-const NAMED_MAX: usize = 500;
+const TRACKED_TOPICS_MAX: usize = 500;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TopicCounts {
@@ -40,7 +40,7 @@ impl TopicMetrics {
     /// Adds the counts for one message and returns the updated totals.
     pub(super) fn add(&self, topic: &TopicArn, counts: &TopicCounts) -> TopicCounts {
         let TopicCounters { named, rest } = &mut *self.0.lock();
-        if named.len() < NAMED_MAX && !named.contains_key(topic) {
+        if named.len() < TRACKED_TOPICS_MAX && !named.contains_key(topic) {
             named.insert(topic.clone(), TopicCounts::default());
         }
         let sums = named.get_mut(topic).unwrap_or(rest);

@@ -10,11 +10,11 @@ use super::xml::{self, ResultElements};
 use super::{Action, Context, Sns, actions};
 use crate::backend::Backend;
 use crate::protocol::Response;
-use crate::protocol::query::{Parameter, model};
+use crate::protocol::query::{Parameters, model};
 
 pub(crate) struct Operation<'r> {
     action: Action,
-    parameters: Parameter,
+    parameters: Parameters,
     /// The decoded request, which simulated requests provide instead of `parameters`.
     decoded: Option<Value>,
     sns: &'r Sns,
@@ -24,7 +24,7 @@ pub(crate) struct Operation<'r> {
 impl<'r> Operation<'r> {
     pub(crate) fn new(
         action: Action,
-        parameters: Parameter,
+        parameters: Parameters,
         sns: &'r Sns,
         base_url: &'r str,
     ) -> Self {
@@ -42,7 +42,7 @@ impl<'r> Operation<'r> {
     pub(crate) fn decoded(action: Action, request: Value, sns: &'r Sns) -> Self {
         Operation {
             decoded: Some(request),
-            ..Operation::new(action, Parameter::default(), sns, "")
+            ..Operation::new(action, Parameters::default(), sns, "")
         }
     }
 }

@@ -16,25 +16,25 @@ use crate::backend::Backend;
 use crate::offload::Offload;
 
 /// Maximum time that a request waits for another request to generate the key.
-const TURN_TIMEOUT: Duration = Duration::from_secs(10);
+const GENERATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(super) struct Signing {
     /// A cached signer for the most recently used key.
     signer: parking_lot::Mutex<Option<Arc<Signer>>>,
     /// Held while the key is being generated, so that only one request generates it.
-    making: Mutex<()>,
+    generating: Mutex<()>,
     /// The threads that compute signatures. Signing takes a millisecond or more of CPU time, so it
     /// does not run on the request threads.
-    cores: Offload,
+    threads: Offload,
 }
 
 impl Default for Signing {
     fn default() -> Signing {
         Signing {
             signer: parking_lot::Mutex::default(),
-            making: Mutex::default(),
-            cores: Offload::with_share_of_cores(1),
+            generating: Mutex::default(),
+            threads: Offload::with_share_of_cores(1),
         }
     }
 }
@@ -47,11 +47,11 @@ impl Signing {
     ) -> Result<T, SnsError> {
         let mut signer = self.current(service)?;
         if signer.is_none() {
-            Box::pin(self.make_key(service)).await?;
+            Box::pin(self.generate_key(service)).await?;
             signer = self.current(service)?;
         }
         let signer = signer.ok_or_else(|| internal("the signing key is missing"))?;
-        self.on_a_core(move || sign(&signer)).await
+        self.run_blocking(move || sign(&signer)).await
     }
 
     fn current(&self, records: &impl Records) -> Result<Option<Arc<Signer>>, SnsError> {
@@ -73,14 +73,14 @@ impl Signing {
         Ok(cached.clone())
     }
 
-    async fn make_key(&self, service: &impl Backend) -> Result<(), SnsError> {
-        let _making = timeout(TURN_TIMEOUT, self.making.lock())
+    async fn generate_key(&self, service: &impl Backend) -> Result<(), SnsError> {
+        let _guard = timeout(GENERATION_TIMEOUT, self.generating.lock())
             .await
             .map_err(|_| throttled())?;
         if self.current(service)?.is_some() {
             return Ok(());
         }
-        let mut key = Record::new(self.on_a_core(Signer::generate).await?);
+        let mut key = Record::new(self.run_blocking(Signer::generate).await?);
         key.value.is_always_encrypted = is_always_encrypted(service)?;
         match service
             .commit(Change::default().put(&records::signing_key(), &key))
@@ -92,10 +92,10 @@ impl Signing {
         }
     }
 
-    async fn on_a_core<T: Send + 'static>(
+    async fn run_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T, SigningError> + Send + 'static,
     ) -> Result<T, SnsError> {
-        Ok(self.cores.run(work).await??)
+        Ok(self.threads.run(work).await??)
     }
 }

@@ -13,13 +13,13 @@ use squorum_types::{Caller, QueueArn};
 use super::Action;
 use super::Sns;
 use super::actions::{new_topic_arn, publish_target, subscription_of_token};
-use super::catalog::Audience;
+use super::catalog::ParsedTopic;
 use super::declarations::Scope;
 use super::error::{SnsError, invalid};
 use super::topic::Topic;
 use crate::backend::Backend;
 use crate::protocol::query::model;
-use crate::protocol::start_of;
+use crate::protocol::truncate;
 
 const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;
@@ -35,7 +35,7 @@ pub(crate) struct Target {
     pub(super) topic: Option<Topic>,
     pub(super) subscription: Option<Subscription>,
     /// The cached topic and its subscribers. Publish requests use this field instead of `topic`.
-    pub(super) audience: Option<Arc<Audience>>,
+    pub(super) parsed_topic: Option<Arc<ParsedTopic>>,
     keys: ConditionKeys,
     has_tags: bool,
     /// The `Token` parameter from an `UnsubscribeURL`.
@@ -49,14 +49,14 @@ impl Target {
         action: Action,
         request: &Value,
     ) -> Result<Target, SnsError> {
-        let (topic_arn, subscription_arn) = names(&call.caller, action, request)?;
+        let (topic_arn, subscription_arn) = target_arns(&call.caller, action, request)?;
         let mut target = Target {
             action,
             topic_arn,
             subscription_arn,
             topic: None,
             subscription: None,
-            audience: None,
+            parsed_topic: None,
             keys: condition_keys(action, request),
             has_tags: model::elements(request, "Tags").next().is_some(),
             token: request
@@ -65,9 +65,9 @@ impl Target {
                 .map(str::to_owned),
         };
         if let (Action::Publish | Action::PublishBatch, Some(arn)) = (action, &target.topic_arn) {
-            target.audience = sns
+            target.parsed_topic = sns
                 .catalog
-                .audience(call.backend, arn, &sns.filtering.threads)
+                .parsed_topic(call.backend, arn, &sns.filtering.threads)
                 .await?;
             return Ok(target);
         }
@@ -87,14 +87,14 @@ impl Target {
             .map(|key| records.get::<Subscription>(&key))
             .transpose()?;
         let subscription = record.flatten().map(|record| record.value);
-        let is_alive =
+        let is_active =
             |it: &Subscription| topic.is_some() && !records::has_expired(it, records.now());
         Ok(Target {
             topic_arn: self.topic_arn.clone(),
             subscription_arn: self.subscription_arn.clone(),
-            subscription: subscription.filter(is_alive),
+            subscription: subscription.filter(is_active),
             topic,
-            audience: None,
+            parsed_topic: None,
             keys: self.keys.clone(),
             token: self.token.clone(),
             ..*self
@@ -116,7 +116,10 @@ impl Target {
         if self.belongs_to(caller) {
             resource.account = caller.account.as_str();
         }
-        let cached = self.audience.as_ref().map(|audience| &audience.topic);
+        let cached = self
+            .parsed_topic
+            .as_ref()
+            .map(|parsed_topic| &parsed_topic.topic);
         let scope = self.action.scope();
         if let Some(topic) = cached.or(self.topic.as_ref()) {
             resource.policy = topic.policy.clone();
@@ -173,7 +176,7 @@ impl Target {
 }
 
 /// Returns the ARNs of the topic and subscription that a request refers to.
-fn names(
+fn target_arns(
     caller: &Caller,
     action: Action,
     request: &Value,
@@ -209,8 +212,8 @@ fn names(
 /// unsigned requests, because they do not specify one.
 fn topic_arn(caller: &Caller, text: &str) -> Result<TopicArn, SnsError> {
     check_arn("TopicArn", text)?;
-    let is_here = |arn: &TopicArn| arn.region == caller.region || !caller.is_signed();
-    let arn = TopicArn::parse(text).filter(is_here);
+    let is_in_region = |arn: &TopicArn| arn.region == caller.region || !caller.is_signed();
+    let arn = TopicArn::parse(text).filter(is_in_region);
     arn.ok_or_else(|| invalid("TopicArn"))
 }
 
@@ -228,7 +231,7 @@ fn condition_keys(action: Action, request: &Value) -> ConditionKeys {
     if action == Action::Subscribe {
         for (key, name) in [("sns:protocol", "Protocol"), ("sns:endpoint", "Endpoint")] {
             if let Some(value) = request.get(name).and_then(Value::as_str) {
-                keys.add(key, start_of(value));
+                keys.add(key, truncate(value));
             }
         }
     }

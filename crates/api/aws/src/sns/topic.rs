@@ -12,7 +12,7 @@ use super::error::SnsError;
 const MESSAGE_BYTES_DEFAULT: usize = 262_144;
 /// Maximum number of subscriptions for a FIFO topic, or for a topic whose message size limit is
 /// above the default.
-const FEW_SUBSCRIPTIONS_MAX: usize = 100;
+const REDUCED_SUBSCRIPTIONS_MAX: usize = 100;
 
 /// A topic record, with typed accessors for its attributes.
 #[derive(Debug)]
@@ -79,7 +79,7 @@ impl Topic {
 
     pub(super) fn subscriptions_max(&self) -> usize {
         match self.arn.is_fifo() || self.message_bytes_max() > MESSAGE_BYTES_DEFAULT {
-            true => FEW_SUBSCRIPTIONS_MAX,
+            true => REDUCED_SUBSCRIPTIONS_MAX,
             false => SUBSCRIPTIONS_MAX,
         }
     }

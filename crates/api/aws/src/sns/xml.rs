@@ -10,7 +10,7 @@ use crate::protocol::Response;
 use crate::protocol::query::escape;
 
 const NAMESPACE: &str = "http://sns.amazonaws.com/doc/2010-03-31/";
-const NAMESPACE_OF_UNKNOWN_ACTIONS: &str = "http://webservices.amazon.com/AWSFault/2005-15-09";
+const UNKNOWN_ACTION_NAMESPACE: &str = "http://webservices.amazon.com/AWSFault/2005-15-09";
 const CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/xml");
 
 #[derive(Debug)]
@@ -86,7 +86,7 @@ pub(super) fn failure(error: &SnsError, request_id: &str) -> Response {
         text("RequestId", request_id),
     ];
     let namespace = match error {
-        SnsError::UnknownAction(_) | SnsError::UnsupportedAction(_) => NAMESPACE_OF_UNKNOWN_ACTIONS,
+        SnsError::UnknownAction(_) | SnsError::UnsupportedAction(_) => UNKNOWN_ACTION_NAMESPACE,
         _ => NAMESPACE,
     };
     Response::failure(

@@ -26,7 +26,7 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// The parameters that can identify the queue that a request modifies. Each action uses at most one
 /// of them.
 #[derive(Default, Deserialize)]
-struct Subject<'a> {
+struct QueueParameters<'a> {
     #[serde(borrow, rename = "QueueUrl")]
     queue_url: Option<Text<'a>>,
     #[serde(borrow, rename = "QueueName")]
@@ -39,7 +39,7 @@ struct Subject<'a> {
 
 /// Returns the call ID and attempt number of a request. Returns `None` if the action does not
 /// modify a queue or the client did not send the retry headers.
-pub(crate) fn of_request(
+pub(crate) fn from_request(
     action: Action,
     head: &Parts,
     body: &[u8],
@@ -50,14 +50,14 @@ pub(crate) fn of_request(
     }
     let id = head.headers.get(ID).filter(|id| !id.is_empty())?;
     let number = number(head)?;
-    let subject = parse::<Subject<'_>>(body).ok()?.text(head, caller);
+    let queue = parse::<QueueParameters<'_>>(body).ok()?.text(head, caller);
     let parts = [
         caller.principal.as_bytes(),
         caller.account.as_str().as_bytes(),
         caller.region.as_str().as_bytes(),
         action.as_str().as_bytes(),
         id.as_bytes(),
-        subject.as_bytes(),
+        queue.as_bytes(),
     ];
     // A zero byte is an unambiguous separator, because only the last part can contain one.
     let digest: [u8; 32] = Sha256::digest(parts.join(&0)).into();
@@ -73,14 +73,14 @@ fn number(head: &Parts) -> Option<u32> {
     number.parse().ok().filter(|number| *number > 0)
 }
 
-impl Subject<'_> {
+impl QueueParameters<'_> {
     /// Returns a string that identifies the queue, independent of the host and format of its URL.
     fn text(self, head: &Parts, caller: &Caller) -> String {
         let given = self.queue_name.or(self.source_arn).or(self.task_handle);
         if let Some(given) = given {
             return given.into_string();
         }
-        let address = QueueAddress::of_request(self.queue_url.as_ref(), head.uri.path());
+        let address = QueueAddress::from_request(self.queue_url.as_ref(), head.uri.path());
         address.map_or_else(
             |_| String::new(),
             |QueueAddress { account, name }| {
@@ -109,7 +109,7 @@ mod tests {
         let (head, ()) = request.body(()).unwrap().into_parts();
         let caller =
             squorum_pipeline::unverified_caller(&head, IpAddr::from([127, 0, 0, 1]), String::new());
-        of_request(action, &head, body.as_bytes(), &caller)
+        from_request(action, &head, body.as_bytes(), &caller)
     }
 
     fn purge(id: &str, request: &str, body: &str) -> Option<Attempt> {
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_is_one_by_its_id_caller_action_and_queue() {
+    fn a_call_is_identified_by_its_id_caller_action_and_queue() {
         let first = purge("id", "attempt=1", URL).unwrap().call;
         let elsewhere = URL.replace("one:9324", "two");
         assert_eq!(purge("id", "attempt=2", &elsewhere).unwrap().call, first);
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn every_request_that_changes_a_queue_names_it() {
+    fn the_call_id_depends_on_the_queue_parameter() {
         let headers = [(ID, "id"), (REQUEST, "attempt=1")];
         for (action, parameter) in [
             (Action::CreateQueue, "QueueName"),

@@ -160,7 +160,7 @@ impl<S: Backend> Context<'_, S> {
                 .any(|other| other.0 != *key && other.1 == *lowered)
         };
         match keys[..tags.len()].iter().any(hides_another) {
-            true => Err(ApiError::ParameterRefused(TAG_CASE)),
+            true => Err(ApiError::ParameterRejected(TAG_CASE)),
             false => Ok(()),
         }
     }

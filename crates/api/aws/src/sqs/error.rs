@@ -8,10 +8,10 @@ use squorum_types::limits::{PERMISSION_ACCOUNTS_MAX, POLICY_STATEMENTS_MAX};
 use squorum_types::service::{KeyDenial, MessageError, QuotaError, ServiceError};
 use squorum_types::{AttributeConflict, PermissionError, QueueName, RedriveError};
 
-use crate::protocol::{Fault, Protocol, Response, ResponseClass, Unreadable, Unwritable, echo};
+use crate::protocol::{DecodeError, EncodeError, Fault, Protocol, Response, ResponseClass, echo};
 use crate::sqs::generated::ErrorShape;
 use crate::sqs::message_attributes::{DELIVER_AT, MessageAttributeError};
-use crate::sqs::validation::named_redrive;
+use crate::sqs::validation::format_redrive_for_error;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ApiError {
@@ -82,7 +82,7 @@ pub(crate) enum ApiError {
     #[error("Invalid value for the parameter {name}.")]
     AttributeValueInvalid { name: &'static str },
     #[error("Invalid value for the parameter {name}. Reason: {reason}")]
-    AttributeValueRefused {
+    AttributeValueRejected {
         name: &'static str,
         reason: &'static str,
     },
@@ -101,7 +101,7 @@ pub(crate) enum ApiError {
         reason: Cow<'static, str>,
     },
     #[error("{0}")]
-    ParameterRefused(&'static str),
+    ParameterRejected(&'static str),
     #[error("Too many elements in parameter {parameter}.")]
     TooManyElements { parameter: &'static str },
 
@@ -160,7 +160,7 @@ pub(crate) enum ApiError {
     ReceiptHandleInvalid { handle: String },
     /// The receipt handle contains characters that never appear in an AWS receipt handle.
     #[error("The input receipt handle is invalid.")]
-    ReceiptHandleUnreadable,
+    ReceiptHandleMalformed,
     #[error("The receipt handle \"{handle}\" is not valid for this queue.")]
     ReceiptHandleOfAnotherQueue { handle: String },
 
@@ -256,10 +256,14 @@ impl ApiError {
 
     /// Converts the backend's error for one message into an API error. `handle` and
     /// `visibility_timeout` are quoted in the error message.
-    pub(crate) fn of_message(error: MessageError, handle: &str, visibility_timeout: i64) -> Self {
+    pub(crate) fn from_message_error(
+        error: MessageError,
+        handle: &str,
+        visibility_timeout: i64,
+    ) -> Self {
         match error {
             MessageError::ReceiptHandleInvalid if !is_base64(handle) => {
-                ApiError::ReceiptHandleUnreadable
+                ApiError::ReceiptHandleMalformed
             }
             MessageError::ReceiptHandleInvalid => ApiError::ReceiptHandleInvalid {
                 handle: echo(handle),
@@ -299,20 +303,20 @@ impl ApiError {
     }
 
     /// Converts the backend's error for a `SendMessage` request into an API error.
-    pub(crate) fn of_send(error: MessageError) -> ApiError {
-        ApiError::of_message(error, "", 0)
+    pub(crate) fn from_send_error(error: MessageError) -> ApiError {
+        ApiError::from_message_error(error, "", 0)
     }
 
     /// Converts the backend's error for a `SendMessageBatch` entry into an API error.
-    pub(crate) fn of_sent_entry(error: MessageError) -> ApiError {
-        match ApiError::of_send(error) {
+    pub(crate) fn from_send_entry_error(error: MessageError) -> ApiError {
+        match ApiError::from_send_error(error) {
             ApiError::MessageTooLong { bytes_max } => ApiError::EntryTooLong { bytes_max },
             error => error,
         }
     }
 
     /// Converts a failure to add or remove a permission into an API error.
-    fn of_permission(label: &str, rejection: PermissionError) -> ApiError {
+    fn from_permission_error(label: &str, rejection: PermissionError) -> ApiError {
         match rejection {
             PermissionError::LabelExists => ApiError::invalid(label, "Label", "Already exists."),
             PermissionError::LabelMissing => ApiError::invalid(label, "Label", "can't find label."),
@@ -340,7 +344,7 @@ impl ApiError {
                 S::InvalidAttributeName
             }
             E::AttributeValueInvalid { .. }
-            | E::AttributeValueRefused { .. }
+            | E::AttributeValueRejected { .. }
             | E::PolicyPrincipals { .. } => S::InvalidAttributeValue,
             E::MissingParameter { .. } => S::MissingRequiredParameterException,
             E::QueueNameInvalid
@@ -348,7 +352,7 @@ impl ApiError {
             | E::TooManyTags { .. }
             | E::MissingEntryParameter { .. }
             | E::ParameterInvalid { .. }
-            | E::ParameterRefused(_)
+            | E::ParameterRejected(_)
             | E::TooManyElements { .. }
             | E::MessageTooLong { .. }
             | E::EntryTooLong { .. }
@@ -362,7 +366,7 @@ impl ApiError {
             E::EntryIdInvalid => S::InvalidBatchEntryId,
             E::BatchTooLong { .. } => S::BatchRequestTooLong,
             E::ReceiptHandleInvalid { .. }
-            | E::ReceiptHandleUnreadable
+            | E::ReceiptHandleMalformed
             | E::ReceiptHandleOfAnotherQueue { .. } => S::ReceiptHandleIsInvalid,
             E::Access(_) => S::InvalidSecurity,
             E::KeyDenied { rejection, .. } => match rejection {
@@ -411,7 +415,7 @@ impl ApiError {
     /// Encodes the error as a response. SQS errors are also used for requests that cannot be
     /// attributed to any service.
     pub(crate) fn response(&self, protocol: Protocol, request_id: &str) -> Response {
-        protocol.refuse(super::NAMESPACE, &self.fault(), request_id)
+        protocol.error_response(super::NAMESPACE, &self.fault(), request_id)
     }
 
     pub(crate) fn fault(&self) -> Fault {
@@ -462,17 +466,17 @@ impl ErrorShape {
     }
 }
 
-impl From<Unwritable> for ApiError {
-    fn from(_: Unwritable) -> ApiError {
+impl From<EncodeError> for ApiError {
+    fn from(_: EncodeError) -> ApiError {
         ApiError::Internal
     }
 }
 
-impl From<Unreadable> for ApiError {
-    fn from(error: Unreadable) -> ApiError {
+impl From<DecodeError> for ApiError {
+    fn from(error: DecodeError) -> ApiError {
         match error {
-            Unreadable::Malformed(message) => ApiError::Serialization { message },
-            Unreadable::InvalidCharacters => ApiError::InvalidMessageContents,
+            DecodeError::Malformed(message) => ApiError::Serialization { message },
+            DecodeError::InvalidCharacters => ApiError::InvalidMessageContents,
         }
     }
 }
@@ -488,27 +492,27 @@ impl From<ServiceError> for ApiError {
             ServiceError::AttributesConflict(conflict) => conflict.into(),
             ServiceError::TooManyTags { queue } => ApiError::TooManyTags { queue },
             ServiceError::PermissionRejected { label, rejection } => {
-                ApiError::of_permission(&label, rejection)
+                ApiError::from_permission_error(&label, rejection)
             }
             ServiceError::RedrivePolicyRejected { text, rejection } => {
                 let value = match rejection {
-                    RedriveError::NotAllowed => named_redrive(&text),
+                    RedriveError::NotAllowed => format_redrive_for_error(&text),
                     _ => text,
                 };
-                ApiError::invalid(value, "RedrivePolicy", refusal_reason(rejection))
+                ApiError::invalid(value, "RedrivePolicy", rejection_reason(rejection))
             }
-            ServiceError::NotADeadLetterQueue => ApiError::ParameterRefused(
+            ServiceError::NotADeadLetterQueue => ApiError::ParameterRejected(
                 "Source queue must be configured as a Dead Letter Queue.",
             ),
             ServiceError::DestinationDoesNotExist => ApiError::ResourceDoesNotExist {
                 parameter: "DestinationArn",
             },
-            ServiceError::MoveIsRunning => ApiError::ParameterRefused(
+            ServiceError::MoveIsRunning => ApiError::ParameterRejected(
                 "There is already a task running. Only one active task is allowed for a source \
                  queue arn at a given time.",
             ),
             ServiceError::MoveIsNotRunning => {
-                ApiError::ParameterRefused("Only active tasks can be cancelled.")
+                ApiError::ParameterRejected("Only active tasks can be cancelled.")
             }
             ServiceError::MoveDoesNotExist => ApiError::TaskDoesNotExist,
             ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(""),
@@ -536,7 +540,7 @@ impl From<AttributeConflict> for ApiError {
     fn from(conflict: AttributeConflict) -> ApiError {
         match conflict {
             AttributeConflict::TwoEncryptions => ApiError::TwoEncryptions,
-            AttributeConflict::ThroughputLimitWithoutScope => ApiError::AttributeValueRefused {
+            AttributeConflict::ThroughputLimitWithoutScope => ApiError::AttributeValueRejected {
                 name: "FifoThroughputLimit",
                 reason: "To set FifoThroughputLimit to perMessageGroupId, the DeduplicationScope must \
                          be messageGroup.",
@@ -545,7 +549,7 @@ impl From<AttributeConflict> for ApiError {
     }
 }
 
-fn refusal_reason(rejection: RedriveError) -> &'static str {
+fn rejection_reason(rejection: RedriveError) -> &'static str {
     match rejection {
         RedriveError::OtherRegion => "Dead-letter target must be in same region as the source.",
         RedriveError::OtherAccount => "Dead-letter target owner should be same as the source.",

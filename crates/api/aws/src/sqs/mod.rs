@@ -28,13 +28,13 @@ mod request;
 mod target;
 mod validation;
 
-pub(crate) use self::actions::task_handle_of;
+pub(crate) use self::actions::placeholder_task_handle;
 pub use self::declarations::{queue_permission, queue_permissions};
 pub(crate) use self::error::ApiError;
 pub(crate) use self::generated::Action;
 pub use self::message_attributes::{Attribute, CodecError, Value, stored_attributes};
 pub(crate) use self::operation::Operation;
-pub(crate) use self::request::{action_of, of_query};
+pub(crate) use self::request::{action_of, from_query};
 pub(crate) use self::validation::{has_only_valid_characters, is_identifier};
 use crate::protocol::query::Namespace;
 

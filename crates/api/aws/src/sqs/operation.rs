@@ -92,9 +92,9 @@ impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
 
     fn encode(&self, request_id: &str, result: Result<Response, ApiError>) -> Response {
         let response = result.and_then(|response| match self.protocol {
-            Protocol::Query(notation) => {
+            Protocol::Query(format) => {
                 let (name, layout) = (self.action.as_str(), self.action.result_layout());
-                Ok(notation.translate(NAMESPACE, name, layout, response, request_id)?)
+                Ok(format.translate(NAMESPACE, name, layout, response, request_id)?)
             }
             Protocol::Json | Protocol::None => Ok(response),
         });

@@ -5,24 +5,24 @@
 use serde_json::{Value, json};
 
 use super::{Action, ApiError, NAMESPACE};
-use crate::protocol::query::{Layout, Notation, Parameter, escape, to_json};
+use crate::protocol::query::{Layout, Parameters, ResponseFormat, escape, to_json};
 
-fn respond(notation: Notation, action: &str, result: Option<(&Layout, &Value)>) -> String {
-    let response = notation.respond(NAMESPACE, action, result, "id");
+fn respond(format: ResponseFormat, action: &str, result: Option<(&Layout, &Value)>) -> String {
+    let response = format.respond(NAMESPACE, action, result, "id");
     String::from_utf8(response.body.to_vec()).unwrap()
 }
 
 mod requests {
     use super::*;
 
-    fn of(action: Action, parameters: &str) -> Value {
-        let read = Parameter::read(&[parameters.as_bytes()]).unwrap();
+    fn translate(action: Action, parameters: &str) -> Value {
+        let read = Parameters::read(&[parameters.as_bytes()]).unwrap();
         let json = to_json(action.request_layout(), &read, usize::MAX);
         serde_json::from_slice(&json.unwrap()).unwrap()
     }
 
     #[test]
-    fn collections_are_gathered() {
+    fn flattened_collections_are_rebuilt() {
         let batch = "QueueUrl=q&Action=SendMessageBatch\
              &SendMessageBatchRequestEntry.2.Id=b&SendMessageBatchRequestEntry.2.MessageBody=y\
              &SendMessageBatchRequestEntry.1.Id=a&SendMessageBatchRequestEntry.1.MessageBody=x\
@@ -35,27 +35,27 @@ mod requests {
             {"Id": "b", "MessageBody": "y"},
         ]);
         let expected = json!({"QueueUrl": "q", "Entries": entries});
-        assert_eq!(of(Action::SendMessageBatch, batch), expected);
+        assert_eq!(translate(Action::SendMessageBatch, batch), expected);
     }
 
     #[test]
-    fn names_differ_from_those_of_json() {
+    fn query_names_are_mapped_to_json_names() {
         let receive = "AttributeName.1=All&MessageSystemAttributeName.1=SenderId\
              &MessageAttributeName=x&MaxNumberOfMessages=2&AWSAccessKeyId=k";
         let expected = json!({
             "AttributeNames": ["All"], "MessageSystemAttributeNames": ["SenderId"],
             "MessageAttributeNames": ["x"], "MaxNumberOfMessages": "2",
         });
-        assert_eq!(of(Action::ReceiveMessage, receive), expected);
+        assert_eq!(translate(Action::ReceiveMessage, receive), expected);
         let create = "QueueName=q&Attribute.1.Name=DelaySeconds&Attribute.1.Value=5\
              &Tag.1.Key=k&Tag.1.Value=v&Tag.2.Key=empty";
         let tags = json!({"k": "v", "empty": ""});
         let expected = json!({"QueueName": "q", "Attributes": {"DelaySeconds": "5"}, "tags": tags});
-        assert_eq!(of(Action::CreateQueue, create), expected);
+        assert_eq!(translate(Action::CreateQueue, create), expected);
     }
 
     #[test]
-    fn older_names_mean_the_same() {
+    fn legacy_names_are_accepted() {
         for (action, parameters) in [
             (Action::CreateQueue, "QueueName=q&Tag.1.Key=k&Tag.1.Value=v"),
             (Action::TagQueue, "QueueUrl=q&Tag.1.Key=k&Tag.1.Value=v"),
@@ -73,35 +73,39 @@ mod requests {
                 .replace("Tag.", "Tags.")
                 .replace("Attribute.", "Attributes.")
                 .replace("TagKey.", "TagKeys.");
-            assert_eq!(of(action, &older), of(action, parameters), "{older}");
+            assert_eq!(
+                translate(action, &older),
+                translate(action, parameters),
+                "{older}"
+            );
         }
     }
 
     #[test]
-    fn what_has_no_name_is_not_left_out() {
+    fn map_entries_without_a_key_are_kept() {
         let send =
             "MessageAttribute.1.Value.DataType=String&MessageAttribute.1.Value.StringValue=v";
         let attribute = json!({"DataType": "String", "StringValue": "v"});
         let expected = json!({"MessageAttributes": {"": attribute}});
-        assert_eq!(of(Action::SendMessage, send), expected);
+        assert_eq!(translate(Action::SendMessage, send), expected);
         let nothing = json!({"MessageAttributes": {}});
-        assert_eq!(of(Action::SendMessage, "MessageAttribute="), nothing);
+        assert_eq!(translate(Action::SendMessage, "MessageAttribute="), nothing);
     }
 
     #[test]
-    fn entries_of_maps_need_no_number() {
+    fn map_entries_do_not_need_an_index() {
         let set = "Attribute.Name=DelaySeconds&Attribute.Value=5";
         let expected = json!({"Attributes": {"DelaySeconds": "5"}});
-        assert_eq!(of(Action::SetQueueAttributes, set), expected);
+        assert_eq!(translate(Action::SetQueueAttributes, set), expected);
     }
 }
 
 mod xml_responses {
     use super::*;
 
-    fn of(action: Action, result: &Value) -> String {
+    fn translate(action: Action, result: &Value) -> String {
         let layout = action.result_layout().unwrap();
-        respond(Notation::Xml, action.as_str(), Some((layout, result)))
+        respond(ResponseFormat::Xml, action.as_str(), Some((layout, result)))
     }
 
     fn framed(action: &str, result: &str) -> String {
@@ -127,30 +131,30 @@ mod xml_responses {
              <DataType>String</DataType></Value></MessageAttribute></Message>\
              <Message><MessageId>2</MessageId></Message></ReceiveMessageResult>";
         assert_eq!(
-            of(Action::ReceiveMessage, &result),
+            translate(Action::ReceiveMessage, &result),
             framed("ReceiveMessage", expected)
         );
     }
 
     #[test]
-    fn empty_results_and_none() {
-        let empty = of(Action::ReceiveMessage, &json!({}));
+    fn empty_and_missing_results_are_distinct() {
+        let empty = translate(Action::ReceiveMessage, &json!({}));
         assert_eq!(empty, framed("ReceiveMessage", "<ReceiveMessageResult/>"));
-        let none = respond(Notation::Xml, "DeleteQueue", None);
+        let none = respond(ResponseFormat::Xml, "DeleteQueue", None);
         assert_eq!(none, framed("DeleteQueue", ""));
     }
 
     #[test]
-    fn what_xml_cannot_write_is_replaced() {
+    fn characters_invalid_in_xml_are_replaced() {
         let mut out = String::new();
         escape(&mut out, "a\0\u{b}\u{ffff}\tb\u{e4}");
         assert_eq!(out, "a\u{fffd}\u{fffd}\u{fffd}\tb\u{e4}");
     }
 
     #[test]
-    fn numbers_and_booleans_are_texts() {
+    fn numbers_and_booleans_are_written_as_text() {
         let failed = json!({"Id": "a", "SenderFault": true, "Code": "c"});
-        let batch = of(Action::DeleteMessageBatch, &json!({"Failed": [failed]}));
+        let batch = translate(Action::DeleteMessageBatch, &json!({"Failed": [failed]}));
         let expected = "<DeleteMessageBatchResult><BatchResultErrorEntry><Id>a</Id>\
              <SenderFault>true</SenderFault><Code>c</Code></BatchResultErrorEntry>\
              </DeleteMessageBatchResult>";
@@ -165,7 +169,11 @@ mod json_responses {
     fn absent_members_are_null_and_maps_are_lists() {
         let layout = Action::ReceiveMessage.result_layout().unwrap();
         let result = json!({"Messages": [{"Body": "b", "Attributes": {"SenderId": "s"}}]});
-        let written = respond(Notation::Json, "ReceiveMessage", Some((layout, &result)));
+        let written = respond(
+            ResponseFormat::Json,
+            "ReceiveMessage",
+            Some((layout, &result)),
+        );
         let written: Value = serde_json::from_str(&written).unwrap();
         let message = &written["ReceiveMessageResponse"]["ReceiveMessageResult"]["messages"][0];
         assert_eq!(
@@ -183,8 +191,12 @@ mod json_responses {
     }
 
     #[test]
-    fn errors_name_the_older_protocol() {
-        let written = Notation::Json.refuse(NAMESPACE, &ApiError::QueueDoesNotExist.fault(), "id");
+    fn errors_use_query_protocol_codes() {
+        let written = ResponseFormat::Json.error_response(
+            NAMESPACE,
+            &ApiError::QueueDoesNotExist.fault(),
+            "id",
+        );
         let written: Value = serde_json::from_slice(&written.body).unwrap();
         let code = "AWS.SimpleQueueService.NonExistentQueue";
         let message = "The specified queue does not exist for this wsdl version.";

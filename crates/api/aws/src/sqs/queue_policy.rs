@@ -48,7 +48,7 @@ impl<S: Backend> Context<'_, S> {
 
     /// Like `bind_principals`, but does nothing if the queue already exists, because `CreateQueue`
     /// never modifies an existing queue.
-    pub(super) async fn bind_principals_of_new(
+    pub(super) async fn bind_principals_for_new_queue(
         &self,
         name: &QueueName,
         policy: Option<&str>,

@@ -6,7 +6,7 @@ use http::request::Parts;
 use super::error::ApiError;
 use super::generated::Action;
 use super::validation::QueueAddress;
-use crate::protocol::query::{Parameter, to_json};
+use crate::protocol::query::{Parameters, to_json};
 use crate::protocol::{BODY_BYTES_MAX, echo};
 
 const TARGET_PREFIX: &str = "AmazonSQS.";
@@ -23,13 +23,13 @@ pub(crate) fn action_of(head: &Parts) -> Result<Action, ApiError> {
 }
 
 /// Parses the action of a Query protocol request and translates its parameters to an AWS JSON body.
-pub(crate) fn of_query(
+pub(crate) fn from_query(
     name: &str,
-    parameters: &Parameter,
+    parameters: &Parameters,
     path: &str,
 ) -> Result<(Action, Bytes), ApiError> {
     let action =
-        Action::parse(name).filter(|action| !(is_of_account(*action) && is_path_of_queue(path)));
+        Action::parse(name).filter(|action| !(is_account_action(*action) && is_queue_path(path)));
     let action = action.ok_or_else(|| ApiError::UnknownAction { action: echo(name) })?;
     let bytes_max = BODY_BYTES_MAX;
     let json = to_json(action.request_layout(), parameters, bytes_max);
@@ -39,10 +39,10 @@ pub(crate) fn of_query(
 
 /// Returns `true` for actions that apply to the account rather than to a queue. AWS rejects these
 /// actions when they are sent to a queue's URL.
-fn is_of_account(action: Action) -> bool {
+fn is_account_action(action: Action) -> bool {
     matches!(action, Action::CreateQueue | Action::ListQueues)
 }
 
-fn is_path_of_queue(path: &str) -> bool {
+fn is_queue_path(path: &str) -> bool {
     QueueAddress::parse(path).is_ok_and(|address| address.account.is_some())
 }

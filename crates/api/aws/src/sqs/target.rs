@@ -11,7 +11,7 @@ use super::error::ApiError;
 use super::generated::{Action, Request};
 use super::validation::{QueueAddress, check_tasks_listed};
 use crate::backend::Backend;
-use crate::protocol::start_of;
+use crate::protocol::truncate;
 use crate::shape::{List, Map, Text};
 
 #[derive(Debug)]
@@ -55,7 +55,7 @@ impl Target {
             (Target::Queue(queue), _) => call.queue(queue)?,
             (Target::Account, Request::CreateQueue(request)) => {
                 let name = request.queue_name.as_deref().unwrap_or_default();
-                Resource::queue_name(account, region, start_of(name))
+                Resource::queue_name(account, region, truncate(name))
             }
             // As on AWS, ListQueues is authorized against a queue ARN with an empty name.
             (Target::Account, _) => Resource::queue_name(account, region, ""),
@@ -87,7 +87,7 @@ impl Target {
             }
             Request::UntagQueue(request) => {
                 let keys = request.tag_keys.iter().flat_map(|keys| &keys.items);
-                access.keys.add_tag_keys(keys.map(|key| start_of(key)));
+                access.keys.add_tag_keys(keys.map(|key| truncate(key)));
                 &[]
             }
             Request::StartMessageMoveTask(_) => &[
@@ -128,7 +128,7 @@ fn pairs<'a>(
     let entries = tags.as_ref().map_or(&[][..], |tags| &tags.entries);
     entries
         .iter()
-        .map(|(key, value)| (start_of(key), start_of(value)))
+        .map(|(key, value)| (truncate(key), truncate(value)))
 }
 
 /// Returns the address of the queue that a request refers to, and the error to use if that queue
@@ -191,7 +191,7 @@ fn address<S>(
         R::TagQueue(request) => &request.queue_url,
         R::UntagQueue(request) => &request.queue_url,
     };
-    let address = QueueAddress::of_request(url.as_ref(), call.request.head.uri.path())?;
+    let address = QueueAddress::from_request(url.as_ref(), call.request.head.uri.path())?;
     Ok(Some((address, ApiError::QueueDoesNotExist)))
 }
 

@@ -67,9 +67,9 @@ impl AssumedRole {
             return Err(IamError::AccessDenied(text.to_owned()));
         }
         let code = request.token_code.as_deref();
-        session::refuse_second_factor(request.serial_number.as_deref(), code)?;
+        session::reject_mfa(request.serial_number.as_deref(), code)?;
         let role = request.role(context)?;
-        let mut subject = Subject::of_arn(request.role_arn.clone());
+        let mut subject = Subject::from_arn(request.role_arn.clone());
         let entity = role.as_ref().and_then(|(_, role, _)| role.entity.as_ref());
         subject.tags = entity.map(|entity| entity.tags.clone()).unwrap_or_default();
         Ok(AssumedRole {
@@ -118,14 +118,14 @@ impl AssumedRole {
             session_name: request.role_session_name.clone(),
             ..SessionToken::default()
         };
-        let mut token = request.limited(context, account, token)?;
+        let mut token = request.with_session_policies(context, account, token)?;
         self.tags.add_to(&mut token);
         let packed_size = token.is_limited.then(|| {
             let size = size_of_policies(&token.policies, &token.managed_policies);
             (size * 100).div_ceil(POLICIES_MAX)
         });
         let packed_size = packed_size.max(self.tags.packed_size()?);
-        let credentials = session::begin(context, account, seconds, token)?;
+        let credentials = session::start(context, account, seconds, token)?;
         let (name, session) = (&entity.name, &request.role_session_name);
         Ok(json!({
             "Credentials": credentials,
@@ -201,16 +201,20 @@ impl AssumeRole {
     }
 
     /// Validates the request's session policies and adds them to `token`.
-    fn limited(
+    fn with_session_policies(
         &self,
         context: &Context<'_, impl Records>,
         account: &AccountId,
         token: SessionToken,
     ) -> Result<SessionToken, IamError> {
         let policy = self.policy.as_deref();
-        let policy = policy.map(|text| documents::checked(text, PolicyKind::Identity));
+        let policy = policy.map(|text| documents::validate(text, PolicyKind::Identity));
         let policies: Vec<_> = policy.transpose()?.into_iter().collect();
-        let managed_policies: Vec<_> = self.policy_arns.iter().map(|of| of.arn.clone()).collect();
+        let managed_policies: Vec<_> = self
+            .policy_arns
+            .iter()
+            .map(|policy| policy.arn.clone())
+            .collect();
         if managed_policies.len() > MANAGED_POLICIES_MAX {
             return Err(IamError::validation(
                 "1 validation error detected: Value at 'policyArns' failed to satisfy constraint: Member \

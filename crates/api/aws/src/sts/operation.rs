@@ -9,7 +9,7 @@ use super::assume_role::AssumedRole;
 use super::{Action, NAMESPACE, SERVICE, session_token};
 use crate::iam::{self, Context, IamError, Subject, parse};
 use crate::protocol::Response;
-use crate::protocol::query::{Layout, Member, Notation, Parameter, model};
+use crate::protocol::query::{Layout, Member, Parameters, ResponseFormat, model};
 
 /// The layout of the `GetCallerIdentity` result, with its members in the order that AWS returns
 /// them.
@@ -48,8 +48,8 @@ impl Action {
 
 pub(crate) struct Operation {
     action: Action,
-    notation: Notation,
-    parameters: Parameter,
+    format: ResponseFormat,
+    parameters: Parameters,
 }
 
 pub(crate) enum Target {
@@ -58,10 +58,10 @@ pub(crate) enum Target {
 }
 
 impl Operation {
-    pub(crate) fn new(action: Action, notation: Notation, parameters: Parameter) -> Operation {
+    pub(crate) fn new(action: Action, format: ResponseFormat, parameters: Parameters) -> Operation {
         Operation {
             action,
-            notation,
+            format,
             parameters,
         }
     }
@@ -89,11 +89,11 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Target, IamError> {
         if self.action != Action::AssumeRole {
-            return Ok(Target::Caller(Subject::of_arn(
+            return Ok(Target::Caller(Subject::from_arn(
                 call.caller.principal.clone(),
             )));
         }
-        let role = AssumedRole::load(&Context::of(call)?, parse(request.clone())?)?;
+        let role = AssumedRole::load(&Context::from_call(call)?, parse(request.clone())?)?;
         Ok(Target::Role(Box::new(role)))
     }
 
@@ -116,9 +116,9 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         target: Authorized<Target>,
     ) -> Result<Value, IamError> {
         match (&*target, self.action) {
-            (Target::Role(role), _) => role.assume(&Context::of(call)?),
+            (Target::Role(role), _) => role.assume(&Context::from_call(call)?),
             (_, Action::GetSessionToken) => {
-                session_token::get(&Context::of(call)?, &parse(request)?)
+                session_token::get(&Context::from_call(call)?, &parse(request)?)
             }
             _ => Ok(caller_identity(call)),
         }
@@ -133,9 +133,9 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         match result {
             Ok(identity) if self.action == Action::GetCallerIdentity => {
                 let result = Some((&CALLER_IDENTITY, &identity));
-                self.notation.respond(NAMESPACE, name, result, request_id)
+                self.format.respond(NAMESPACE, name, result, request_id)
             }
-            result => iam::encode(self.notation, NAMESPACE, name, request_id, result),
+            result => iam::encode(self.format, NAMESPACE, name, request_id, result),
         }
     }
 }

@@ -7,11 +7,11 @@ use squorum_proto::identity::{Access, SessionToken};
 use squorum_records::{RecordKey, Records};
 use squorum_types::AccountId;
 
-use crate::iam::{Context, IamError, shown};
+use crate::iam::{Context, IamError, formatting};
 
 /// Starts a session and returns its temporary credentials. `token` specifies the session's owner
 /// and restrictions.
-pub(super) fn begin(
+pub(super) fn start(
     context: &Context<'_, impl Records>,
     account: &AccountId,
     seconds: u32,
@@ -19,7 +19,9 @@ pub(super) fn begin(
 ) -> Result<Value, IamError> {
     let access = context.get::<Access>(&RecordKey::access())?;
     let ring = cluster_keys::load(context.identities, KeyPurpose::Session)?.value;
-    let key = access.and(ring.keys.last()).ok_or(IamError::NotSecured)?;
+    let key = access
+        .and(ring.keys.last())
+        .ok_or(IamError::AuthenticationDisabled)?;
     let now_ms = context.now_ms();
     let entropy = context.identities.entropy();
     let token = SessionToken {
@@ -34,15 +36,12 @@ pub(super) fn begin(
         "AccessKeyId": session.access_key_id,
         "SecretAccessKey": session.secret,
         "SessionToken": session.token,
-        "Expiration": shown::time(token.expires_at_ms),
+        "Expiration": formatting::time(token.expires_at_ms),
     }))
 }
 
 /// Rejects a request that includes MFA parameters, because Squorum does not support MFA devices.
-pub(super) fn refuse_second_factor(
-    serial_number: Option<&str>,
-    code: Option<&str>,
-) -> Result<(), IamError> {
+pub(super) fn reject_mfa(serial_number: Option<&str>, code: Option<&str>) -> Result<(), IamError> {
     match (serial_number, code) {
         (None, None) => Ok(()),
         _ => Err(IamError::AccessDenied(

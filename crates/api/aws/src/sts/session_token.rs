@@ -30,7 +30,7 @@ pub(super) fn get(
         return Err(IamError::AccessDenied(text.to_owned()));
     }
     let code = request.token_code.as_deref();
-    session::refuse_second_factor(request.serial_number.as_deref(), code)?;
+    session::reject_mfa(request.serial_number.as_deref(), code)?;
     let seconds = request.duration_seconds.unwrap_or(SECONDS_DEFAULT);
     let (seconds, token) = match &context.credential.principal.identity {
         Identity::User { name, id, .. } => {
@@ -42,8 +42,8 @@ pub(super) fn get(
             (seconds, token)
         }
         Identity::Root => (seconds.min(ROOT_SECONDS_MAX), SessionToken::default()),
-        _ => return Err(IamError::SessionRefused),
+        _ => return Err(IamError::SessionNotAllowed),
     };
-    let credentials = session::begin(context, context.account(), seconds, token)?;
+    let credentials = session::start(context, context.account(), seconds, token)?;
     Ok(json!({"Credentials": credentials}))
 }

@@ -10,21 +10,21 @@ use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
 
-use crate::client::{Client, QUEUE, Reply, Running, eventually};
+use crate::client::{Client, QUEUE, Reply, TestServer, eventually};
 
 /// The test clock's time, 2026-01-02T03:04:05Z.
 const NOW_MS: u64 = 1_767_323_045_000;
 
-struct Closed {
-    running: Running,
+struct AuthenticatedServer {
+    running: TestServer,
     client: Client,
     root: Credentials,
 }
 
-impl Closed {
+impl AuthenticatedServer {
     /// Starts a server with authentication enabled and one queue owned by the root user.
-    async fn start() -> Closed {
-        let running = Running::start().await;
+    async fn start() -> AuthenticatedServer {
+        let running = TestServer::start().await;
         let identities = &*running.fake;
         running.fake.identities.now.store(NOW_MS, Ordering::Relaxed);
         let mut keys = prepare(identities, Default::default()).await.unwrap();
@@ -36,16 +36,16 @@ impl Closed {
             token: None,
         };
         let client = running.client().await;
-        let mut closed = Closed {
+        let mut server = AuthenticatedServer {
             running,
             client,
             root,
         };
-        let created = closed
+        let created = server
             .signed("CreateQueue", &json!({"QueueName": "orders"}))
             .await;
         assert_eq!(created.status, 200, "{created:?}");
-        closed
+        server
     }
 
     async fn signed(&mut self, action: &str, body: &Value) -> Reply {
@@ -84,31 +84,31 @@ fn rejection(reply: &Reply) -> (u16, String) {
 /// Like AWS, the server checks the signature, the queue's existence, the permission and the
 /// parameter values, in that order.
 #[tokio::test]
-async fn what_is_wrong_first_is_said() {
-    let mut closed = Closed::start().await;
+async fn errors_are_reported_in_aws_order() {
+    let mut server = AuthenticatedServer::start().await;
     let missing =
         json!({"QueueUrl": "http://localhost/000000000000/other", "MaxNumberOfMessages": 11});
     let bad = json!({"QueueUrl": QUEUE, "MaxNumberOfMessages": 11});
 
     let unknown = Credentials {
         access_key_id: "AKIDUNKNOWN".to_owned(),
-        ..closed.root.clone()
+        ..server.root.clone()
     };
     let headers = signature(&unknown, "ReceiveMessage", &missing);
-    let reply = closed
+    let reply = server
         .client
         .call_with("ReceiveMessage", &headers, missing.to_string())
         .await;
     assert_eq!(rejection(&reply), (403, "InvalidClientTokenId".to_owned()));
 
-    let reply = closed
+    let reply = server
         .client
         .call("ReceiveMessage", missing.to_string())
         .await;
     let code = "AWS.SimpleQueueService.NonExistentQueue".to_owned();
     assert_eq!(rejection(&reply), (400, code));
 
-    let reply = closed.client.call("ReceiveMessage", bad.to_string()).await;
+    let reply = server.client.call("ReceiveMessage", bad.to_string()).await;
     assert_eq!(rejection(&reply), (403, "AccessDenied".to_owned()));
     assert_eq!(
         reply.json()["Message"],
@@ -117,44 +117,44 @@ async fn what_is_wrong_first_is_said() {
          sqs:receivemessage action"
     );
 
-    let reply = closed.signed("ReceiveMessage", &bad).await;
+    let reply = server.signed("ReceiveMessage", &bad).await;
     assert_eq!(rejection(&reply), (400, "InvalidParameterValue".to_owned()));
 }
 
 /// If the access key is deleted during a long poll, the poll fails and the message stays in the
 /// queue.
 #[tokio::test]
-async fn who_waits_is_judged_again() {
-    let mut closed = Closed::start().await;
+async fn long_polls_are_reauthorized() {
+    let mut server = AuthenticatedServer::start().await;
     let poll = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20});
-    let headers = signature(&closed.root, "ReceiveMessage", &poll);
-    let mut waiting = closed.running.client().await;
-    let waits = tokio::spawn(async move {
+    let headers = signature(&server.root, "ReceiveMessage", &poll);
+    let mut waiting = server.running.client().await;
+    let long_poll = tokio::spawn(async move {
         waiting
             .call_with("ReceiveMessage", &headers, poll.to_string())
             .await
     });
-    let fake = Arc::clone(&closed.running.fake);
+    let fake = Arc::clone(&server.running.fake);
     eventually("the long poll is waiting", || {
         fake.counts.parked.load(Ordering::SeqCst) == 1
     })
     .await;
     tokio::time::sleep(std::time::Duration::from_millis(150)).await;
-    // A user can have only two keys, so creating two more deletes the original key.
+    // The root user can have only two keys, so creating two more deletes the original key.
     let account = AccountId::default();
     new_root_key(&*fake, account.clone()).await.unwrap();
     let latest = new_root_key(&*fake, account).await.unwrap();
-    assert!(fake.credential(&closed.root.access_key_id, None).is_err());
-    closed.root = Credentials {
+    assert!(fake.credential(&server.root.access_key_id, None).is_err());
+    server.root = Credentials {
         access_key_id: latest.access_key_id,
         secret: latest.secret,
         token: None,
     };
     let message = json!({"QueueUrl": QUEUE, "MessageBody": "x"});
-    let sent = closed.signed("SendMessage", &message).await;
+    let sent = server.signed("SendMessage", &message).await;
     assert_eq!(sent.status, 200);
     assert_eq!(
-        rejection(&waits.await.unwrap()),
+        rejection(&long_poll.await.unwrap()),
         (403, "InvalidClientTokenId".to_owned())
     );
     assert_eq!(
@@ -165,8 +165,8 @@ async fn who_waits_is_judged_again() {
 }
 
 #[tokio::test]
-async fn tags_that_cannot_be_read_lift_no_deny() {
-    let mut closed = Closed::start().await;
+async fn a_failure_to_read_tags_does_not_bypass_a_deny() {
+    let mut server = AuthenticatedServer::start().await;
     let policy = json!({"Version": "2012-10-17", "Statement": [{
         "Effect": "Deny",
         "Principal": "*",
@@ -177,12 +177,12 @@ async fn tags_that_cannot_be_read_lift_no_deny() {
     let set = json!({"QueueUrl": QUEUE, "Attributes": {"Policy": policy.to_string()}});
     let tag = json!({"QueueUrl": QUEUE, "Tags": {"state": "frozen"}});
     let send = json!({"QueueUrl": QUEUE, "MessageBody": "a"});
-    assert_eq!(closed.signed("SetQueueAttributes", &set).await.status, 200);
-    assert_eq!(closed.signed("SendMessage", &send).await.status, 200);
-    assert_eq!(closed.signed("TagQueue", &tag).await.status, 200);
-    assert_eq!(closed.signed("SendMessage", &send).await.status, 403);
+    assert_eq!(server.signed("SetQueueAttributes", &set).await.status, 200);
+    assert_eq!(server.signed("SendMessage", &send).await.status, 200);
+    assert_eq!(server.signed("TagQueue", &tag).await.status, 200);
+    assert_eq!(server.signed("SendMessage", &send).await.status, 403);
 
     let reason = "disk failure".to_owned();
-    closed.running.fake.state().tags_failure = Some(ServiceError::Internal { reason });
-    assert_eq!(closed.signed("SendMessage", &send).await.status, 500);
+    server.running.fake.state().tags_failure = Some(ServiceError::Internal { reason });
+    assert_eq!(server.signed("SendMessage", &send).await.status, 500);
 }

@@ -3,11 +3,11 @@
 
 use serde_json::json;
 
-use crate::client::{FIFO, QUEUE, Running};
+use crate::client::{FIFO, QUEUE, TestServer};
 
 #[tokio::test]
 async fn queues_are_created_found_listed_and_deleted() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let body = json!({"QueueName": "b", "Attributes": {}, "tags": {}}).to_string();
     let created = client.call("CreateQueue", &body).await;
@@ -57,8 +57,8 @@ async fn queues_are_created_found_listed_and_deleted() {
 }
 
 #[tokio::test]
-async fn pages_follow_each_other() {
-    let running = Running::start().await;
+async fn queue_lists_are_paginated() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     for name in ["a", "b", "c", "d"] {
         client
@@ -83,8 +83,8 @@ async fn pages_follow_each_other() {
 }
 
 #[tokio::test]
-async fn the_caller_is_who_signed() {
-    let running = Running::start().await;
+async fn the_signature_identifies_the_caller() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let authorization = "Authorization: AWS4-HMAC-SHA256 Credential=111122223333/20261124/eu-west-1/\
                          sqs/aws4_request, SignedHeaders=host, Signature=0\r\n";
@@ -135,8 +135,8 @@ async fn the_caller_is_who_signed() {
 }
 
 #[tokio::test]
-async fn a_queue_is_named_by_url_name_or_path() {
-    let running = Running::start().await;
+async fn a_queue_is_identified_by_url_name_or_path() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     for url in [
         QUEUE,
@@ -157,8 +157,8 @@ async fn a_queue_is_named_by_url_name_or_path() {
 }
 
 #[tokio::test]
-async fn what_asks_for_nothing() {
-    let running = Running::start().await;
+async fn requests_without_an_action_return_404() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     for request in [
         "GET /000000000000/orders HTTP/1.1\r\nHost: x\r\nAccept: application/json\r\n\r\n",

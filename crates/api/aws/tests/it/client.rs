@@ -14,35 +14,35 @@ use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::fake::{Counting, Fake, LOCALHOST};
+use crate::fake::{CounterEntropy, Fake, LOCALHOST};
 
 pub(crate) const QUEUE: &str = "http://localhost/000000000000/orders";
 pub(crate) const FIFO: &str = "http://localhost/000000000000/orders.fifo";
 
 /// Maximum time that a test waits for any single step.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub(crate) struct Running {
+pub(crate) struct TestServer {
     pub(crate) fake: Arc<Fake>,
     pub(crate) handle: ServerHandle,
     pub(crate) shutdown: Option<oneshot::Sender<()>>,
     pub(crate) task: JoinHandle<()>,
 }
 
-impl Running {
-    pub(crate) async fn start() -> Running {
-        Running::start_with(LIMITS).await
+impl TestServer {
+    pub(crate) async fn start() -> TestServer {
+        TestServer::start_with(LIMITS).await
     }
 
-    pub(crate) async fn start_with(limits: Limits) -> Running {
-        Running::serve(limits, Fake::default()).await
+    pub(crate) async fn start_with(limits: Limits) -> TestServer {
+        TestServer::serve(limits, Fake::default()).await
     }
 
-    async fn serve(limits: Limits, fake: Fake) -> Running {
+    async fn serve(limits: Limits, fake: Fake) -> TestServer {
         let fake = Arc::new(fake);
         let (pipeline, entropy) = (
             Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
-            Arc::new(Counting::default()),
+            Arc::new(CounterEntropy::default()),
         );
         let address = SocketAddr::from((LOCALHOST, 0));
         let server = Server::bind(address, limits, None, fake.clone(), pipeline, entropy)
@@ -53,7 +53,7 @@ impl Running {
         let task = tokio::spawn(server.run(async move {
             let _ = begun.await;
         }));
-        Running {
+        TestServer {
             fake,
             handle,
             shutdown: Some(shutdown),
@@ -160,7 +160,7 @@ impl Client {
                 return Some(reply);
             }
             let read = self.stream.read_buf(&mut self.read);
-            match tokio::time::timeout(PATIENCE, read)
+            match tokio::time::timeout(TEST_TIMEOUT, read)
                 .await
                 .expect("timed out waiting for a response")
             {
@@ -192,11 +192,11 @@ impl Client {
     }
 
     /// Returns `true` if the server closes the connection without sending any more data.
-    pub(crate) async fn is_ended(&mut self) -> bool {
+    pub(crate) async fn is_closed(&mut self) -> bool {
         let mut byte = [0; 1];
         let read = self.stream.read(&mut byte);
         matches!(
-            tokio::time::timeout(PATIENCE, read).await,
+            tokio::time::timeout(TEST_TIMEOUT, read).await,
             Ok(Ok(0) | Err(_))
         )
     }
@@ -204,7 +204,7 @@ impl Client {
 
 /// Waits until `condition` returns `true`, and panics on timeout.
 pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let until = tokio::time::Instant::now() + TEST_TIMEOUT;
     while !condition() {
         assert!(
             tokio::time::Instant::now() < until,

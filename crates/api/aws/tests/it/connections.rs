@@ -10,13 +10,13 @@ use squorum_http::Limits;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
 
-use crate::client::{Client, PATIENCE, QUEUE, Running, eventually, head};
+use crate::client::{Client, QUEUE, TEST_TIMEOUT, TestServer, eventually, head};
 
 const MEBIBYTE: usize = 1_048_576;
 
 /// Returns limits with very long timeouts, after applying `change`. Each test shortens only the
 /// timeouts that it exercises.
-fn impatient(change: impl FnOnce(&mut Limits)) -> Limits {
+fn limits_with(change: impl FnOnce(&mut Limits)) -> Limits {
     let long = Duration::from_secs(600);
     let mut limits = Limits {
         idle_timeout: long,
@@ -34,23 +34,23 @@ fn impatient(change: impl FnOnce(&mut Limits)) -> Limits {
 const SHORT: Duration = Duration::from_millis(200);
 
 #[tokio::test]
-async fn a_slow_head_is_cut_off() {
-    let running = Running::start_with(impatient(|limits| limits.head_timeout = SHORT)).await;
+async fn slow_headers_time_out() {
+    let running = TestServer::start_with(limits_with(|limits| limits.head_timeout = SHORT)).await;
     let mut quick = running.client_with_queues().await;
     let mut slow = running.client().await;
     slow.stream
         .write_all(b"POST / HTTP/1.1\r\nHost: x\r\nX-A: ")
         .await
         .unwrap();
-    assert!(slow.is_ended().await);
+    assert!(slow.is_closed().await);
     // Sending the headers one byte at a time does not extend the deadline.
-    let mut drops = running.client().await;
-    let dripping = async {
-        while drops.stream.write_all(b"P").await.is_ok() {
+    let mut trickling = running.client().await;
+    let trickle = async {
+        while trickling.stream.write_all(b"P").await.is_ok() {
             tokio::time::sleep(SHORT / 10).await;
         }
     };
-    tokio::time::timeout(PATIENCE, dripping).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, trickle).await.unwrap();
     // The header timeout does not apply to a connection that is idle between requests.
     assert_eq!(quick.call("ListQueues", "{}").await.status, 200);
     tokio::time::sleep(SHORT * 2).await;
@@ -58,12 +58,12 @@ async fn a_slow_head_is_cut_off() {
 }
 
 #[tokio::test]
-async fn a_silent_connection_is_closed() {
-    let running = Running::start_with(impatient(|limits| limits.idle_timeout = SHORT)).await;
+async fn an_idle_connection_is_closed() {
+    let running = TestServer::start_with(limits_with(|limits| limits.idle_timeout = SHORT)).await;
     let mut fresh = running.client().await;
-    assert!(fresh.is_ended().await);
+    assert!(fresh.is_closed().await);
     let mut used = running.client_with_queues().await;
-    assert!(used.is_ended().await);
+    assert!(used.is_closed().await);
     // A connection with a pending long poll is not idle.
     let mut parked = running.client().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 1}).to_string();
@@ -75,8 +75,8 @@ async fn a_silent_connection_is_closed() {
 }
 
 #[tokio::test]
-async fn a_slow_body_is_cut_off() {
-    let running = Running::start_with(impatient(|limits| {
+async fn a_slow_body_times_out() {
+    let running = TestServer::start_with(limits_with(|limits| {
         limits.head_timeout = SHORT;
         limits.body_timeout = SHORT;
         limits.body_bytes_per_second_min = u64::MAX;
@@ -97,20 +97,20 @@ async fn a_slow_body_is_cut_off() {
         reply.header("x-amzn-query-error"),
         Some("ServiceUnavailable;Receiver")
     );
-    assert!(client.is_ended().await);
+    assert!(client.is_closed().await);
 }
 
 /// While one client holds all the memory for large bodies, other large requests get a retryable
 /// error. Small requests are still served from a reserve.
 #[tokio::test]
-async fn bodies_wait_for_their_share_of_memory() {
-    let running = Running::start_with(impatient(|limits| limits.request_bytes_max = 0)).await;
+async fn request_memory_is_limited() {
+    let running = TestServer::start_with(limits_with(|limits| limits.request_bytes_max = 0)).await;
     let mut client = running.client_with_queues().await;
     let mut greedy = running.client().await;
     let almost = head("ListQueues", "", 7 * MEBIBYTE) + &" ".repeat(7 * MEBIBYTE - 1);
     greedy.stream.write_all(almost.as_bytes()).await.unwrap();
     let large = " ".repeat(200_000) + "{}";
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let until = tokio::time::Instant::now() + TEST_TIMEOUT;
     let rejected = loop {
         let reply = running.client().await.call("ListQueues", &large).await;
         if reply.status != 200 {
@@ -135,11 +135,11 @@ async fn bodies_wait_for_their_share_of_memory() {
 /// The length of a chunked body is unknown until it has been read. After that, the request must
 /// hold only the memory that it needs, even during a long poll.
 #[tokio::test]
-async fn long_polls_that_come_in_chunks_leave_room_for_others() {
+async fn chunked_long_polls_release_unused_memory() {
     // This is enough memory for only one body of unknown length at a time.
     let bytes_max = 8 * MEBIBYTE;
-    let limits = impatient(|limits| limits.request_bytes_max = bytes_max);
-    let running = Running::start_with(limits).await;
+    let limits = limits_with(|limits| limits.request_bytes_max = bytes_max);
+    let running = TestServer::start_with(limits).await;
     let mut client = running.client_with_queues().await;
     let poll = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let (first, second) = poll.split_at(10);
@@ -166,8 +166,8 @@ async fn long_polls_that_come_in_chunks_leave_room_for_others() {
 }
 
 #[tokio::test]
-async fn an_oversized_body_gets_awss_error_and_the_connection_goes_on() {
-    let running = Running::start().await;
+async fn an_oversized_body_is_rejected_and_the_connection_stays_open() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = "x".repeat(8 * MEBIBYTE);
     let reply = client.call("SendMessage", &body).await;
@@ -200,8 +200,8 @@ async fn an_oversized_body_gets_awss_error_and_the_connection_goes_on() {
 }
 
 #[tokio::test]
-async fn bodies_come_in_chunks_and_requests_in_a_row() {
-    let running = Running::start().await;
+async fn chunked_bodies_and_pipelined_requests_are_supported() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "MessageBody": "chunked"}).to_string();
     let (start, end) = body.split_at(20);
@@ -227,8 +227,8 @@ async fn bodies_come_in_chunks_and_requests_in_a_row() {
 }
 
 #[tokio::test]
-async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
-    let running = Running::start().await;
+async fn disconnecting_during_a_long_poll_consumes_no_messages() {
+    let running = TestServer::start().await;
     let mut sender = running.client_with_queues().await;
     let counts = &running.fake.counts;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
@@ -277,7 +277,7 @@ async fn fill(client: &mut Client) {
 
 /// Opens a connection with a small receive window and requests ten messages without reading the
 /// response.
-async fn reluctant(running: &Running) -> tokio::net::TcpStream {
+async fn slow_reader(running: &TestServer) -> tokio::net::TcpStream {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(4096).unwrap();
     let mut stream = socket
@@ -291,13 +291,13 @@ async fn reluctant(running: &Running) -> tokio::net::TcpStream {
 }
 
 #[tokio::test]
-async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
-    let running = Running::start().await;
+async fn a_delivery_is_confirmed_only_after_the_whole_response_is_sent() {
+    let running = TestServer::start().await;
     let mut sender = running.client_with_queues().await;
     let counts = &running.fake.counts;
     fill(&mut sender).await;
     // Read part of the response, then disconnect.
-    let mut stream = reluctant(&running).await;
+    let mut stream = slow_reader(&running).await;
     let mut some = vec![0; 100_000];
     stream.read_exact(&mut some).await.unwrap();
     assert_eq!(
@@ -309,7 +309,7 @@ async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
     assert_eq!(counts.confirmed.load(SeqCst), 0);
     // Read the response slowly, until the rest fits in the socket buffers.
     fill(&mut sender).await;
-    let mut stream = reluctant(&running).await;
+    let mut stream = slow_reader(&running).await;
     let mut read = 0;
     while read < 9_000_000 {
         read += stream.read(&mut some).await.unwrap();
@@ -322,11 +322,11 @@ async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
 }
 
 #[tokio::test]
-async fn a_client_that_takes_nothing_is_cut_off() {
-    let running = Running::start_with(impatient(|limits| limits.write_timeout = SHORT)).await;
+async fn a_client_that_stops_reading_is_disconnected() {
+    let running = TestServer::start_with(limits_with(|limits| limits.write_timeout = SHORT)).await;
     let mut sender = running.client_with_queues().await;
     fill(&mut sender).await;
-    let stream = reluctant(&running).await;
+    let stream = slow_reader(&running).await;
     eventually("the delivery is undone", || {
         running.fake.counts.undone.load(SeqCst) == 1
     })
@@ -335,21 +335,21 @@ async fn a_client_that_takes_nothing_is_cut_off() {
 }
 
 #[tokio::test]
-async fn answers_have_their_share_of_memory() {
-    let running = Running::start_with(impatient(|limits| {
+async fn response_memory_is_limited() {
+    let running = TestServer::start_with(limits_with(|limits| {
         limits.response_bytes_max = 15_000_000;
     }))
     .await;
     let mut sender = running.client_with_queues().await;
     fill(&mut sender).await;
     fill(&mut sender).await;
-    let first = reluctant(&running).await;
+    let first = slow_reader(&running).await;
     eventually("the first receive reaches the backend", || {
         running.fake.state().received.is_some()
     })
     .await;
     running.fake.state().received = None;
-    let second = reluctant(&running).await;
+    let second = slow_reader(&running).await;
     let mut status = [0; 12];
     let mut second = second;
     second.read_exact(&mut status).await.unwrap();
@@ -366,8 +366,8 @@ async fn answers_have_their_share_of_memory() {
 }
 
 #[tokio::test]
-async fn connections_are_bounded_and_come_in_turn() {
-    let running = Running::start_with(impatient(|limits| limits.connections_max = 2)).await;
+async fn connections_over_the_limit_wait() {
+    let running = TestServer::start_with(limits_with(|limits| limits.connections_max = 2)).await;
     let first = running.client_with_queues().await;
     let mut second = running.client().await;
     assert_eq!(second.call("ListQueues", "{}").await.status, 200);
@@ -387,8 +387,8 @@ async fn connections_are_bounded_and_come_in_turn() {
 }
 
 #[tokio::test]
-async fn a_shutdown_lets_requests_end() {
-    let mut running = Running::start_with(impatient(|_| {})).await;
+async fn shutdown_waits_for_pending_requests() {
+    let mut running = TestServer::start_with(limits_with(|_| {})).await;
     let mut idle = running.client_with_queues().await;
     let mut parked = running.client().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 2}).to_string();
@@ -399,9 +399,9 @@ async fn a_shutdown_lets_requests_end() {
     })
     .await;
     running.shutdown.take().unwrap().send(()).unwrap();
-    assert!(idle.is_ended().await);
+    assert!(idle.is_closed().await);
     assert_eq!(parked.reply().await.unwrap().text(), "{}");
-    tokio::time::timeout(PATIENCE, running.task)
+    tokio::time::timeout(TEST_TIMEOUT, running.task)
         .await
         .unwrap()
         .unwrap();
@@ -413,8 +413,9 @@ async fn a_shutdown_lets_requests_end() {
 }
 
 #[tokio::test]
-async fn a_shutdown_does_not_wait_for_ever() {
-    let mut running = Running::start_with(impatient(|limits| limits.shutdown_grace = SHORT)).await;
+async fn shutdown_cancels_requests_after_the_grace_period() {
+    let mut running =
+        TestServer::start_with(limits_with(|limits| limits.shutdown_grace = SHORT)).await;
     let mut parked = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();

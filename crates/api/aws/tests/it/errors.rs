@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use squorum_types::QueueName;
 use squorum_types::service::{MessageError, ServiceError};
 
-use crate::client::{Client, FIFO, QUEUE, Reply, Running};
+use crate::client::{Client, FIFO, QUEUE, Reply, TestServer};
 use crate::fake::PANIC_QUEUE;
 
 const INVALID: &str = "InvalidParameterValue";
@@ -44,8 +44,8 @@ async fn rejected(client: &mut Client, action: &str, body: Value, message: &str)
 }
 
 #[tokio::test]
-async fn what_the_service_refuses() {
-    let running = Running::start().await;
+async fn backend_errors_map_to_aws_errors() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let prefix = "AWS.SimpleQueueService";
     let orders = QueueName::parse("orders").unwrap();
@@ -168,8 +168,8 @@ async fn what_the_service_refuses() {
 /// These errors are tested here because the parity cases cover only AWS behavior, and AWS has no
 /// `squorum.deliver-at` attribute.
 #[tokio::test]
-async fn what_is_refused_of_a_time_of_delivery() {
-    let running = Running::start().await;
+async fn invalid_delivery_times_are_rejected() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let at = |kind: &str, value: &str| json!({"squorum.deliver-at": {"DataType": kind, "StringValue": value}});
     for (request, message) in [
@@ -199,8 +199,8 @@ async fn what_is_refused_of_a_time_of_delivery() {
 
 /// These errors are injected, because a real client would have to wait for a timeout to see them.
 #[tokio::test]
-async fn what_the_service_refuses_of_a_receipt_handle() {
-    let running = Running::start().await;
+async fn receipt_handle_errors_are_reported() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     for (failure, action, message) in [
         (
@@ -224,8 +224,8 @@ async fn what_the_service_refuses_of_a_receipt_handle() {
 /// The backend can reject a message if the queue's attributes changed after the front end validated
 /// it.
 #[tokio::test]
-async fn what_is_refused_of_a_message_by_newer_attributes() {
-    let running = Running::start().await;
+async fn messages_are_rejected_if_queue_attributes_change() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let shorter = "Message must be shorter than 1024 bytes.";
     let no_id = "The queue should either have ContentBasedDeduplication enabled or \
@@ -249,8 +249,8 @@ async fn what_is_refused_of_a_message_by_newer_attributes() {
         running.fake.state().message_failure = Some(failure);
         let entries = json!([{"Id": "a", "MessageBody": "x"}]);
         let body = json!({"QueueUrl": QUEUE, "Entries": entries}).to_string();
-        let answer = client.call("SendMessageBatch", body).await.json();
-        assert_eq!(answer["Failed"][0]["Message"], in_batch);
-        assert_eq!(answer["Failed"][0]["SenderFault"], true);
+        let response = client.call("SendMessageBatch", body).await.json();
+        assert_eq!(response["Failed"][0]["Message"], in_batch);
+        assert_eq!(response["Failed"][0]["SenderFault"], true);
     }
 }

@@ -616,9 +616,9 @@ impl Fake {
 /// A deterministic entropy source based on a counter, which keeps IDs unique and tests
 /// reproducible.
 #[derive(Default)]
-pub(crate) struct Counting(AtomicU64);
+pub(crate) struct CounterEntropy(AtomicU64);
 
-impl Entropy for Counting {
+impl Entropy for CounterEntropy {
     fn fill(&self, bytes: &mut [u8]) {
         let number = self.0.fetch_add(1, Ordering::Relaxed).to_be_bytes();
         let cycle = number.iter().cycle();

@@ -5,7 +5,7 @@ use std::process::Command;
 /// environment (`SQUORUM_VENV`). It is skipped if the installed botocore version differs from the
 /// one that generated the code, because the output would differ anyway.
 #[test]
-fn generated_code_is_what_the_generator_makes() {
+fn generated_code_is_up_to_date() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let Some(environment) = std::env::var_os("SQUORUM_VENV") else {
         return;

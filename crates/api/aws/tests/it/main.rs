@@ -9,13 +9,13 @@
 mod access;
 mod actions;
 mod attempts;
-mod by_hand;
 mod client;
 mod connections;
 mod errors;
 mod fake;
 mod generated;
 mod malformed;
+mod manual;
 mod messages;
 mod metrics;
 mod moves;

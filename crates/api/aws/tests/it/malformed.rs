@@ -5,7 +5,7 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use serde_json::{Value, json};
 
-use crate::client::{Client, FIFO, PATIENCE, QUEUE, Running};
+use crate::client::{Client, FIFO, QUEUE, TEST_TIMEOUT, TestServer};
 
 const SERIALIZATION: &str = "com.amazon.coral.service#SerializationException";
 
@@ -19,8 +19,8 @@ fn cases() -> u32 {
 }
 
 #[tokio::test]
-async fn bodies_that_are_no_json_or_have_wrong_types() {
-    let running = Running::start().await;
+async fn invalid_json_and_wrong_types_are_rejected() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let deep = format!("{{\"x\":{}", "[".repeat(999_999));
     let too_deep = format!("{{\"x\":{}", "[".repeat(1_000_000));
@@ -75,13 +75,13 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
         ),
     ] {
         let reply = client.call("SendMessage", body).await;
-        let shown = reply.json();
+        let error = reply.json();
         assert_eq!(
-            (reply.status, &shown["__type"]),
+            (reply.status, &error["__type"]),
             (400, &SERIALIZATION.into()),
             "{message}"
         );
-        let text = shown["message"].as_str().unwrap();
+        let text = error["message"].as_str().unwrap();
         assert!(text.starts_with(message), "expected {message}, got {text}");
     }
     let reply = client.call("SendMessageBatch", r#"{"Entries":"x"}"#).await;
@@ -97,10 +97,10 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
     for character in ["\\ud800", "\\udc00x"] {
         let body = format!("{{\"QueueUrl\":\"orders\",\"MessageBody\":\"a{character}\"}}");
         let reply = client.call("SendMessage", body).await;
-        let shown = reply.json();
+        let error = reply.json();
         assert_eq!(reply.status, 400);
         assert_eq!(
-            shown["__type"], "com.amazonaws.sqs#InvalidMessageContents",
+            error["__type"], "com.amazonaws.sqs#InvalidMessageContents",
             "{character}"
         );
     }
@@ -111,8 +111,8 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
 }
 
 #[tokio::test]
-async fn null_is_as_good_as_nothing() {
-    let running = Running::start().await;
+async fn null_is_treated_as_missing() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     for (action, parameter) in [("SendMessage", "MessageBody"), ("TagQueue", "Tags")] {
         let body = json!({"QueueUrl": QUEUE, parameter: null}).to_string();
@@ -123,19 +123,19 @@ async fn null_is_as_good_as_nothing() {
 }
 
 #[tokio::test]
-async fn actions_that_do_not_exist() {
-    let running = Running::start().await;
+async fn unknown_actions_are_rejected() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     for target in ["FooBar", "sendMessage", ""] {
         let reply = client.call(target, "{}").await;
-        let shown = reply.json();
+        let error = reply.json();
         assert_eq!(reply.status, 400);
         assert_eq!(
-            shown["__type"],
+            error["__type"],
             "com.amazon.coral.service#UnknownOperationException"
         );
         let message = format!("The action {target} is not valid for this endpoint.");
-        assert_eq!(shown["message"], message);
+        assert_eq!(error["message"], message);
         assert_eq!(
             reply.header("x-amzn-query-error"),
             Some("InvalidAction;Sender")
@@ -149,8 +149,8 @@ async fn actions_that_do_not_exist() {
 /// Random bytes in place of an HTTP request result in an error or a closed connection, and other
 /// clients are unaffected.
 #[tokio::test]
-async fn bytes_that_are_no_http() {
-    let running = Running::start().await;
+async fn random_bytes_never_break_the_server() {
+    let running = TestServer::start().await;
     let runner = &mut TestRunner::deterministic();
     let bytes = prop::collection::vec(any::<u8>(), 1..200);
     for _ in 0..cases() {
@@ -159,7 +159,7 @@ async fn bytes_that_are_no_http() {
         use tokio::io::AsyncWriteExt;
         client.stream.write_all(&bytes).await.unwrap();
         let _ = client.stream.shutdown().await;
-        let reply = tokio::time::timeout(PATIENCE, client.reply())
+        let reply = tokio::time::timeout(TEST_TIMEOUT, client.reply())
             .await
             .unwrap();
         assert!(reply.is_none_or(|reply| reply.status < 500));
@@ -284,7 +284,7 @@ fn value() -> impl Strategy<Value = Value> {
     })
 }
 
-async fn is_answered(client: &mut Client, action: &str, body: &[u8]) {
+async fn assert_handled(client: &mut Client, action: &str, body: &[u8]) {
     let reply = client.call(action, body).await;
     assert!(
         reply.status < 500,
@@ -299,7 +299,7 @@ async fn is_answered(client: &mut Client, action: &str, body: &[u8]) {
 
 #[tokio::test]
 async fn random_requests_never_break_the_server() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let runner = &mut TestRunner::deterministic();
     let members = prop::collection::vec((prop::sample::select(MEMBERS.to_vec()), value()), 0..8);
@@ -311,14 +311,14 @@ async fn random_requests_never_break_the_server() {
         for (name, value) in members {
             body[name] = value;
         }
-        is_answered(&mut client, action, body.to_string().as_bytes()).await;
+        assert_handled(&mut client, action, body.to_string().as_bytes()).await;
     }
 }
 
 /// Sends a valid request with a few bytes changed at random.
 #[tokio::test]
-async fn damaged_requests_never_break_the_server() {
-    let running = Running::start().await;
+async fn corrupted_requests_never_break_the_server() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 0, "Entries": [
         {"Id": "a", "MessageBody": "häßlich \u{1f600} \"x\"", "DelaySeconds": 3, "MessageAttributes": {
@@ -340,7 +340,7 @@ async fn damaged_requests_never_break_the_server() {
             "DeleteMessageBatch",
             "ChangeMessageVisibilityBatch",
         ] {
-            is_answered(&mut client, action, &bytes).await;
+            assert_handled(&mut client, action, &bytes).await;
         }
     }
 }
@@ -348,7 +348,7 @@ async fn damaged_requests_never_break_the_server() {
 /// Sends forms that mix real and random parameter names, with random values.
 #[tokio::test]
 async fn random_forms_never_break_the_server() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let runner = &mut TestRunner::deterministic();
     let part = prop_oneof![

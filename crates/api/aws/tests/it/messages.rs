@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use squorum_types::Timestamp;
 use squorum_types::service::MessageError;
 
-use crate::client::{Client, FIFO, QUEUE, Running};
+use crate::client::{Client, FIFO, QUEUE, TestServer};
 
 async fn ok(client: &mut Client, action: &str, body: Value) -> Value {
     let reply = client.call(action, body.to_string()).await;
@@ -19,7 +19,7 @@ async fn ok(client: &mut Client, action: &str, body: Value) -> Value {
 
 #[tokio::test]
 async fn a_message_comes_back_as_it_was_sent() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let text = "tab\t newline\n quote \" backslash \\ ü € 😀 \u{7f}";
     let sent = ok(
@@ -96,8 +96,8 @@ async fn a_message_comes_back_as_it_was_sent() {
 }
 
 #[tokio::test]
-async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
-    let running = Running::start().await;
+async fn a_receive_returns_and_hashes_only_the_requested_attributes() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let attributes = json!({
         "attribName1": {"DataType": "String", "StringValue": "attribValue 1"},
@@ -113,7 +113,7 @@ async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
         sent["MD5OfMessageAttributes"],
         "c932db14a896c663f83c260297d594ff"
     );
-    for (names, shown, digest) in [
+    for (names, returned, digest) in [
         (vec![], vec![], None),
         (vec!["nothing"], vec![], None),
         (
@@ -144,11 +144,11 @@ async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
             .get("MessageAttributes")
             .map(|map| map.as_object().unwrap().keys());
         let keys: Vec<_> = keys.into_iter().flatten().collect();
-        assert_eq!(keys, shown, "{names:?}");
-        let shown = message
+        assert_eq!(keys, returned, "{names:?}");
+        let returned = message
             .get("MD5OfMessageAttributes")
             .map(|text| text.as_str().unwrap());
-        assert_eq!(shown, digest, "{names:?}");
+        assert_eq!(returned, digest, "{names:?}");
         assert_eq!(message.get("Attributes"), None);
         let handle = &message["ReceiptHandle"];
         let back = json!({"QueueUrl": QUEUE, "ReceiptHandle": handle, "VisibilityTimeout": 0});
@@ -157,8 +157,8 @@ async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
 }
 
 #[tokio::test]
-async fn system_attributes_are_hashed_apart() {
-    let running = Running::start().await;
+async fn system_attributes_are_hashed_separately() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let trace = json!({"AWSTraceHeader": {"DataType": "String", "StringValue": "some-trace-id"}});
     let send = json!({"QueueUrl": QUEUE, "MessageBody": "x", "MessageSystemAttributes": trace});
@@ -181,7 +181,7 @@ async fn system_attributes_are_hashed_apart() {
 
 #[tokio::test]
 async fn fifo_messages_have_ids_and_numbers() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let send = json!({
         "QueueUrl": FIFO, "MessageBody": "x", "MessageGroupId": "g!~", "DelaySeconds": 0,
@@ -230,8 +230,8 @@ async fn fifo_messages_have_ids_and_numbers() {
 }
 
 #[tokio::test]
-async fn a_time_of_delivery_is_an_attribute_like_any_other() {
-    let running = Running::start().await;
+async fn the_delivery_time_is_an_ordinary_attribute() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let number = json!({"squorum.deliver-at":
         {"DataType": "Number", "StringValue": "1803891600000"}});
@@ -263,9 +263,9 @@ async fn a_time_of_delivery_is_an_attribute_like_any_other() {
         {"Id": "a", "MessageBody": "x"},
         {"Id": "b", "MessageBody": "x", "MessageAttributes": text},
     ]});
-    let answer = ok(&mut client, "SendMessageBatch", send).await;
+    let response = ok(&mut client, "SendMessageBatch", send).await;
     assert_eq!(
-        answer["Failed"][1],
+        response["Failed"][1],
         json!({"Id": "b", "SenderFault": true, "Code": "InvalidParameterValue", "Message":
             "Value 1803891600000 for parameter squorum.deliver-at is invalid. Reason: The \
              message would expire before its delivery time, because the queue's \
@@ -277,8 +277,8 @@ async fn a_time_of_delivery_is_an_attribute_like_any_other() {
 }
 
 #[tokio::test]
-async fn batches_answer_per_entry() {
-    let running = Running::start().await;
+async fn batches_return_a_result_per_entry() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let small = json!({"QueueUrl": QUEUE, "Attributes": {"MaximumMessageSize": "1024"}});
     ok(&mut client, "SetQueueAttributes", small).await;

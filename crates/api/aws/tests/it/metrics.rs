@@ -6,22 +6,22 @@ use serde_json::json;
 use squorum_aws::ResponseClass;
 use squorum_types::service::ServiceError;
 
-use crate::client::{QUEUE, Running, eventually, head};
+use crate::client::{QUEUE, TestServer, eventually, head};
 
-impl Running {
+impl TestServer {
     /// Returns the number of requests for `action` whose outcome was `class`.
     pub(crate) fn count(&self, action: &str, class: ResponseClass) -> u64 {
         let requests = self.handle.requests();
         let counts = requests.iter().find(|counts| counts.action == action);
-        let answers = counts.into_iter().flat_map(|counts| &counts.responses);
-        let of_class = answers.filter(|(known, _)| *known == class);
+        let responses = counts.into_iter().flat_map(|counts| &counts.responses);
+        let of_class = responses.filter(|(known, _)| *known == class);
         of_class.map(|(_, count)| count).sum()
     }
 }
 
 #[tokio::test]
-async fn requests_are_counted_by_what_came_of_them() {
-    let running = Running::start().await;
+async fn requests_are_counted_by_outcome() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     assert_eq!(running.count("CreateQueue", ResponseClass::Success), 2);
 
@@ -56,8 +56,8 @@ async fn requests_are_counted_by_what_came_of_them() {
 }
 
 #[tokio::test]
-async fn a_client_that_hangs_up_is_counted_as_gone() {
-    let running = Running::start().await;
+async fn a_disconnect_is_counted_as_abandoned() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();

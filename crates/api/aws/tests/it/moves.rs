@@ -2,15 +2,15 @@
 
 use serde_json::{Value, json};
 
-use crate::client::Running;
+use crate::client::TestServer;
 
 pub(crate) const ARN: &str = "arn:aws:sqs:us-east-1:000000000000:dead";
 /// The base64 encoding of `{"taskId":"07070707-0707-0707-0707-070707070707","sourceArn":"…:dead"}`.
 pub(crate) const HANDLE: &str = "eyJ0YXNrSWQiOiIwNzA3MDcwNy0wNzA3LTA3MDctMDcwNy0wNzA3MDcwNzA3MDciLCJzb3VyY2VBcm4iOiJhcm46YXdzOnNxczp1cy1lYXN0LTE6MDAwMDAwMDAwMDAwOmRlYWQifQ==";
 
 #[tokio::test]
-async fn a_task_is_known_by_its_handle() {
-    let running = Running::start().await;
+async fn a_task_is_identified_by_its_handle() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     client
         .call("CreateQueue", json!({"QueueName": "dead"}).to_string())
@@ -27,8 +27,8 @@ async fn a_task_is_known_by_its_handle() {
 }
 
 #[tokio::test]
-async fn one_task_is_listed_unless_more_are_asked_for() {
-    let running = Running::start().await;
+async fn one_task_is_listed_by_default() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     client
         .call("CreateQueue", json!({"QueueName": "dead"}).to_string())

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, Permission, PermissionError};
 
-use crate::client::{Client, QUEUE, Reply, Running};
+use crate::client::{Client, QUEUE, Reply, TestServer};
 
 const INVALID: &str = "com.amazon.coral.service#InvalidParameterValueException";
 const OVER_LIMIT: &str = "com.amazonaws.sqs#OverLimit";
@@ -17,7 +17,7 @@ async fn add(client: &mut Client, body: &Value) -> Reply {
     client.call("AddPermission", body.to_string()).await
 }
 
-fn shown(reply: &Reply) -> (u16, String, String) {
+fn summarize(reply: &Reply) -> (u16, String, String) {
     let body = reply.json();
     let text = |name: &str| body[name].as_str().unwrap().to_owned();
     (reply.status, text("__type"), text("message"))
@@ -29,7 +29,7 @@ fn expected(status: u16, shape: &str, message: &str) -> (u16, String, String) {
 
 #[tokio::test]
 async fn a_permission_is_added_and_removed() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let ids = ["111122223333", "444455556666"];
     let accounts = json!([ids[0], ids[1], ids[0]]);
@@ -58,8 +58,8 @@ async fn a_permission_is_added_and_removed() {
 }
 
 #[tokio::test]
-async fn what_the_policy_does_not_take_is_said() {
-    let running = Running::start().await;
+async fn permission_errors_are_reported() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let exists = "Value l for parameter Label is invalid. Reason: Already exists.";
     let value = "com.amazonaws.sqs#InvalidAttributeValue";
@@ -91,6 +91,6 @@ async fn what_the_policy_does_not_take_is_said() {
         running.fake.state().permission_failure = Some(failure);
         let body = request("l", json!(["111122223333"]), json!(["SendMessage"]));
         let reply = add(&mut client, &body).await;
-        assert_eq!(shown(&reply), expected(status, shape, message));
+        assert_eq!(summarize(&reply), expected(status, shape, message));
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use squorum_aws::ResponseClass;
 
-use crate::client::{Client, Reply, Running};
+use crate::client::{Client, Reply, TestServer};
 
 const NAMESPACE: &str = "http://queue.amazonaws.com/doc/2012-11-05/";
 
@@ -58,7 +58,7 @@ fn check_error(reply: &Reply, status: u16, code: &str, message: &str) {
 /// path.
 #[tokio::test]
 async fn queues_and_messages() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let created = "Action=CreateQueue&Version=2012-11-05&QueueName=orders\
                    &Attribute.1.Name=DelaySeconds&Attribute.1.Value=5";
@@ -112,8 +112,8 @@ async fn queues_and_messages() {
 /// `QueueUrl` overrides the path, and the body overrides the query string. The `X-Amz-Target`
 /// header is ignored in a form request.
 #[tokio::test]
-async fn what_counts_more() {
-    let running = Running::start().await;
+async fn parameter_precedence() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let attributes = "Action=GetQueueAttributes&AttributeName.1=QueueArn&QueueUrl=orders.fifo";
     let reply = client
@@ -132,7 +132,7 @@ async fn what_counts_more() {
 
 #[tokio::test]
 async fn errors_in_xml() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let missing = "The specified queue does not exist for this wsdl version.";
     let code = "AWS.SimpleQueueService.NonExistentQueue";
@@ -162,7 +162,7 @@ async fn errors_in_xml() {
 /// Tests the legacy JSON response format of the Query protocol.
 #[tokio::test]
 async fn clients_that_accept_json() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let accept = "Accept: application/json\r\n";
     let reply = client.get("/?Action=ListQueues", accept).await;
@@ -190,8 +190,8 @@ async fn clients_that_accept_json() {
 
 /// Many tools call `GetCallerIdentity` before they send any other request.
 #[tokio::test]
-async fn the_callers_identity() {
-    let running = Running::start().await;
+async fn get_caller_identity_returns_the_account_root() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let credential = "Authorization: AWS4-HMAC-SHA256 Credential=111122223333/20260101/eu-west-1/\
                       sts/aws4_request, SignedHeaders=host, Signature=00\r\n";
@@ -214,8 +214,8 @@ async fn the_callers_identity() {
 
 /// Both protocols reject an empty request with the same error code and message.
 #[tokio::test]
-async fn requests_without_members_are_refused_alike() {
-    let running = Running::start().await;
+async fn both_protocols_reject_empty_requests_identically() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let actions = "AddPermission CancelMessageMoveTask ChangeMessageVisibility \
          ChangeMessageVisibilityBatch CreateQueue DeleteMessage DeleteMessageBatch DeleteQueue \
@@ -237,7 +237,7 @@ async fn requests_without_members_are_refused_alike() {
 
 #[tokio::test]
 async fn received_messages_in_xml() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     client
         .form(

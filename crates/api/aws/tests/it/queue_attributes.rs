@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use crate::client::{Client, FIFO, QUEUE, Running};
+use crate::client::{Client, FIFO, QUEUE, TestServer};
 
 async fn attributes(client: &mut Client, url: &str, names: &[&str]) -> Value {
     let body = json!({"QueueUrl": url, "AttributeNames": names}).to_string();
@@ -37,8 +37,8 @@ fn defaults(name: &str) -> Value {
 }
 
 #[tokio::test]
-async fn all_shows_what_aws_shows() {
-    let running = Running::start().await;
+async fn all_returns_the_same_attributes_as_aws() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let standard = attributes(&mut client, QUEUE, &["All"]).await;
     assert_eq!(standard, json!({"Attributes": defaults("orders")}));
@@ -70,8 +70,8 @@ async fn all_shows_what_aws_shows() {
 }
 
 #[tokio::test]
-async fn what_is_set_is_echoed() {
-    let running = Running::start().await;
+async fn attributes_are_returned_as_set() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let given = json!({
         "DelaySeconds": "900",
@@ -97,10 +97,10 @@ async fn what_is_set_is_echoed() {
     let arn = "arn:aws:sqs:us-east-1:000000000000:dead";
     let redrive = format!(r#"{{ "maxReceiveCount": "3", "deadLetterTargetArn": "{arn}" }}"#);
     set(&mut client, QUEUE, json!({"RedrivePolicy": redrive})).await;
-    let shown = format!(r#"{{"deadLetterTargetArn":"{arn}","maxReceiveCount":3}}"#);
+    let normalized = format!(r#"{{"deadLetterTargetArn":"{arn}","maxReceiveCount":3}}"#);
     assert_eq!(
         attributes(&mut client, QUEUE, &["RedrivePolicy"]).await,
-        json!({"Attributes": {"RedrivePolicy": shown}})
+        json!({"Attributes": {"RedrivePolicy": normalized}})
     );
     // Reset the attributes to values that are not returned. An empty redrive policy removes the
     // policy.

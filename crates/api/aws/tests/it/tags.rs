@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::client::{QUEUE, Running};
+use crate::client::{QUEUE, TestServer};
 
 #[tokio::test]
-async fn tags_come_and_go() {
-    let running = Running::start().await;
+async fn tags_are_added_listed_and_removed() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let body = json!({"QueueName": "orders", "tags": {"b": "1", "ä ö": "", "a": 7}}).to_string();
     assert_eq!(client.call("CreateQueue", body).await.status, 200);

@@ -6,8 +6,8 @@
     reason = "tests contain long tables of expected responses"
 )]
 
+mod permissions;
 mod policies;
-mod rights;
 mod roles;
 mod sessions;
 mod users;
@@ -22,7 +22,7 @@ use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
 
 use super::FrontEnd;
-use crate::fake::{Counting, Fake};
+use crate::fake::{CounterEntropy, Fake};
 use crate::{iam, sts};
 
 const NOW_MS: u64 = 1_767_323_045_000;
@@ -45,7 +45,7 @@ impl Account {
             .remove(0);
         close(&*identities).await.unwrap();
         let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
-        let entropy = Arc::new(Counting::default());
+        let entropy = Arc::new(CounterEntropy::default());
         Account {
             front_end: FrontEnd::new(Arc::clone(&identities), pipeline, entropy, None),
             identities,
@@ -91,7 +91,7 @@ impl Account {
     }
 
     /// Creates an access key for a user.
-    async fn credential_of(&self, user: &str) -> Credentials {
+    async fn create_access_key(&self, user: &str) -> Credentials {
         let form = format!("Action=CreateAccessKey&UserName={user}");
         credentials_in(&self.call(&form).await)
     }
@@ -108,10 +108,13 @@ impl Account {
     }
 
     /// Sends the requests in order, and asserts that each response contains the expected string.
-    async fn follow(&self, calls: &[(&str, &str)]) {
+    async fn assert_responses(&self, calls: &[(&str, &str)]) {
         for (form, expected) in calls {
-            let answer = self.call(form).await;
-            assert!(answer.contains(expected), "{form}\n{answer}\n{expected}");
+            let response = self.call(form).await;
+            assert!(
+                response.contains(expected),
+                "{form}\n{response}\n{expected}"
+            );
         }
     }
 }

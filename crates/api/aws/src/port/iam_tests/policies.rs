@@ -21,7 +21,7 @@ async fn inline_policies() {
     };
     let long = READER.replace("sqs:Receive*", &format!("sqs:{}", "a".repeat(1_900)));
     account
-        .follow(&[
+        .assert_responses(&[
             (&put("b", READER), "<PutUserPolicyResponse"),
             (&put("a", READER), "<PutUserPolicyResponse"),
             (
@@ -61,7 +61,7 @@ async fn inline_policies() {
 }
 
 #[tokio::test]
-async fn managed_policies_and_who_uses_them() {
+async fn managed_policies_track_their_attachments() {
     let account = with_reader().await;
     let on_ana = |action: &str, arn: &str| format!("Action={action}&UserName=ana&PolicyArn={arn}");
     let on_policy = |action: &str| format!("Action={action}&PolicyArn={ARN}");
@@ -71,7 +71,7 @@ async fn managed_policies_and_who_uses_them() {
     let other = ARN.replace("111122223333", "444455556666");
     let pathless = ARN.replace("app/", "");
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 "Action=CreatePolicy&PolicyName=Reader&PolicyDocument=%7B%7D",
                 "MalformedPolicyDocument",
@@ -147,7 +147,7 @@ async fn managed_policies_and_who_uses_them() {
 }
 
 #[tokio::test]
-async fn versions_of_policies() {
+async fn policy_versions() {
     let account = with_reader().await;
     let form = format!("Action=CreatePolicyVersion&PolicyArn={ARN}&PolicyDocument=");
     let new = form + &encoded(&READER.replace("Receive*", "*"));
@@ -158,7 +158,7 @@ async fn versions_of_policies() {
         format!("Action={action}&PolicyArn={ARN}&VersionId={version}")
     };
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 &format!("{new}&SetAsDefault=true"),
                 "<IsDefaultVersion>true</IsDefaultVersion><VersionId>v5<",
@@ -188,7 +188,7 @@ async fn versions_of_policies() {
 
 /// Concurrent attachments all update the policy's usage count, and none of the updates may be lost.
 #[tokio::test]
-async fn counts_of_uses_stay_right() {
+async fn concurrent_attachments_are_all_counted() {
     let account = with_reader().await;
     let attach = ["ana", "bob", "eva", "kim"].map(|user| {
         let account = &account;
@@ -201,12 +201,12 @@ async fn counts_of_uses_stay_right() {
         }
     });
     let [a, b, c, d] = attach;
-    let answers: [String; 4] = tokio::join!(a, b, c, d).into();
-    for answer in answers {
-        assert!(answer.contains("<AttachUserPolicyResponse"), "{answer}");
+    let responses: [String; 4] = tokio::join!(a, b, c, d).into();
+    for response in responses {
+        assert!(response.contains("<AttachUserPolicyResponse"), "{response}");
     }
-    let shown = account
+    let response = account
         .call(&format!("Action=GetPolicy&PolicyArn={ARN}"))
         .await;
-    assert!(shown.contains("<AttachmentCount>4<"), "{shown}");
+    assert!(response.contains("<AttachmentCount>4<"), "{response}");
 }

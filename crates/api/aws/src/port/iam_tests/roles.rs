@@ -3,7 +3,7 @@ use super::*;
 const ANA: &str = r#"{"Statement":{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::111122223333:user/ana"},"Action":"sts:AssumeRole"}}"#;
 
 #[tokio::test]
-async fn roles_trust_whom_they_were_told_to_trust() {
+async fn roles_do_not_trust_a_recreated_user() {
     let account = Account::new().await;
     let create = format!(
         "Action=CreateRole&RoleName=reader&AssumeRolePolicyDocument={}",
@@ -17,7 +17,7 @@ async fn roles_trust_whom_they_were_told_to_trust() {
     let user = account.call("Action=CreateUser&UserName=ana").await;
     let id = between(&user, "<UserId>", "<").to_owned();
     account
-        .follow(&[
+        .assert_responses(&[
             (&create, "<RoleName>reader</RoleName>"),
             (
                 "Action=GetRole&RoleName=reader",
@@ -46,12 +46,12 @@ async fn roles_trust_whom_they_were_told_to_trust() {
             ("Action=GetRole&RoleName=reader", &id),
         ])
         .await;
-    let impostor = account.credential_of("ana").await;
+    let impostor = account.create_access_key("ana").await;
     let assume = "Version=2011-06-15&Action=AssumeRole&RoleSessionName=work&RoleArn=arn:aws:iam::111122223333:role/reader";
     let rejected = account.call_as(&impostor, assume).await;
     assert!(rejected.starts_with("AccessDenied"), "{rejected}");
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 &create
                     .replace("CreateRole", "UpdateAssumeRolePolicy")

@@ -4,27 +4,27 @@ const STS: &str = "Version=2011-06-15&Action=";
 const ROLE: &str = "arn:aws:iam::111122223333:role/reader";
 
 /// Creates an account with a user named `ana` and a role that trusts the account.
-async fn secured() -> (Account, Credentials) {
+async fn account_with_role() -> (Account, Credentials) {
     let account = Account::new().await;
     account.call("Action=CreateUser&UserName=ana").await;
     let trust = r#"{"Statement":{"Effect":"Allow","Principal":{"AWS":"111122223333"},"Action":"sts:AssumeRole"}}"#;
     let form = "Action=CreateRole&RoleName=reader&AssumeRolePolicyDocument=";
     account.call(&(form.to_owned() + &encoded(trust))).await;
-    let ana = account.credential_of("ana").await;
+    let ana = account.create_access_key("ana").await;
     (account, ana)
 }
 
 impl Account {
     /// Sends an STS request and returns the temporary credentials from the response.
     async fn session(&self, credential: &Credentials, form: &str) -> Credentials {
-        let begun = self.call_as(credential, &(STS.to_owned() + form)).await;
-        credentials_in(&begun)
+        let response = self.call_as(credential, &(STS.to_owned() + form)).await;
+        credentials_in(&response)
     }
 }
 
 #[tokio::test]
-async fn a_role_is_assumed_by_whom_it_trusts_and_whose_account_lets_him() {
-    let (account, ana) = secured().await;
+async fn assuming_a_role_requires_trust_and_permission() {
+    let (account, ana) = account_with_role().await;
     let assume = format!("AssumeRole&RoleArn={ROLE}&RoleSessionName=work");
     let rejection = format!(
         "AccessDenied: User: arn:aws:iam::111122223333:user/ana is not authorized to perform: sts:AssumeRole on \
@@ -38,11 +38,14 @@ async fn a_role_is_assumed_by_whom_it_trusts_and_whose_account_lets_him() {
         .allow("PutUserPolicy&UserName=ana", "sts:AssumeRole")
         .await;
     let work = account.session(&ana, &assume).await;
-    let who = account
+    let identity = account
         .call_as(&work, &format!("{STS}GetCallerIdentity"))
         .await;
     let arn = "<Arn>arn:aws:sts::111122223333:assumed-role/reader/work</Arn>";
-    assert!(who.contains(arn) && who.contains(":work</UserId>"), "{who}");
+    assert!(
+        identity.contains(arn) && identity.contains(":work</UserId>"),
+        "{identity}"
+    );
     for (more, expected) in [
         (
             "&DurationSeconds=7200",
@@ -62,8 +65,8 @@ async fn a_role_is_assumed_by_whom_it_trusts_and_whose_account_lets_him() {
             "NoSuchEntity",
         ),
     ] {
-        let answer = account.call_as(&ana, &format!("{STS}{assume}{more}")).await;
-        assert!(answer.starts_with(expected), "{more}: {answer}");
+        let response = account.call_as(&ana, &format!("{STS}{assume}{more}")).await;
+        assert!(response.starts_with(expected), "{more}: {response}");
     }
     let root = account.call(&format!("{STS}{assume}")).await;
     assert_eq!(
@@ -74,7 +77,7 @@ async fn a_role_is_assumed_by_whom_it_trusts_and_whose_account_lets_him() {
 
 #[tokio::test]
 async fn plain_sessions_may_not_use_iam() {
-    let (account, ana) = secured().await;
+    let (account, ana) = account_with_role().await;
     account.allow("PutUserPolicy&UserName=ana", "*").await;
     let session = account.session(&ana, "GetSessionToken").await;
     let category = sts::Action::GetSessionToken.declaration().category;
@@ -90,14 +93,14 @@ async fn plain_sessions_may_not_use_iam() {
         ),
         ("Version=2011-06-15&Action=GetCallerIdentity", "<?xml"),
     ] {
-        let answer = account.call_as(&session, form).await;
-        assert!(answer.starts_with(expected), "{answer}");
+        let response = account.call_as(&session, form).await;
+        assert!(response.starts_with(expected), "{response}");
     }
 }
 
 #[tokio::test]
-async fn a_session_is_limited_by_policies_that_are_gone() {
-    let (account, ana) = secured().await;
+async fn a_session_stays_restricted_after_its_policy_is_deleted() {
+    let (account, ana) = account_with_role().await;
     account
         .allow("PutUserPolicy&UserName=ana", "sts:AssumeRole")
         .await;
@@ -105,10 +108,10 @@ async fn a_session_is_limited_by_policies_that_are_gone() {
     let policy = "arn:aws:iam::111122223333:policy/p";
     let form =
         format!("AssumeRole&RoleArn={ROLE}&RoleSessionName=work&PolicyArns.member.1.arn={policy}");
-    let begun = account.call_as(&ana, &(STS.to_owned() + &form)).await;
+    let response = account.call_as(&ana, &(STS.to_owned() + &form)).await;
     let (id, token) = (
-        between(&begun, "<AccessKeyId>", "<"),
-        between(&begun, "<SessionToken>", "<"),
+        between(&response, "<AccessKeyId>", "<"),
+        between(&response, "<SessionToken>", "<"),
     );
     for (count, form) in [
         (1, format!("Action=DeletePolicy&PolicyArn={policy}")),

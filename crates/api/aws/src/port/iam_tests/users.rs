@@ -1,7 +1,7 @@
 use super::*;
 
 #[tokio::test]
-async fn users_are_made_changed_and_deleted() {
+async fn users_are_created_updated_and_deleted() {
     let account = Account::new().await;
     let created = account.call(
         "Action=CreateUser&UserName=ana&Path=/team/&Tags.member.1.Key=a&Tags.member.1.Value=b",
@@ -20,7 +20,7 @@ async fn users_are_made_changed_and_deleted() {
         )
     );
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 "Action=CreateUser&UserName=ANA",
                 "EntityAlreadyExists: User with name ANA already exists.",
@@ -103,7 +103,7 @@ async fn keys_work_until_they_are_inactive() {
     );
     let with_key = |form: &str| format!("{form}&UserName=ana&AccessKeyId={id}");
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 "Action=ListAccessKeys&UserName=ana",
                 "<Status>Active</Status><UserName>ana</UserName></member>",
@@ -128,7 +128,7 @@ async fn keys_work_until_they_are_inactive() {
     let eva = account.identities.credential(id, None).unwrap();
     assert_eq!(eva.principal.arn(), "arn:aws:iam::111122223333:user/eva");
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 &with_key("Action=DeleteAccessKey").replace("ana", "eva"),
                 "<DeleteAccessKeyResponse",

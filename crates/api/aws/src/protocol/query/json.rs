@@ -16,7 +16,7 @@ pub(super) fn response(
 ) -> String {
     let mut response = Map::new();
     if let Some((layout, value)) = result {
-        response.insert(format!("{action}Result"), of(layout, value));
+        response.insert(format!("{action}Result"), convert(layout, value));
     }
     let metadata = json!({"RequestId": request_id});
     response.insert("ResponseMetadata".to_owned(), metadata);
@@ -33,18 +33,18 @@ pub(super) fn error(fault: &Fault, request_id: &str) -> String {
     json!({"Error": details, "RequestId": request_id}).to_string()
 }
 
-fn of(layout: &Layout, value: &Value) -> Value {
+fn convert(layout: &Layout, value: &Value) -> Value {
     match (layout, value) {
         (Layout::Structure(members), Value::Object(values)) => {
             let members = members.iter().map(|member| {
                 let value = values.get(member.name);
-                let value = value.map_or(Value::Null, |value| of(member.layout, value));
+                let value = value.map_or(Value::Null, |value| convert(member.layout, value));
                 (name_of(member).to_owned(), value)
             });
             Value::Object(members.collect())
         }
         (Layout::List { element, .. }, Value::Array(values)) => {
-            values.iter().map(|value| of(element, value)).collect()
+            values.iter().map(|value| convert(element, value)).collect()
         }
         (
             Layout::Map {
@@ -56,7 +56,7 @@ fn of(layout: &Layout, value: &Value) -> Value {
             Value::Object(entries),
         ) => {
             let entries = entries.iter().map(|(key, value)| {
-                let value = of(layout, value);
+                let value = convert(layout, value);
                 json!({(*key_name): key, (*value_name): value})
             });
             entries.collect()

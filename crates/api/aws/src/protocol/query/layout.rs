@@ -35,7 +35,7 @@ pub(crate) struct Member {
 impl Member {
     /// Returns the parameter name that some older SDKs and API gateways send, which is the JSON
     /// name with its first letter capitalized.
-    pub(super) fn older_name(&self) -> &'static str {
+    pub(super) fn legacy_name(&self) -> &'static str {
         match self.name {
             "tags" => "Tags",
             name => name,

@@ -26,23 +26,23 @@ use http::HeaderValue;
 use serde_json::Value;
 
 pub(crate) use self::layout::{Layout, Member};
-pub(crate) use self::parameters::{Parameter, names_action};
+pub(crate) use self::parameters::{Parameters, has_action_parameter};
 pub(crate) use self::reader::to_json;
 pub(crate) use self::xml::{Namespace, escape};
-use super::{Fault, Response, Unwritable};
+use super::{EncodeError, Fault, Response};
 
 /// The format of a Query protocol response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Notation {
+pub(crate) enum ResponseFormat {
     Xml,
     Json,
 }
 
-impl Notation {
+impl ResponseFormat {
     const fn content_type(self) -> HeaderValue {
         match self {
-            Notation::Xml => HeaderValue::from_static("text/xml"),
-            Notation::Json => HeaderValue::from_static("application/json"),
+            ResponseFormat::Xml => HeaderValue::from_static("text/xml"),
+            ResponseFormat::Json => HeaderValue::from_static("application/json"),
         }
     }
 
@@ -55,13 +55,13 @@ impl Notation {
         layout: Option<&Layout>,
         response: Response,
         request_id: &str,
-    ) -> Result<Response, Unwritable> {
+    ) -> Result<Response, EncodeError> {
         let result = match layout {
             Some(layout) => match serde_json::from_slice::<Value>(&response.body) {
                 Ok(result) => Some((layout, result)),
                 Err(error) => {
                     tracing::error!(%error, "could not convert a response to the Query protocol");
-                    return Err(Unwritable);
+                    return Err(EncodeError);
                 }
             },
             None => None,
@@ -84,16 +84,21 @@ impl Notation {
         request_id: &str,
     ) -> Response {
         let body = match self {
-            Notation::Xml => xml::response(namespace, action, result, request_id),
-            Notation::Json => json::response(action, result, request_id),
+            ResponseFormat::Xml => xml::response(namespace, action, result, request_id),
+            ResponseFormat::Json => json::response(action, result, request_id),
         };
         Response::success(self.content_type(), Bytes::from(body))
     }
 
-    pub(crate) fn refuse(self, namespace: Namespace, fault: &Fault, request_id: &str) -> Response {
+    pub(crate) fn error_response(
+        self,
+        namespace: Namespace,
+        fault: &Fault,
+        request_id: &str,
+    ) -> Response {
         let body = match self {
-            Notation::Xml => xml::error(namespace, fault, request_id),
-            Notation::Json => json::error(fault, request_id),
+            ResponseFormat::Xml => xml::error(namespace, fault, request_id),
+            ResponseFormat::Json => json::error(fault, request_id),
         };
         Response::failure(fault, self.content_type(), Bytes::from(body))
     }

@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 use serde_json::{Map, Value};
 use squorum_pipeline::ConditionKeys;
 
-use super::parameters::{Node, Parameter};
+use super::parameters::{Node, Parameters};
 pub(crate) use super::pattern::Pattern;
 use super::violations::Violations;
-use crate::protocol::start_of;
+use crate::protocol::truncate;
 
 /// Maximum number of characters by which a string can exceed its length limit and still be checked
 /// against its pattern.
@@ -60,9 +60,9 @@ pub(crate) const fn optional(name: &'static str, shape: &'static Shape) -> Field
     }
 }
 
-pub(crate) const fn text(least: usize, most: usize, pattern: Pattern) -> Shape {
+pub(crate) const fn text(minimum: usize, maximum: usize, pattern: Pattern) -> Shape {
     Shape::Text {
-        characters: least..=most,
+        characters: minimum..=maximum,
         pattern,
     }
 }
@@ -85,14 +85,14 @@ pub(crate) const fn map(
 
 /// Validates the parameters and converts them to JSON. Parameters that are not in the model are
 /// ignored. On failure, returns a validation message in AWS's format.
-pub(crate) fn read(fields: &[Field], parameters: &Parameter) -> Result<Value, String> {
+pub(crate) fn read(fields: &[Field], parameters: &Parameters) -> Result<Value, String> {
     check(fields, parameters, Violations::default())
 }
 
 /// Like [`read`], but error messages do not quote the invalid value. IAM uses this format.
 pub(crate) fn read_without_quoting(
     fields: &[Field],
-    parameters: &Parameter,
+    parameters: &Parameters,
 ) -> Result<Value, String> {
     check(fields, parameters, Violations::without_values())
 }
@@ -117,7 +117,7 @@ pub(crate) fn tag_condition_keys(request: &Value) -> ConditionKeys {
 
 fn check(
     fields: &[Field],
-    parameters: &Parameter,
+    parameters: &Parameters,
     mut violations: Violations,
 ) -> Result<Value, String> {
     let value = structure(fields, parameters.root(), "", &mut violations);
@@ -130,18 +130,18 @@ fn check(
 fn structure(
     fields: &[Field],
     parameter: Node<'_>,
-    place: &str,
+    location: &str,
     violations: &mut Violations,
 ) -> Value {
     let mut values = Map::new();
     for field in fields {
-        let place = [place, &uncapitalized(field.name)].concat();
+        let location = [location, &uncapitalized(field.name)].concat();
         let given = parameter.part(field.name);
-        match given.and_then(|given| read_value(field.shape, given, &place, violations)) {
+        match given.and_then(|given| read_value(field.shape, given, &location, violations)) {
             Some(value) => {
                 values.insert(field.name.to_owned(), value);
             }
-            None if field.is_required => violations.missing(&place),
+            None if field.is_required => violations.missing(&location),
             None => {}
         }
     }
@@ -153,7 +153,7 @@ fn structure(
 fn read_value(
     shape: &Shape,
     given: Node<'_>,
-    place: &str,
+    location: &str,
     violations: &mut Violations,
 ) -> Option<Value> {
     match shape {
@@ -163,35 +163,35 @@ fn read_value(
         } => {
             let text = given.value?;
             let length = text.chars().count();
-            violations.check_length(text, place, length, characters);
+            violations.check_length(text, location, length, characters);
             // Skip the pattern check for a very long value, which has already failed the length
             // check.
             if length <= characters.end().saturating_add(EXCESS_CHECKED_MAX) {
-                violations.check_pattern(text, place, *pattern);
+                violations.check_pattern(text, location, *pattern);
             }
             Some(text.into())
         }
         Shape::Choice(choices) => {
             let text = given.value?;
-            violations.check_choice(text, place, choices);
+            violations.check_choice(text, location, choices);
             Some(text.into())
         }
         Shape::Integer(range) => {
             let text = given.value?;
-            Some(violations.check_integer(text, place, range).into())
+            Some(violations.check_integer(text, location, range).into())
         }
         Shape::Boolean => {
             let text = given.value?;
-            violations.check_choice(text, place, &["true", "false"]);
+            violations.check_choice(text, location, &["true", "false"]);
             Some((text == "true").into())
         }
         Shape::List { element, count_max } => {
             let elements = given.part("member").unwrap_or(given).elements();
-            violations.check_length("", place, elements.len(), &(0..=*count_max));
+            violations.check_length("", location, elements.len(), &(0..=*count_max));
             let elements = elements.into_iter().enumerate();
             let elements = elements.filter_map(|(index, given)| {
-                let place = format!("{place}.{}.member", index + 1);
-                read_value(element, given, &place, violations)
+                let location = format!("{location}.{}.member", index + 1);
+                read_value(element, given, &location, violations)
             });
             Some(elements.collect())
         }
@@ -204,14 +204,14 @@ fn read_value(
             let entries = entries.into_iter().filter_map(|entry| {
                 let key = entry.text(key_name).unwrap_or_default();
                 let given = entry.part(value_name).unwrap_or_else(Node::empty);
-                let place = format!("{place}.{}.member", start_of(key));
-                Some((key, read_value(value, given, &place, violations)?))
+                let location = format!("{location}.{}.member", truncate(key));
+                Some((key, read_value(value, given, &location, violations)?))
             });
             Some(entries.collect())
         }
         Shape::Structure(fields) => {
-            let place = format!("{place}.");
-            Some(structure(fields, given, &place, violations))
+            let location = format!("{location}.");
+            Some(structure(fields, given, &location, violations))
         }
     }
 }

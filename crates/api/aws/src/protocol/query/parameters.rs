@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use memchr::{memchr, memchr2};
 
-use crate::protocol::{Unreadable, echo};
+use crate::protocol::{DecodeError, echo};
 
 /// Maximum number of parameters in a request. The largest valid request has about 500.
 const PARAMETERS_MAX: usize = 4_096;
@@ -13,7 +13,7 @@ const NAME_PARTS_MAX: usize = 8;
 
 /// The decoded parameters of a request.
 #[derive(Debug, Default)]
-pub(crate) struct Parameter {
+pub(crate) struct Parameters {
     /// The buffer that holds all decoded names and values.
     text: String,
     /// The position of each parameter in `text`, sorted by name and without duplicates.
@@ -32,26 +32,26 @@ struct Entry {
 pub(super) struct Node<'a> {
     pub(super) value: Option<&'a str>,
     text: &'a str,
-    below: &'a [Entry],
+    descendants: &'a [Entry],
     /// The length of the name prefix shared by all entries in `descendants`, including the trailing
     /// dot.
     offset: usize,
 }
 
 /// Returns `true` if a query string contains an `Action` parameter.
-pub(crate) fn names_action(encoded: &str) -> bool {
+pub(crate) fn has_action_parameter(encoded: &str) -> bool {
     encoded.split('&').any(|pair| pair.starts_with("Action="))
 }
 
-impl Parameter {
+impl Parameters {
     /// Decodes form-encoded parameters from each of `sources` in order. If a name occurs more than
     /// once, the last value wins.
-    pub(crate) fn read(sources: &[&[u8]]) -> Result<Parameter, Unreadable> {
+    pub(crate) fn read(sources: &[&[u8]]) -> Result<Parameters, DecodeError> {
         let mut text = String::with_capacity(sources.iter().map(|source| source.len()).sum());
         let (mut entries, mut scratch) = (Vec::new(), Vec::new());
         for pair in sources.iter().flat_map(|source| pairs(source)) {
             if entries.len() == PARAMETERS_MAX {
-                return Err(Unreadable::Malformed(format!(
+                return Err(DecodeError::Malformed(format!(
                     "The request has more than {PARAMETERS_MAX} parameters"
                 )));
             }
@@ -60,7 +60,7 @@ impl Parameter {
             let value = decode(value.get(1..).unwrap_or_default(), &mut scratch, &mut text)?;
             if text[name.clone()].split('.').nth(NAME_PARTS_MAX).is_some() {
                 let name = echo(&text[name]);
-                return Err(Unreadable::Malformed(format!(
+                return Err(DecodeError::Malformed(format!(
                     "The parameter name {name} has too many parts"
                 )));
             }
@@ -70,7 +70,7 @@ impl Parameter {
         entries.reverse();
         entries.sort_by_key(|entry| &text[entry.name.clone()]);
         entries.dedup_by_key(|entry| &text[entry.name.clone()]);
-        Ok(Parameter { text, entries })
+        Ok(Parameters { text, entries })
     }
 
     pub(crate) fn text(&self, name: &str) -> Option<&str> {
@@ -81,7 +81,7 @@ impl Parameter {
         Node {
             value: None,
             text: &self.text,
-            below: &self.entries,
+            descendants: &self.entries,
             offset: 0,
         }
     }
@@ -97,14 +97,14 @@ impl<'a> Node<'a> {
     }
 
     pub(super) fn has_parts(self) -> bool {
-        !self.below.is_empty()
+        !self.descendants.is_empty()
     }
 
     pub(super) fn text(self, name: &str) -> Option<&'a str> {
         let found = self
-            .below
+            .descendants
             .binary_search_by_key(&name, |entry| self.rest(entry));
-        Some(&self.text[self.below[found.ok()?].value.clone()])
+        Some(&self.text[self.descendants[found.ok()?].value.clone()])
     }
 
     /// Returns the child node called `name`, if there is one.
@@ -112,7 +112,7 @@ impl<'a> Node<'a> {
         // In sorted order, the names that start with `name.` form the range from `name.` to
         // `name/`.
         let position = |separator: u8| {
-            self.below.partition_point(|entry| {
+            self.descendants.partition_point(|entry| {
                 let rest = self.rest(entry);
                 match rest.strip_prefix(name) {
                     Some(more) => more.bytes().next() < Some(separator),
@@ -122,7 +122,7 @@ impl<'a> Node<'a> {
         };
         let node = Node {
             value: self.text(name),
-            below: &self.below[position(b'.')..position(b'/')],
+            descendants: &self.descendants[position(b'.')..position(b'/')],
             offset: self.offset + name.len() + 1,
             ..self
         };
@@ -134,7 +134,7 @@ impl<'a> Node<'a> {
     /// A value without an index is treated as a single element, which is how older clients send
     /// one. An empty value is treated as an empty list, which is how boto3 sends one.
     pub(super) fn elements(self) -> Vec<Node<'a>> {
-        let numbered = self.below.iter().filter_map(|entry| {
+        let numbered = self.descendants.iter().filter_map(|entry| {
             let part = self.rest(entry).split('.').next()?;
             Some((part.parse::<u32>().ok()?, part))
         });
@@ -172,7 +172,7 @@ fn decode(
     encoded: &[u8],
     scratch: &mut Vec<u8>,
     text: &mut String,
-) -> Result<Range<usize>, Unreadable> {
+) -> Result<Range<usize>, DecodeError> {
     let digit = |byte: &u8| char::from(*byte).to_digit(16);
     let mut decoded = encoded;
     if memchr2(b'%', b'+', encoded).is_some() {
@@ -195,7 +195,7 @@ fn decode(
     }
     let start = text.len();
     text.push_str(str::from_utf8(decoded).map_err(|_| {
-        Unreadable::Malformed("The request has a parameter that is not valid UTF-8".to_owned())
+        DecodeError::Malformed("The request has a parameter that is not valid UTF-8".to_owned())
     })?);
     Ok(start..text.len())
 }
@@ -208,18 +208,18 @@ mod tests {
 
     #[test]
     fn names_and_values_are_decoded() {
-        let read = Parameter::read(&[b"a=x%26y+z&b%2E1=%C3%A4&c", b"a=later"]).unwrap();
+        let read = Parameters::read(&[b"a=x%26y+z&b%2E1=%C3%A4&c", b"a=later"]).unwrap();
         assert_eq!(read.text("a"), Some("later"));
         assert_eq!(read.root().part("b").unwrap().text("1"), Some("ä"));
         assert_eq!(read.text("c"), Some(""));
     }
 
     #[test]
-    fn names_with_the_same_start_are_distinct() {
-        let read = Parameter::read(&[b"a-.x=1&a.x=%zz%4&a/.x=3&ab.x=4&a.x.y=5&&"]).unwrap();
+    fn names_with_a_common_prefix_are_distinct() {
+        let read = Parameters::read(&[b"a-.x=1&a.x=%zz%4&a/.x=3&ab.x=4&a.x.y=5&&"]).unwrap();
         let a = read.root().part("a").unwrap();
         assert_eq!(
-            (a.value, a.below.len(), a.text("x")),
+            (a.value, a.descendants.len(), a.text("x")),
             (None, 2, Some("%zz%4"))
         );
         assert!(read.root().part("b").is_none() && a.part("y").is_none());
@@ -227,7 +227,7 @@ mod tests {
 
     #[test]
     fn elements_are_in_order() {
-        let read = Parameter::read(&[b"N.10=c&N.2=b&N.1=a&N.x=d&M=only&E="]).unwrap();
+        let read = Parameters::read(&[b"N.10=c&N.2=b&N.1=a&N.x=d&M=only&E="]).unwrap();
         let texts = |name: &str| {
             let elements = read.root().part(name).unwrap().elements().into_iter();
             elements
@@ -240,13 +240,13 @@ mod tests {
     }
 
     #[test]
-    fn bad_and_endless_parameters_are_refused() {
+    fn invalid_and_excessive_parameters_are_rejected() {
         let many = "a=1&".repeat(PARAMETERS_MAX + 1);
         let deep = "a.".repeat(NAME_PARTS_MAX);
         for bad in [&b"a=%ff"[..], b"%ff=a", many.as_bytes(), deep.as_bytes()] {
-            let rejected = Parameter::read(&[bad]);
+            let rejected = Parameters::read(&[bad]);
             assert!(
-                matches!(rejected, Err(Unreadable::Malformed(_))),
+                matches!(rejected, Err(DecodeError::Malformed(_))),
                 "{rejected:?}"
             );
         }

@@ -20,7 +20,7 @@ pub(crate) enum Pattern {
 }
 
 impl Pattern {
-    pub(crate) fn fits(self, text: &str) -> bool {
+    pub(crate) fn matches(self, text: &str) -> bool {
         let only = |is_allowed: fn(char) -> bool| text.chars().all(is_allowed);
         match self {
             Pattern::Any => true,
@@ -82,7 +82,7 @@ impl Pattern {
 
     /// Returns the plain-language description that IAM uses in errors in place of the regular
     /// expression, if there is one.
-    pub(super) const fn in_words(self) -> Option<&'static str> {
+    pub(super) const fn description(self) -> Option<&'static str> {
         match self {
             Pattern::Name => {
                 Some("It must contain only alphanumeric characters and/or the following: +=,.@_-")

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use serde::{Serialize, Serializer};
 
 use super::layout::Layout;
-use super::parameters::{Node, Parameter};
+use super::parameters::{Node, Parameters};
 
 /// Returns the request as JSON, or `None` if the JSON would be longer than `bytes_max`. The JSON
 /// can be much longer than the parameters, because an escape sequence takes six bytes.
@@ -15,7 +15,7 @@ use super::parameters::{Node, Parameter};
 /// parameters, which AWS also ignores.
 pub(crate) fn to_json(
     layout: &Layout,
-    parameters: &Parameter,
+    parameters: &Parameters,
     bytes_max: usize,
 ) -> Option<Vec<u8>> {
     let mut output = Bounded {
@@ -38,7 +38,7 @@ impl Serialize for Translated<'_> {
             Layout::Structure(members) => {
                 serializer.collect_map(members.iter().filter_map(|member| {
                     let given = node.part(member.wire_name());
-                    let given = given.or_else(|| node.part(member.older_name()))?;
+                    let given = given.or_else(|| node.part(member.legacy_name()))?;
                     Some((member.name, Translated(member.layout, given)))
                 }))
             }

@@ -5,7 +5,7 @@ use super::pattern::Pattern;
 use crate::protocol::echo;
 
 /// Maximum number of violations reported in one error message.
-const TOLD_MAX: usize = 16;
+const REPORTED_MAX: usize = 16;
 
 /// Collects the constraint violations in a request and formats them as AWS does.
 #[derive(Debug, Default)]
@@ -25,93 +25,94 @@ impl Violations {
         }
     }
 
-    pub(super) fn missing(&mut self, place: &str) {
-        self.constraint(None, place, "Member must not be null");
+    pub(super) fn missing(&mut self, location: &str) {
+        self.constraint(None, location, "Member must not be null");
     }
 
     pub(super) fn check_length(
         &mut self,
         value: &str,
-        place: &str,
+        location: &str,
         length: usize,
         range: &RangeInclusive<usize>,
     ) {
         if length < *range.start() {
-            let least = format_args!(
+            let minimum = format_args!(
                 "Member must have length greater than or equal to {}",
                 range.start()
             );
-            self.constraint(Some(value), place, least);
+            self.constraint(Some(value), location, minimum);
         } else if length > *range.end() {
-            let most = format_args!(
+            let maximum = format_args!(
                 "Member must have length less than or equal to {}",
                 range.end()
             );
-            self.constraint(Some(value), place, most);
+            self.constraint(Some(value), location, maximum);
         }
     }
 
-    pub(super) fn check_pattern(&mut self, value: &str, place: &str, pattern: Pattern) {
-        if value.is_empty() || pattern.fits(value) {
+    pub(super) fn check_pattern(&mut self, value: &str, location: &str, pattern: Pattern) {
+        if value.is_empty() || pattern.matches(value) {
             return;
         }
-        match pattern.in_words() {
-            Some(words) => {
-                let sentence = format!("The specified value for {place} is invalid. {words}");
+        match pattern.description() {
+            Some(description) => {
+                let sentence =
+                    format!("The specified value for {location} is invalid. {description}");
                 self.sentence.get_or_insert(sentence);
             }
             None => {
                 let expression = pattern.as_str();
                 let text = format!("Member must satisfy regular expression pattern: {expression}");
-                self.constraint(Some(value), place, text);
+                self.constraint(Some(value), location, text);
             }
         }
     }
 
-    pub(super) fn check_choice(&mut self, value: &str, place: &str, choices: &[&str]) {
+    pub(super) fn check_choice(&mut self, value: &str, location: &str, choices: &[&str]) {
         if !choices.contains(&value) {
             let choices = choices.join(", ");
             let text = format_args!("Member must satisfy enum value set: [{choices}]");
-            self.constraint(Some(value), place, text);
+            self.constraint(Some(value), location, text);
         }
     }
 
     pub(super) fn check_integer(
         &mut self,
         value: &str,
-        place: &str,
+        location: &str,
         range: &RangeInclusive<i64>,
     ) -> i64 {
         let Ok(number) = value.parse::<i64>() else {
-            self.constraint(Some(value), place, "Member must be an integer");
+            self.constraint(Some(value), location, "Member must be an integer");
             return 0;
         };
         if number < *range.start() {
-            let least = format_args!(
+            let minimum = format_args!(
                 "Member must have value greater than or equal to {}",
                 range.start()
             );
-            self.constraint(Some(value), place, least);
+            self.constraint(Some(value), location, minimum);
         } else if number > *range.end() {
-            let most = format_args!(
+            let maximum = format_args!(
                 "Member must have value less than or equal to {}",
                 range.end()
             );
-            self.constraint(Some(value), place, most);
+            self.constraint(Some(value), location, maximum);
         }
         number
     }
 
-    fn constraint(&mut self, value: Option<&str>, place: &str, text: impl Display) {
-        if self.constraints.len() < TOLD_MAX {
+    fn constraint(&mut self, value: Option<&str>, location: &str, text: impl Display) {
+        if self.constraints.len() < REPORTED_MAX {
             let value = match value {
                 None => "null ".to_owned(),
                 Some(_) if self.omits_values => String::new(),
                 Some(value) => format!("'{}' ", echo(value)),
             };
-            let place = echo(place);
+            let location = echo(location);
             self.constraints.push(format!(
-                "Value {value}at '{place}' failed to satisfy constraint: {text}"
+                "Value {value}at '{location}' failed to satisfy constraint: {text}"
             ));
         }
     }

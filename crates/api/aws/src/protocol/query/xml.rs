@@ -97,9 +97,15 @@ fn nested(out: &mut String, name: &str, write_content: impl FnOnce(&mut String))
 
 fn member_elements(out: &mut String, member: &Member, value: &Value) {
     match (member.layout, value) {
-        (Layout::List { name, element: of }, Value::Array(values)) => {
+        (
+            Layout::List {
+                name,
+                element: inner,
+            },
+            Value::Array(values),
+        ) => {
             for value in values {
-                element(out, name, of, value);
+                element(out, name, inner, value);
             }
         }
         (
@@ -107,14 +113,14 @@ fn member_elements(out: &mut String, member: &Member, value: &Value) {
                 name,
                 key_name,
                 value_name,
-                value: of,
+                value: inner,
             },
             Value::Object(entries),
         ) => {
             for (key, value) in entries {
                 write_into(out, format_args!("<{name}>"));
                 text_element(out, key_name, key);
-                element(out, value_name, of, value);
+                element(out, value_name, inner, value);
                 write_into(out, format_args!("</{name}>"));
             }
         }

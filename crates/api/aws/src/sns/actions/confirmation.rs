@@ -18,17 +18,17 @@ use squorum_topics::{
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo};
 
-use super::Answer;
+use super::ActionResult;
 use crate::backend::Backend;
 use crate::hex::hex;
 use crate::sns::Context;
-use crate::sns::delivery::Obstacle;
+use crate::sns::delivery::DeliveryFailure;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::text;
 
 const RANDOM_BYTES: usize = 32;
-const LIFE_MS: u64 = 48 * 60 * 60 * 1000;
+const TOKEN_LIFETIME_MS: u64 = 48 * 60 * 60 * 1000;
 /// Maximum number of tokens per subscription. Issuing another token invalidates the oldest one.
 const TOKENS_MAX: usize = 16;
 
@@ -41,16 +41,16 @@ pub(super) struct Request {
 
 /// Extracts the subscription ARN from a token, without verifying the token.
 pub(in crate::sns) fn subscription_of_token(token: &str) -> Result<SubscriptionArn, SnsError> {
-    let token = of_hex(token).ok_or(SnsError::Invalid("Invalid token"))?;
+    let token = decode_hex(token).ok_or(SnsError::Invalid("Invalid token"))?;
     let arn = token.get(RANDOM_BYTES..);
     let arn = arn.and_then(|arn| SubscriptionArn::parse(str::from_utf8(arn).ok()?));
     arn.ok_or_else(|| invalid("Token"))
 }
 
-pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let unknown = || invalid("Token");
     let arn = subscription_of_token(&request.token)?;
-    let digest = digest_of(&of_hex(&request.token).ok_or_else(unknown)?);
+    let digest = digest_of(&decode_hex(&request.token).ok_or_else(unknown)?);
     let plan = || {
         let Some((topic, mut subscription)) = context.find_subscription()? else {
             // If the record still exists, the subscription has expired, and so has its token.
@@ -92,7 +92,7 @@ pub(super) fn new_token(
     let mut token = vec![0; RANDOM_BYTES];
     context.service.entropy().fill(&mut token);
     token.extend(subscription.arn.bytes());
-    let expires_at_ms = context.service.now().plus_ms(LIFE_MS).0;
+    let expires_at_ms = context.service.now().plus_ms(TOKEN_LIFETIME_MS).0;
     if subscription.tokens.len() == TOKENS_MAX {
         subscription.tokens.remove(0);
     }
@@ -107,7 +107,7 @@ pub(super) fn new_token(
 
 /// Sends the confirmation token to the queue, provided that the queue accepts messages from the
 /// topic.
-pub(super) async fn ask(
+pub(super) async fn send_token(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
     queue: &QueueArn,
@@ -173,7 +173,7 @@ pub(super) async fn recipient(
     queue: &QueueArn,
 ) -> Result<Option<Authorized<Arc<QueueInfo>>>, SnsError> {
     match context.recipient(topic, queue, true).await? {
-        Err(Obstacle::KeyDenied(rejection)) => {
+        Err(DeliveryFailure::KeyDenied(rejection)) => {
             let queue = queue.name.to_string();
             Err(SnsError::KeyDenied { rejection, queue })
         }
@@ -185,7 +185,7 @@ fn digest_of(token: &[u8]) -> Bytes {
     Sha256::digest(token).to_vec().into()
 }
 
-fn of_hex(text: &str) -> Option<Vec<u8>> {
+fn decode_hex(text: &str) -> Option<Vec<u8>> {
     let digit = |byte: &u8| char::from(*byte).to_digit(16);
     let byte = |pair: &[u8]| u8::try_from(digit(&pair[0])? * 16 + digit(pair.get(1)?)?).ok();
     text.as_bytes().chunks(2).map(byte).collect()

@@ -9,7 +9,7 @@ use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::RecordKey;
 use squorum_topics::{TopicArn, records};
 
-use super::Answer;
+use super::ActionResult;
 use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
@@ -23,7 +23,7 @@ pub(super) struct Request {
     next_token: String,
 }
 
-pub(super) fn topics(context: &Context<'_, impl Backend>, request: &Request) -> Answer {
+pub(super) fn topics(context: &Context<'_, impl Backend>, request: &Request) -> ActionResult {
     let prefix = TopicArn::prefix(&context.caller.region, &context.caller.account);
     let (topics, token) = page(context, request, &prefix, records::topic, |it: &Topic| {
         &it.arn
@@ -34,7 +34,10 @@ pub(super) fn topics(context: &Context<'_, impl Backend>, request: &Request) -> 
     Ok([list("Topics", topics)].into_iter().chain(token).collect())
 }
 
-pub(super) fn subscriptions(context: &Context<'_, impl Backend>, request: &Request) -> Answer {
+pub(super) fn subscriptions(
+    context: &Context<'_, impl Backend>,
+    request: &Request,
+) -> ActionResult {
     let key = |arn: &str| {
         records::owned_subscription(&context.caller.region, context.caller.account.as_str(), arn)
     };
@@ -48,13 +51,13 @@ pub(super) fn subscriptions(context: &Context<'_, impl Backend>, request: &Reque
                 .map(|record| record.value),
         );
     }
-    Ok([shown(context, &found)].into_iter().chain(token).collect())
+    Ok([render(context, &found)].into_iter().chain(token).collect())
 }
 
 pub(super) fn subscriptions_of_topic(
     context: &Context<'_, impl Backend>,
     request: &Request,
-) -> Answer {
+) -> ActionResult {
     let topic = context.topic()?;
     let prefix = format!("{}:", topic.arn);
     let (found, token) = page(
@@ -64,7 +67,7 @@ pub(super) fn subscriptions_of_topic(
         records::subscription,
         |it: &Subscription| &it.arn,
     )?;
-    Ok([shown(context, &found)].into_iter().chain(token).collect())
+    Ok([render(context, &found)].into_iter().chain(token).collect())
 }
 
 /// Returns one page of the records whose ARNs start with `prefix`, along with a pagination token if
@@ -100,12 +103,12 @@ fn page<T: Message + Default>(
     ))
 }
 
-fn shown(context: &Context<'_, impl Backend>, subscriptions: &[Subscription]) -> Element<'static> {
+fn render(context: &Context<'_, impl Backend>, subscriptions: &[Subscription]) -> Element<'static> {
     let now = context.service.now();
-    let alive = subscriptions
+    let active = subscriptions
         .iter()
         .filter(|it| !records::has_expired(it, now));
-    let members = alive.map(|it| {
+    let members = active.map(|it| {
         let (topic, _) = it.arn.rsplit_once(':').unwrap_or_default();
         let arn = if records::is_pending(it) {
             "PendingConfirmation"

@@ -1,6 +1,5 @@
 //! SNS action handlers, with one file per group of related actions.
 
-mod absent;
 mod confirmation;
 mod lists;
 mod permissions;
@@ -9,6 +8,7 @@ mod subscribe;
 mod subscriptions;
 mod tags;
 mod topics;
+mod unsupported;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -18,21 +18,21 @@ use super::xml::ResultElements;
 use super::{Action, Context};
 use crate::backend::Backend;
 
-pub(super) use self::absent::unknown_action;
 pub(super) use self::confirmation::subscription_of_token;
 pub(super) use self::publish::publish_target;
 pub(super) use self::topics::new_topic_arn;
+pub(super) use self::unsupported::unknown_action;
 
-type Answer = Result<ResultElements, SnsError>;
+type ActionResult = Result<ResultElements, SnsError>;
 
 pub(super) async fn run(
     context: &Context<'_, impl Backend>,
     action: Action,
     request: Value,
-) -> Answer {
+) -> ActionResult {
     use Action as A;
     match action {
-        A::Publish => publish::one(context, parse(request)?).await,
+        A::Publish => publish::single(context, parse(request)?).await,
         A::PublishBatch => publish::batch(context, parse(request)?).await,
 
         A::CreateTopic => topics::create(context, parse(request)?).await,
@@ -57,7 +57,7 @@ pub(super) async fn run(
         A::ListSubscriptions => lists::subscriptions(context, &parse(request)?),
         A::ListSubscriptionsByTopic => lists::subscriptions_of_topic(context, &parse(request)?),
 
-        _ => absent::answer(action),
+        _ => unsupported::respond(action),
     }
 }
 

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_types::AccountId;
 
-use super::Answer;
+use super::ActionResult;
 use super::topics::set_attribute;
 use crate::backend::Backend;
 use crate::sns::Context;
@@ -24,7 +24,7 @@ pub(super) struct Request {
     actions: Vec<String>,
 }
 
-pub(super) async fn add(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn add(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let root = |account: &String| Some(AccountId::parse(account)?.root_arn(&context.caller.region));
     let roots: Option<Vec<_>> = request.accounts.iter().map(root).collect();
     let roots = roots
@@ -48,18 +48,18 @@ pub(super) async fn add(context: &Context<'_, impl Backend>, request: Request) -
     edit_statements(context, append).await
 }
 
-pub(super) async fn remove(context: &Context<'_, impl Backend>, request: Request) -> Answer {
-    let take_out = |statements: &mut Vec<Value>| {
+pub(super) async fn remove(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+    let remove_statement = |statements: &mut Vec<Value>| {
         statements.retain(|known| known["Sid"] != request.label);
         Ok(())
     };
-    edit_statements(context, take_out).await
+    edit_statements(context, remove_statement).await
 }
 
 async fn edit_statements(
     context: &Context<'_, impl Backend>,
     edit: impl Fn(&mut Vec<Value>) -> Result<(), SnsError> + Send + Sync,
-) -> Answer {
+) -> ActionResult {
     let edit = |topic: &mut Topic| {
         let policy = policy::edit(&topic.current_policy(context.service)?, &edit)?;
         set_attribute(context, topic, "Policy", &policy)

@@ -9,14 +9,14 @@ use squorum_types::limits::{BATCH_ENTRIES_MAX, BATCH_ENTRY_ID_BYTES_MAX};
 use squorum_types::service::Authorized;
 use squorum_types::service::SentMessage;
 
-use super::Answer;
+use super::ActionResult;
 use crate::backend::Backend;
 use crate::offload::Pacer;
 use crate::protocol::echo;
 use crate::sns::Context;
-use crate::sns::catalog::Audience;
+use crate::sns::catalog::ParsedTopic;
 use crate::sns::error::{SnsError, invalid};
-use crate::sns::validation::message::{Checked, Given};
+use crate::sns::validation::message::{MessageInput, ValidatedMessage};
 use crate::sns::xml::{ResultElements, list, text};
 use crate::sqs::message_attributes::trace_header_of;
 
@@ -32,27 +32,33 @@ pub(super) struct BatchRequest {
 struct Entry {
     id: String,
     #[serde(flatten)]
-    message: Given,
+    message: MessageInput,
 }
 
-pub(super) async fn one(context: &Context<'_, impl Backend>, message: Given) -> Answer {
-    let audience = audience(context)?;
+pub(super) async fn single(
+    context: &Context<'_, impl Backend>,
+    message: MessageInput,
+) -> ActionResult {
+    let parsed_topic = parsed_topic(context)?;
     message.check_subject()?;
-    let message = check(context, &audience, message)?;
-    if message.size_bytes > audience.topic.message_bytes_max() {
+    let message = check(context, &parsed_topic, message)?;
+    if message.size_bytes > parsed_topic.topic.message_bytes_max() {
         return Err(invalid("Message too long"));
     }
-    let sent = publish(context, audience, vec![message]).await?;
-    Ok(sent.iter().flat_map(shown).collect())
+    let sent = publish(context, parsed_topic, vec![message]).await?;
+    Ok(sent.iter().flat_map(render).collect())
 }
 
-pub(super) async fn batch(context: &Context<'_, impl Backend>, request: BatchRequest) -> Answer {
-    let audience = audience(context)?;
+pub(super) async fn batch(
+    context: &Context<'_, impl Backend>,
+    request: BatchRequest,
+) -> ActionResult {
+    let parsed_topic = parsed_topic(context)?;
     check_ids(&request.entries)?;
     let (mut failed, mut ids, mut messages, mut bytes) = (Vec::new(), Vec::new(), Vec::new(), 0);
     for Entry { id, message } in request.entries {
         let subject = message.check_subject();
-        let message = check(context, &audience, message)?;
+        let message = check(context, &parsed_topic, message)?;
         bytes += message.size_bytes;
         if let Err(error) = subject {
             let code = error.fault().query_code;
@@ -67,14 +73,14 @@ pub(super) async fn batch(context: &Context<'_, impl Backend>, request: BatchReq
             messages.push(message);
         }
     }
-    if bytes > audience.topic.message_bytes_max() {
+    if bytes > parsed_topic.topic.message_bytes_max() {
         return Err(SnsError::BatchTooLong);
     }
-    let sent = publish(context, audience, messages).await?;
+    let sent = publish(context, parsed_topic, messages).await?;
     let successful = sent
         .iter()
         .zip(ids)
-        .map(|(sent, id)| shown(sent).into_iter().chain([id]).collect());
+        .map(|(sent, id)| render(sent).into_iter().chain([id]).collect());
     Ok(vec![list("Failed", failed), list("Successful", successful)])
 }
 
@@ -110,18 +116,25 @@ fn is_phone_number(text: &str) -> bool {
     (2..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn audience(context: &Context<'_, impl Backend>) -> Result<Authorized<Arc<Audience>>, SnsError> {
+fn parsed_topic(
+    context: &Context<'_, impl Backend>,
+) -> Result<Authorized<Arc<ParsedTopic>>, SnsError> {
     let target = context.target.as_ref();
-    target.try_map(|target| target.audience.clone().ok_or(SnsError::NotFound("Topic")))
+    target.try_map(|target| {
+        target
+            .parsed_topic
+            .clone()
+            .ok_or(SnsError::NotFound("Topic"))
+    })
 }
 
 fn check(
     context: &Context<'_, impl Backend>,
-    audience: &Audience,
-    message: Given,
-) -> Result<Checked, SnsError> {
+    parsed_topic: &ParsedTopic,
+    message: MessageInput,
+) -> Result<ValidatedMessage, SnsError> {
     let trace_header = trace_header_of(context.call.request.head).unwrap_or_default();
-    message.check(&audience.topic, context.new_id(), trace_header)
+    message.check(&parsed_topic.topic, context.new_id(), trace_header)
 }
 
 fn check_ids(entries: &[Entry]) -> Result<(), SnsError> {
@@ -149,35 +162,35 @@ fn check_ids(entries: &[Entry]) -> Result<(), SnsError> {
 
 async fn publish(
     context: &Context<'_, impl Backend>,
-    audience: Authorized<Arc<Audience>>,
-    messages: Vec<Checked>,
+    parsed_topic: Authorized<Arc<ParsedTopic>>,
+    messages: Vec<ValidatedMessage>,
 ) -> Result<Vec<SentMessage>, SnsError> {
-    let (mut publications, mut fates) = (Vec::new(), Vec::new());
+    let (mut publications, mut outcomes) = (Vec::new(), Vec::new());
     let mut pacer = Pacer::start();
     for mut message in messages {
         pacer.pace().await;
-        fates.push((
+        outcomes.push((
             message.publication.id,
-            context.address(&audience, &mut message).await?,
+            context.add_recipients(&parsed_topic, &mut message).await?,
         ));
         publications.push(message.publication);
     }
-    let publish = audience.clone().map(|it| Publish {
+    let publish = parsed_topic.clone().map(|it| Publish {
         topic_id: it.topic.id(),
         deduplication_key: it.topic.record.value.deduplication_key,
         publications,
     });
     let sent = context.service.publish(context.caller, publish).await?;
-    for ((id, fate), sent) in fates.iter().zip(&sent) {
+    for ((id, outcome), sent) in outcomes.iter().zip(&sent) {
         // Do not count duplicates, which return the ID of the original message.
         if *id == sent.id {
-            context.note(&audience.topic.arn, fate);
+            context.record_outcome(&parsed_topic.topic.arn, outcome);
         }
     }
     Ok(sent)
 }
 
-fn shown(sent: &SentMessage) -> ResultElements {
+fn render(sent: &SentMessage) -> ResultElements {
     let number = sent
         .sequence_number
         .map(|number| text("SequenceNumber", number));

@@ -7,8 +7,8 @@ use squorum_topics::{TopicArn, records};
 use squorum_types::QueueArn;
 
 use super::subscriptions::check_filter_count;
-use super::topics::REMOVED_MAX;
-use super::{Answer, confirmation};
+use super::topics::DELETE_BATCH_SIZE;
+use super::{ActionResult, confirmation};
 use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
@@ -37,7 +37,7 @@ pub(super) struct Request {
     return_subscription_arn: bool,
 }
 
-pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     if let Some(queue) = QueueArn::parse(&request.endpoint)
         && queue.account != context.caller.account
     {
@@ -50,7 +50,7 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
         let queue = endpoint(&topic.arn, &request)?;
         let (mut change, others) = without_expired(context, &topic)?;
         let existing = others.iter().find(|it| it.endpoint == request.endpoint);
-        let mut subscription = asked_for(context, &topic, &request, existing)?;
+        let mut subscription = requested_subscription(context, &topic, &request, existing)?;
         if existing.is_some_and(|existing| !records::is_pending(existing)) {
             return Ok((Change::default(), (subscription.arn, None)));
         }
@@ -68,9 +68,9 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
             (subscription.arn, token.map(|token| (topic, queue, token))),
         ))
     };
-    let (mut arn, question) = context.service.update(plan).await?;
-    if let Some((topic, queue, token)) = question {
-        confirmation::ask(context, &topic, &queue, token).await?;
+    let (mut arn, confirmation_to_send) = context.service.update(plan).await?;
+    if let Some((topic, queue, token)) = confirmation_to_send {
+        confirmation::send_token(context, &topic, &queue, token).await?;
         if !request.return_subscription_arn {
             arn = "pending confirmation".to_owned();
         }
@@ -114,7 +114,7 @@ fn without_expired(
     Ok((
         expired
             .iter()
-            .take(REMOVED_MAX)
+            .take(DELETE_BATCH_SIZE)
             .fold(topic.change(), remove),
         others,
     ))
@@ -122,7 +122,7 @@ fn without_expired(
 
 /// Builds the subscription that the request describes. If the subscription already exists, returns
 /// it, or fails if the requested attributes differ.
-fn asked_for(
+fn requested_subscription(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
     request: &Request,
@@ -136,9 +136,10 @@ fn asked_for(
         ..Subscription::default()
     });
     let level = context.service.feature_level();
-    let asked = subscription_attributes::with(before, &topic.arn, level, &request.attributes);
-    match asked.map_err(SnsError::among_attributes)? {
-        asked if existing.is_none_or(|existing| *existing == asked) => Ok(asked),
+    let requested =
+        subscription_attributes::with_attributes(before, &topic.arn, level, &request.attributes);
+    match requested.map_err(SnsError::in_attributes_parameter)? {
+        requested if existing.is_none_or(|existing| *existing == requested) => Ok(requested),
         _ => Err(invalid(
             "Attributes Reason: Subscription already exists with different attributes",
         )),

@@ -5,7 +5,7 @@ use squorum_proto::topic::Subscription;
 use squorum_records::Change;
 use squorum_topics::records;
 
-use super::Answer;
+use super::ActionResult;
 use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
@@ -23,7 +23,7 @@ pub(super) struct Request {
     attribute_value: String,
 }
 
-pub(super) fn get(context: &Context<'_, impl Backend>) -> Answer {
+pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
     let (topic, it) = context.find_subscription()?.ok_or(NOT_FOUND)?;
     let scope = match it.filters_body {
         _ if it.filter_policy.is_empty() => "",
@@ -56,12 +56,12 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> Answer {
     )])
 }
 
-pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let plan = || {
         let (topic, old) = context.find_subscription()?.ok_or(NOT_FOUND)?;
         let attribute = (&request.attribute_name, &request.attribute_value);
         let level = context.service.feature_level();
-        let new = subscription_attributes::with(old, &topic.arn, level, [attribute])?;
+        let new = subscription_attributes::with_attributes(old, &topic.arn, level, [attribute])?;
         check_filter_count(
             &new,
             &records::subscriptions_of(context.service, &topic.arn)?,
@@ -74,7 +74,7 @@ pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -
     context.service.update(plan).await
 }
 
-pub(super) async fn unsubscribe(context: &Context<'_, impl Backend>) -> Answer {
+pub(super) async fn unsubscribe(context: &Context<'_, impl Backend>) -> ActionResult {
     let is_anonymous = context.call.requester().is_enforced() && !context.caller.is_signed();
     let plan = || {
         let change = match context.find_subscription()? {

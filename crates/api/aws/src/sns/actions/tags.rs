@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use squorum_types::limits::TAGS_MAX;
 
-use super::Answer;
+use super::ActionResult;
 use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
@@ -33,12 +33,12 @@ impl Tag {
     }
 }
 
-pub(super) async fn tag(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn tag(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| add(context, topic, &request.tags);
-    context.edit(edit).await.map_err(of_resource)
+    context.edit(edit).await.map_err(to_resource_error)
 }
 
-pub(super) async fn untag(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn untag(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| {
         topic
             .record
@@ -47,11 +47,11 @@ pub(super) async fn untag(context: &Context<'_, impl Backend>, request: Request)
             .retain(|key, _| !request.tag_keys.contains(key));
         Ok(())
     };
-    context.edit(edit).await.map_err(of_resource)
+    context.edit(edit).await.map_err(to_resource_error)
 }
 
-pub(super) fn list(context: &Context<'_, impl Backend>) -> Answer {
-    let topic = context.topic().map_err(of_resource)?;
+pub(super) fn list(context: &Context<'_, impl Backend>) -> ActionResult {
+    let topic = context.topic().map_err(to_resource_error)?;
     let tags = topic.record.value.tags.into_iter();
     Ok(vec![xml::list(
         "Tags",
@@ -88,7 +88,7 @@ pub(super) fn add(
     Ok(())
 }
 
-fn of_resource(error: SnsError) -> SnsError {
+fn to_resource_error(error: SnsError) -> SnsError {
     match error {
         SnsError::NotFound(_) => SnsError::ResourceNotFound,
         other => other,

@@ -12,7 +12,7 @@ use squorum_topics::{TopicArn, records};
 use squorum_types::Caller;
 use squorum_types::service::NewResource;
 
-use super::Answer;
+use super::ActionResult;
 use super::tags::{self, Tag};
 use crate::backend::Backend;
 use crate::resource_policy;
@@ -23,12 +23,12 @@ use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
 
 /// Maximum number of subscriptions deleted in one change. A change can modify at most 64 records.
-pub(super) const REMOVED_MAX: usize = 30;
+pub(super) const DELETE_BATCH_SIZE: usize = 30;
 const DATA_PROTECTION_BYTES_MAX: usize = 30_720;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub(super) struct Creation {
+pub(super) struct CreateRequest {
     attributes: BTreeMap<String, String>,
     tags: Vec<Tag>,
     data_protection_policy: String,
@@ -48,14 +48,17 @@ pub(in crate::sns) fn new_topic_arn(
     request: &Value,
 ) -> Result<TopicArn, SnsError> {
     let is_fifo = topic_attributes::is_fifo(request["Attributes"]["FifoTopic"].as_str());
-    let is_fifo = is_fifo.map_err(SnsError::among_attributes)?;
+    let is_fifo = is_fifo.map_err(SnsError::in_attributes_parameter)?;
     let name = request["Name"].as_str().unwrap_or_default();
     let arn = TopicArn::new(caller.region.clone(), caller.account.clone(), name);
     let arn = arn.filter(|arn| arn.is_fifo() == is_fifo);
     arn.ok_or_else(|| invalid("Topic Name"))
 }
 
-pub(super) async fn create(context: &Context<'_, impl Backend>, mut request: Creation) -> Answer {
+pub(super) async fn create(
+    context: &Context<'_, impl Backend>,
+    mut request: CreateRequest,
+) -> ActionResult {
     request.attributes.remove("FifoTopic");
     let arn = context.topic_arn()?;
     let new = NewResource::Topic {
@@ -102,7 +105,7 @@ pub(super) async fn create(context: &Context<'_, impl Backend>, mut request: Cre
 fn new_topic(
     context: &Context<'_, impl Backend>,
     arn: &TopicArn,
-    request: &Creation,
+    request: &CreateRequest,
 ) -> Result<Topic, SnsError> {
     let record = Record::new(proto::Topic {
         arn: arn.to_string(),
@@ -117,7 +120,8 @@ fn new_topic(
     set_attribute(context, &mut topic, "Policy", &policy::default(arn))?;
     set_attribute(context, &mut topic, "ContentBasedDeduplication", "false")?;
     for (name, value) in &request.attributes {
-        set_attribute(context, &mut topic, name, value).map_err(SnsError::among_attributes)?;
+        set_attribute(context, &mut topic, name, value)
+            .map_err(SnsError::in_attributes_parameter)?;
     }
     set_data_protection(&mut topic, &request.data_protection_policy)?;
     tags::add(context, &mut topic, &request.tags)?;
@@ -126,14 +130,14 @@ fn new_topic(
 
 /// Deletes a topic and its subscriptions in batches. The topic itself is deleted with the last
 /// batch, so a retry can finish an interrupted deletion.
-pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Answer {
+pub(super) async fn delete(context: &Context<'_, impl Backend>) -> ActionResult {
     let arn = context.topic_arn()?;
     let plan = || {
         let Some(topic) = context.find_topic()? else {
             return Ok::<_, SnsError>((Change::default(), true));
         };
         let subscriptions = records::subscriptions_of(context.service, arn)?;
-        let is_last = subscriptions.len() <= REMOVED_MAX;
+        let is_last = subscriptions.len() <= DELETE_BATCH_SIZE;
         let mut change = match is_last {
             true => Change::default().delete(
                 &records::topic(&topic.record.value.arn),
@@ -141,12 +145,12 @@ pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Answer {
             ),
             false => topic.change(),
         };
-        for subscription in subscriptions.iter().take(REMOVED_MAX) {
+        for subscription in subscriptions.iter().take(DELETE_BATCH_SIZE) {
             change = records::remove_subscription(change, arn, subscription);
         }
         Ok((change, is_last))
     };
-    for _ in 0..=records::SUBSCRIPTIONS_MAX / REMOVED_MAX {
+    for _ in 0..=records::SUBSCRIPTIONS_MAX / DELETE_BATCH_SIZE {
         if context.service.update(&plan).await? {
             return Ok(Vec::new());
         }
@@ -154,7 +158,7 @@ pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Answer {
     Err(throttled())
 }
 
-pub(super) fn get(context: &Context<'_, impl Backend>) -> Answer {
+pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
     let topic = context.topic()?;
     let mut subscriptions = records::subscriptions_of(context.service, &topic.arn)?;
     subscriptions.retain(|it| !records::has_expired(it, context.service.now()));
@@ -195,7 +199,7 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> Answer {
     Ok(vec![map("Attributes", attributes)])
 }
 
-pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| {
         set_attribute(
             context,
@@ -221,7 +225,7 @@ pub(super) fn set_attribute(
     name: &str,
     value: &str,
 ) -> Result<(), SnsError> {
-    let value = topic_attributes::checked(&topic.arn, name, value)?;
+    let value = topic_attributes::validate(&topic.arn, name, value)?;
     topic_attributes::check_transition(name, topic.attribute(name), &value)?;
     let stored = &mut topic.record.value;
     if name == "Policy" && context.call.requester().has_policies() {
@@ -234,7 +238,7 @@ pub(super) fn set_attribute(
     Ok(())
 }
 
-pub(super) fn get_data_protection(context: &Context<'_, impl Backend>) -> Answer {
+pub(super) fn get_data_protection(context: &Context<'_, impl Backend>) -> ActionResult {
     let topic = context.topic()?;
     Ok(vec![text(
         "DataProtectionPolicy",
@@ -245,7 +249,7 @@ pub(super) fn get_data_protection(context: &Context<'_, impl Backend>) -> Answer
 pub(super) async fn put_data_protection(
     context: &Context<'_, impl Backend>,
     request: Request,
-) -> Answer {
+) -> ActionResult {
     let edit = |topic: &mut Topic| set_data_protection(topic, &request.data_protection_policy);
     context.edit(edit).await
 }

@@ -13,14 +13,14 @@ const RETRIES: &str = "defaultHealthyRetryPolicy";
 const OVERRIDES: &str = "disableSubscriptionOverrides";
 
 /// Validates a topic's delivery policy and returns the form that is stored and returned to clients.
-pub(super) fn checked(text: &str) -> Result<String, SnsError> {
+pub(super) fn validate(text: &str) -> Result<String, SnsError> {
     if text.is_empty() {
         return Ok(String::new());
     }
     let mut policy = super::json("DeliveryPolicy", text)?;
-    let mut every_member = defaults();
-    every_member["http"]["defaultThrottlePolicy"] = json!({"maxReceivesPerSecond": 1});
-    check_members(&policy, &every_member, "")?;
+    let mut template = defaults();
+    template["http"]["defaultThrottlePolicy"] = json!({"maxReceivesPerSecond": 1});
+    check_members(&policy, &template, "")?;
     remove_nulls(&mut policy);
     check_retries(&policy["http"][RETRIES], &format!("http.{RETRIES}"))?;
     if let Some(Value::Object(http)) = policy.get_mut("http") {
@@ -31,33 +31,33 @@ pub(super) fn checked(text: &str) -> Result<String, SnsError> {
 
 /// Validates a subscription's delivery policy and returns it in the form that AWS stores. Every
 /// section and retry field is present, and unset ones are null.
-pub(super) fn of_subscription(text: &str) -> Result<String, SnsError> {
+pub(super) fn validate_for_subscription(text: &str) -> Result<String, SnsError> {
     if matches!(text, "" | "{}") {
         return Ok(String::new());
     }
     let given = super::json("DeliveryPolicy", text)?;
     let retries = defaults()["http"][RETRIES].take();
-    let every_member = json!({
+    let template = json!({
         "healthyRetryPolicy": retries,
         "sicklyRetryPolicy": retries,
         "throttlePolicy": {"maxReceivesPerSecond": 1},
         "requestPolicy": {"headerContentType": ""},
         "guaranteed": false,
     });
-    check_members(&given, &every_member, "")?;
+    check_members(&given, &template, "")?;
     for name in ["healthyRetryPolicy", "sicklyRetryPolicy"] {
         check_retries(&given[name], name)?;
     }
-    let mut policy = with_every_member(&given, &every_member);
+    let mut policy = fill_missing_members(&given, &template);
     policy["guaranteed"] = (given["guaranteed"] == true).into();
     Ok(policy.to_string())
 }
 
-fn with_every_member(given: &Value, example: &Value) -> Value {
+fn fill_missing_members(given: &Value, example: &Value) -> Value {
     match example {
         Value::Object(members) if given.is_object() => members
             .iter()
-            .map(|(name, example)| (name.clone(), with_every_member(&given[name], example)))
+            .map(|(name, example)| (name.clone(), fill_missing_members(&given[name], example)))
             .collect(),
         _ => given.clone(),
     }
@@ -70,17 +70,17 @@ fn remove_nulls(value: &mut Value) {
     }
 }
 
-fn check_retries(retries: &Value, place: &str) -> Result<(), SnsError> {
+fn check_retries(retries: &Value, location: &str) -> Result<(), SnsError> {
     if retries.is_null() {
         return Ok(());
     }
     let required = ["numRetries", "minDelayTarget", "maxDelayTarget"];
     if let Some(name) = required.iter().find(|name| retries[**name].is_null()) {
-        return rejected(format_args!("{place}.{name} must be specified"));
+        return rejected(format_args!("{location}.{name} must be specified"));
     }
     if retries["minDelayTarget"].as_i64() > retries["maxDelayTarget"].as_i64() {
         return rejected(format_args!(
-            "{place}.minDelayTarget must not exceed maxDelayTarget"
+            "{location}.minDelayTarget must not exceed maxDelayTarget"
         ));
     }
     Ok(())
@@ -129,46 +129,48 @@ fn check_members(given: &Value, example: &Value, path: &str) -> Result<(), SnsEr
         ));
     };
     for (name, value) in members {
-        let place = format!("{path}{name}");
+        let location = format!("{path}{name}");
         match (&example[name], value) {
             (Value::Null, _) => return rejected(format_args!("Unexpected JSON member: {name}")),
             (_, Value::Null) | (Value::Bool(_), Value::Bool(_)) => {}
-            (inner @ Value::Object(_), _) => check_members(value, inner, &format!("{place}."))?,
-            (Value::Number(_), _) => check_integer(name, value, &place)?,
-            (Value::String(_), Value::String(text)) => check_text(name, text, &place)?,
-            _ => return rejected(format_args!("{place} type mismatch")),
+            (inner @ Value::Object(_), _) => check_members(value, inner, &format!("{location}."))?,
+            (Value::Number(_), _) => check_integer(name, value, &location)?,
+            (Value::String(_), Value::String(text)) => check_text(name, text, &location)?,
+            _ => return rejected(format_args!("{location} type mismatch")),
         }
     }
     Ok(())
 }
 
-fn check_integer(name: &str, value: &Value, place: &str) -> Result<(), SnsError> {
-    let (least, most) = match name {
+fn check_integer(name: &str, value: &Value, location: &str) -> Result<(), SnsError> {
+    let (minimum, maximum) = match name {
         "maxReceivesPerSecond" => (1, i64::MAX),
         "minDelayTarget" | "maxDelayTarget" => (1, 3_600),
         _ => (0, 100),
     };
     match value.as_i64() {
-        Some(number) if number < least => rejected(format_args!("{place} must be >= {least}")),
-        Some(number) if number > most => {
-            rejected(format_args!("{place} must be less than or equal to {most}"))
+        Some(number) if number < minimum => {
+            rejected(format_args!("{location} must be >= {minimum}"))
         }
+        Some(number) if number > maximum => rejected(format_args!(
+            "{location} must be less than or equal to {maximum}"
+        )),
         Some(_) => Ok(()),
         None if value.is_string() => rejected(format_args!(
-            "{place} type mismatch, expecting integer, received a string"
+            "{location} type mismatch, expecting integer, received a string"
         )),
-        None => rejected(format_args!("{place} type mismatch, expecting integer")),
+        None => rejected(format_args!("{location} type mismatch, expecting integer")),
     }
 }
 
-fn check_text(name: &str, text: &str, place: &str) -> Result<(), SnsError> {
+fn check_text(name: &str, text: &str, location: &str) -> Result<(), SnsError> {
     match (name, text.split(';').next().unwrap_or_default()) {
         ("backoffFunction", "linear" | "arithmetic" | "geometric" | "exponential")
         | ("headerContentType", "application/json" | "text/plain") => Ok(()),
         // A subscription with raw delivery may use other content types.
-        ("headerContentType", _) if !place.starts_with("http.") => Ok(()),
+        ("headerContentType", _) if !location.starts_with("http.") => Ok(()),
         ("backoffFunction", _) => rejected(format_args!(
-            "Invalid JSON member value [{place}]: the value [{text}] is not a valid backoff function"
+            "Invalid JSON member value [{location}]: the value [{text}] is not a valid backoff function"
         )),
         _ => rejected(
             "http.defaultRequestPolicy: Content-Type set at the Topic DeliveryPolicy level can only \

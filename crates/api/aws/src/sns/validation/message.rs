@@ -10,7 +10,7 @@ use squorum_topics::json::{self, Document, Node, Value};
 use squorum_types::limits::MESSAGE_BYTES_MAX;
 use squorum_types::{DeduplicationHash, MessageId};
 
-use super::message_attributes::{self, GivenAttribute};
+use super::message_attributes::{self, AttributeInput};
 use crate::hex::hex;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
@@ -21,18 +21,18 @@ const SUBJECT_CHARACTERS_MAX: usize = 100;
 /// The message fields shared by a `Publish` request and a `PublishBatch` entry.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(in crate::sns) struct Given {
+pub(in crate::sns) struct MessageInput {
     message: String,
     subject: Option<String>,
     message_structure: Option<String>,
     #[serde(default)]
-    message_attributes: BTreeMap<String, GivenAttribute>,
+    message_attributes: BTreeMap<String, AttributeInput>,
     message_group_id: Option<String>,
     message_deduplication_id: Option<String>,
 }
 
 #[derive(Debug)]
-pub(in crate::sns) struct Checked {
+pub(in crate::sns) struct ValidatedMessage {
     /// The message to publish. Its list of recipients is initially empty.
     pub(in crate::sns) publication: Publication,
     /// The message size that counts toward the topic's size limit.
@@ -41,7 +41,7 @@ pub(in crate::sns) struct Checked {
     pub(in crate::sns) is_valid_raw: bool,
 }
 
-impl Given {
+impl MessageInput {
     /// Validates the subject. This check is separate because an invalid subject fails only its own
     /// entry, not the whole batch.
     pub(in crate::sns) fn check_subject(&self) -> Result<(), SnsError> {
@@ -63,7 +63,7 @@ impl Given {
         topic: &Topic,
         id: MessageId,
         trace_header: &str,
-    ) -> Result<Checked, SnsError> {
+    ) -> Result<ValidatedMessage, SnsError> {
         let for_queues = self.text_for_queues()?;
         if self.message.is_empty() {
             return Err(invalid("Empty message"));
@@ -78,7 +78,7 @@ impl Given {
         let size_bytes = self.message.len() + attributes.size_bytes;
         let message = for_queues.unwrap_or(self.message);
         let is_valid_raw = attributes.for_queues.is_some() && has_only_valid_characters(&message);
-        Ok(Checked {
+        Ok(ValidatedMessage {
             size_bytes,
             is_valid_raw,
             publication: Publication {
@@ -87,7 +87,7 @@ impl Given {
                     message: message.into(),
                     topic_arn: topic.record.value.arn.clone(),
                     subject: self.subject.unwrap_or_default(),
-                    attributes: attributes.for_documents,
+                    attributes: attributes.for_envelope,
                     ..Notification::default()
                 },
                 attributes: attributes.for_queues.unwrap_or_default(),

@@ -20,7 +20,7 @@ const NUMBER_MAGNITUDE_MAX: i64 = 125;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct GivenAttribute {
+pub(super) struct AttributeInput {
     data_type: String,
     string_value: Option<String>,
     /// The base64-encoded binary value.
@@ -30,17 +30,17 @@ pub(super) struct GivenAttribute {
 pub(super) struct Attributes {
     /// The total size of all names, types and values.
     pub(super) size_bytes: usize,
-    pub(super) for_documents: Vec<NotificationAttribute>,
+    pub(super) for_envelope: Vec<NotificationAttribute>,
     /// The attributes encoded in the storage format of queues, or `None` if SQS would reject them.
     pub(super) for_queues: Option<Bytes>,
 }
 
-pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attributes, SnsError> {
-    let (mut for_documents, mut binaries) = (Vec::new(), Vec::new());
+pub(super) fn check(given: BTreeMap<String, AttributeInput>) -> Result<Attributes, SnsError> {
+    let (mut for_envelope, mut binaries) = (Vec::new(), Vec::new());
     for (name, attribute) in given {
         check_name(&name).map_err(SnsError::MessageAttribute)?;
         binaries.push(check_value(&name, &attribute).map_err(SnsError::MessageAttribute)?);
-        for_documents.push(NotificationAttribute {
+        for_envelope.push(NotificationAttribute {
             name,
             data_type: attribute.data_type,
             value: attribute
@@ -49,7 +49,7 @@ pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attribute
                 .unwrap_or_default(),
         });
     }
-    let plain = for_documents
+    let plain = for_envelope
         .iter()
         .zip(&binaries)
         .map(|(it, binary)| Attribute {
@@ -63,7 +63,7 @@ pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attribute
     let is_valid = |it: &NotificationAttribute| {
         has_only_valid_characters(&it.data_type) && has_only_valid_characters(&it.value)
     };
-    let fits_queues = plain.len() <= MESSAGE_ATTRIBUTES_MAX && for_documents.iter().all(is_valid);
+    let fits_queues = plain.len() <= MESSAGE_ATTRIBUTES_MAX && for_envelope.iter().all(is_valid);
     let size = |it: &Attribute<'_>| it.name.len() + it.data_type.len() + it.value.bytes().len();
     Ok(Attributes {
         size_bytes: plain.iter().map(size).sum(),
@@ -73,7 +73,7 @@ pub(super) fn check(given: BTreeMap<String, GivenAttribute>) -> Result<Attribute
                 .map(|digest| encode_normalized(&plain, digest))
                 .unwrap_or_default()
         }),
-        for_documents,
+        for_envelope,
     })
 }
 
@@ -106,8 +106,8 @@ fn check_name(name: &str) -> Result<(), String> {
 }
 
 /// Validates an attribute's type and value. Returns the decoded bytes if the value is binary.
-fn check_value(name: &str, attribute: &GivenAttribute) -> Result<Option<Vec<u8>>, String> {
-    let GivenAttribute {
+fn check_value(name: &str, attribute: &AttributeInput) -> Result<Option<Vec<u8>>, String> {
+    let AttributeInput {
         data_type,
         string_value,
         binary_value,

@@ -13,7 +13,7 @@ use crate::sns::error::{SnsError, invalid};
 const BYTES_MAX: usize = 30_720;
 const STATEMENTS_MAX: usize = 100;
 /// A legacy action that grants nothing. It is accepted because older policies still contain it.
-const FORMER_ACTION: &str = "sns:Receive";
+const LEGACY_ACTION: &str = "sns:Receive";
 
 /// Returns the default policy of a new topic. The policy applies only to AWS services and grants no
 /// permissions to users.
@@ -66,6 +66,6 @@ pub(in crate::sns) fn edit(
 
 fn is_in_scope(name: &str) -> bool {
     let shared = Action::ALL.into_iter().filter(|action| action.is_shared());
-    let mut known = shared.map(Action::qualified).chain([FORMER_ACTION]);
+    let mut known = shared.map(Action::qualified).chain([LEGACY_ACTION]);
     name.contains('*') || known.any(|known| known.eq_ignore_ascii_case(name))
 }

@@ -15,7 +15,7 @@ const REDRIVE_POLICY_BYTES_MAX: usize = 2_048;
 const DELIVERY_POLICY_BYTES_MAX: usize = 2_048;
 
 /// Validates the attributes and returns the subscription with them applied.
-pub(in crate::sns) fn with<'a>(
+pub(in crate::sns) fn with_attributes<'a>(
     mut subscription: Subscription,
     topic: &TopicArn,
     feature_level: u32,
@@ -45,7 +45,7 @@ pub(in crate::sns) fn with<'a>(
             }
             ("DeliveryPolicy", _) => {
                 check_length(name, value, DELIVERY_POLICY_BYTES_MAX)?;
-                subscription.delivery_policy = delivery_policy::of_subscription(value)?;
+                subscription.delivery_policy = delivery_policy::validate_for_subscription(value)?;
                 if !Feature::DeliveryPolicies.is_enabled_at(feature_level)
                     && !subscription.delivery_policy.is_empty()
                 {

@@ -17,7 +17,7 @@ const FEEDBACK_PROTOCOLS: [&str; 5] = ["Application", "Firehose", "HTTP", "Lambd
 
 /// Validates an attribute and returns the value to store. An empty result means that the attribute
 /// should be removed.
-pub(in crate::sns) fn checked(
+pub(in crate::sns) fn validate(
     topic: &TopicArn,
     name: &str,
     value: &str,
@@ -31,7 +31,7 @@ pub(in crate::sns) fn checked(
         .iter()
         .find_map(|protocol| name.strip_prefix(protocol));
     let (is_valid, reason) = match (name, feedback) {
-        ("DeliveryPolicy", _) => return delivery_policy::checked(value),
+        ("DeliveryPolicy", _) => return delivery_policy::validate(value),
         ("ContentBasedDeduplication", _) => match boolean(name, value)? {
             is_on if topic.is_fifo() => return Ok(is_on.to_string()),
             false => return Ok(String::new()),
@@ -102,7 +102,7 @@ pub(in crate::sns) fn is_same(topic: &TopicArn, name: &str, stored: &str, reques
         _ if stored == requested => true,
         "Policy" => resource_policy::are_equivalent(stored, requested, &topic.region),
         // Normalize the stored policy too, because earlier versions of Squorum stored null members.
-        "DeliveryPolicy" => delivery_policy::checked(stored).is_ok_and(|it| it == requested),
+        "DeliveryPolicy" => delivery_policy::validate(stored).is_ok_and(|it| it == requested),
         _ => false,
     }
 }

@@ -24,6 +24,6 @@ pub(super) async fn handle<S: Backend>(
         .service
         .change_visibility(context.caller, queue, entries);
     let changed = single(changed.await?)?;
-    changed.map_err(|error| ApiError::of_message(error, handle, i64::from(seconds)))?;
+    changed.map_err(|error| ApiError::from_message_error(error, handle, i64::from(seconds)))?;
     Ok(Response::empty())
 }

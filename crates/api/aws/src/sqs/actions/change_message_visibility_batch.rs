@@ -1,6 +1,6 @@
 use squorum_types::service::ChangeVisibilityEntry;
 
-use super::{counted, failed};
+use super::{expect_count, failed};
 use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
@@ -51,7 +51,7 @@ pub(super) async fn handle<S: Backend>(
         .service
         .change_visibility(context.caller, queue, sent)
         .await?;
-    let changed = counted(changed, ids.len())?;
+    let changed = expect_count(changed, ids.len())?;
     for ((id, change), changed) in ids.into_iter().zip(changes).zip(changed) {
         match changed {
             Ok(()) => {
@@ -60,7 +60,7 @@ pub(super) async fn handle<S: Backend>(
             }
             Err(error) => {
                 let seconds = i64::from(change.visibility_timeout_seconds);
-                let error = ApiError::of_message(error, &change.handle, seconds);
+                let error = ApiError::from_message_error(error, &change.handle, seconds);
                 result.failed.items.push(failed(id, &error));
             }
         }

@@ -34,8 +34,9 @@ pub(super) async fn handle<S: Backend>(
     context.check_tag_case(&create.tags, None)?;
     let new = NewResource::Queue(&create.name);
     let _permit = context.service.admit_creation(context.caller, new).await?;
-    create.attributes.policy_principals =
-        context.bind_principals_of_new(&create.name, policy).await?;
+    create.attributes.policy_principals = context
+        .bind_principals_for_new_queue(&create.name, policy)
+        .await?;
     let create = allowed.map(|()| create);
     let created = context.service.create_queue(context.caller, create.clone());
     let queue = match created.await {

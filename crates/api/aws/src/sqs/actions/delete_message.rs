@@ -16,6 +16,6 @@ pub(super) async fn handle<S: Backend>(
         .service
         .delete(context.caller, queue, handles)
         .await?;
-    single(deleted)?.map_err(|error| ApiError::of_message(error, handle, 0))?;
+    single(deleted)?.map_err(|error| ApiError::from_message_error(error, handle, 0))?;
     Ok(Response::empty())
 }

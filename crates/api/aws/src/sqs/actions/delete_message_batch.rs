@@ -1,4 +1,4 @@
-use super::{counted, failed};
+use super::{expect_count, failed};
 use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
@@ -37,7 +37,7 @@ pub(super) async fn handle<S: Backend>(
         .service
         .delete(context.caller, queue, handles)
         .await?;
-    let deleted = counted(deleted, entries.len())?;
+    let deleted = expect_count(deleted, entries.len())?;
     let mut result = DeleteMessageBatchResult::default();
     for (entry, deleted) in entries.into_iter().zip(deleted) {
         match deleted {
@@ -46,7 +46,7 @@ pub(super) async fn handle<S: Backend>(
                 result.successful.items.push(entry);
             }
             Err(error) => {
-                let error = ApiError::of_message(error, &handle_of(&entry), 0);
+                let error = ApiError::from_message_error(error, &handle_of(&entry), 0);
                 result.failed.items.push(failed(entry.id, &error));
             }
         }

@@ -18,7 +18,7 @@ pub(super) async fn handle<S: Backend>(
     request: GetQueueAttributesRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let names = wanted(&request.attribute_names.unwrap_or_default())?;
+    let names = requested(&request.attribute_names.unwrap_or_default())?;
     if names.is_empty() {
         return Ok(Response::json(&GetQueueAttributesResult::default())?);
     }
@@ -42,18 +42,18 @@ pub(super) async fn handle<S: Backend>(
 }
 
 /// Parses the requested attribute names and returns them sorted, without duplicates.
-fn wanted(names: &List<Text<'_>>) -> Result<Vec<QueueAttributeName>, ApiError> {
-    let mut wanted = Vec::new();
+fn requested(names: &List<Text<'_>>) -> Result<Vec<QueueAttributeName>, ApiError> {
+    let mut requested = Vec::new();
     for name in &names.items {
         match QueueAttributeName::parse(name) {
-            Some(name) => wanted.push(name),
-            None if name.as_str() == "All" => wanted.extend(QueueAttributeName::ALL),
+            Some(name) => requested.push(name),
+            None if name.as_str() == "All" => requested.extend(QueueAttributeName::ALL),
             None => return Err(ApiError::unknown_attribute(name)),
         }
     }
-    wanted.sort_unstable();
-    wanted.dedup();
-    Ok(wanted)
+    requested.sort_unstable();
+    requested.dedup();
+    Ok(requested)
 }
 
 /// Formats an attribute's value as AWS does. Returns `None` if the attribute is not set on the

@@ -21,7 +21,7 @@ pub(super) async fn handle<S: Backend>(
     };
     let list = allowed.map(|()| list);
     let found = context.service.list_queues(context.caller, list).await?;
-    let (queue_urls, next_token) = paging.answer(context, &found);
+    let (queue_urls, next_token) = paging.render(context, &found);
     Ok(Response::json(&ListQueuesResult {
         queue_urls,
         next_token,

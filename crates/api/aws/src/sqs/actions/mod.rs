@@ -28,7 +28,7 @@ mod untag_queue;
 
 use squorum_types::service::{Authorized, Effect};
 
-pub(crate) use self::move_task::task_handle_of;
+pub(crate) use self::move_task::placeholder_task_handle;
 pub(super) use self::move_task::{SOURCE_ARN, TaskHandle, parse_arn};
 pub(super) use self::start_message_move_task::check_start_move;
 use super::context::Context;
@@ -124,7 +124,7 @@ fn single<T>(results: Vec<T>) -> Result<T, ApiError> {
 }
 
 /// Checks that the backend returned exactly one result for each of the `count` batch entries.
-fn counted<T>(results: Vec<T>, count: usize) -> Result<Vec<T>, ApiError> {
+fn expect_count<T>(results: Vec<T>, count: usize) -> Result<Vec<T>, ApiError> {
     match results.len() == count {
         true => Ok(results),
         false => Err(wrong_count()),

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use squorum_types::{MessageId, QueueArn};
 
-use crate::protocol::start_of;
+use crate::protocol::truncate;
 use crate::sqs::error::ApiError;
 
 pub(in crate::sqs) const SOURCE_ARN: &str = "SourceArn";
@@ -35,9 +35,9 @@ impl TaskHandle {
     pub(in crate::sqs) fn decode(text: &str) -> Result<TaskHandle, ApiError> {
         // Valid handles are much shorter than the truncation limit, and a truncated handle fails to
         // parse as JSON.
-        let json = STANDARD.decode(start_of(text)).ok();
+        let json = STANDARD.decode(truncate(text)).ok();
         let handle = json.and_then(|json| serde_json::from_slice(&json).ok());
-        handle.ok_or(ApiError::ParameterRefused(
+        handle.ok_or(ApiError::ParameterRejected(
             "Value for parameter TaskHandle is invalid.",
         ))
     }
@@ -62,7 +62,7 @@ pub(in crate::sqs) fn parse_arn(text: &str, parameter: &'static str) -> Result<Q
 }
 
 /// Returns a handle that refers to the given source queue but not to any real task.
-pub(crate) fn task_handle_of(source_arn: &str) -> Option<String> {
+pub(crate) fn placeholder_task_handle(source_arn: &str) -> Option<String> {
     let handle = TaskHandle {
         task_id: String::new(),
         source_arn: source_arn.to_owned(),

@@ -29,7 +29,7 @@ impl Paging {
         let after = match next_token {
             None | Some("") => None,
             Some(_) if count_max.is_none() => {
-                return Err(ApiError::ParameterRefused(
+                return Err(ApiError::ParameterRejected(
                     "MaxResults is a mandatory parameter when you provide a value for NextToken.",
                 ));
             }
@@ -45,7 +45,7 @@ impl Paging {
     }
 
     /// Returns the queue URLs on this page and the token for the next page, if any.
-    pub(super) fn answer<S: Backend>(
+    pub(super) fn render<S: Backend>(
         &self,
         context: &Context<'_, S>,
         list: &QueueList,
@@ -69,5 +69,7 @@ fn decode_token(token: &str) -> Result<QueueName, ApiError> {
     let bytes = URL_SAFE_NO_PAD.decode(token).ok();
     let name = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
     let name = name.and_then(|name| QueueName::parse(&name).ok());
-    name.ok_or(ApiError::ParameterRefused("Invalid or expired next token."))
+    name.ok_or(ApiError::ParameterRejected(
+        "Invalid or expired next token.",
+    ))
 }

@@ -23,7 +23,7 @@ const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanum
                                punctuation characters. 1 to 128 in length.";
 /// A receive request that has waited at least this long is authorized again before it returns
 /// messages.
-const WAITED: Duration = Duration::from_millis(100);
+const REAUTHORIZE_AFTER: Duration = Duration::from_millis(100);
 /// Estimated JSON overhead per message, including the receipt handle and the digests.
 const MESSAGE_OVERHEAD_BYTES: usize = 512;
 
@@ -35,7 +35,7 @@ pub(super) async fn handle<S: Backend>(
     let messages_max = check_messages_max(request.max_number_of_messages)?;
     let wait_time_seconds = check_wait_time(request.wait_time_seconds)?;
     let visibility_timeout_seconds = check_visibility_timeout(request.visibility_timeout)?;
-    let system_attributes = wanted(&request)?;
+    let system_attributes = requested(&request)?;
     let patterns = request.message_attribute_names.unwrap_or_default();
     if patterns.total > patterns.items.len() {
         let parameter = "MessageAttributeNames";
@@ -48,7 +48,7 @@ pub(super) async fn handle<S: Backend>(
         wait_time_seconds,
         attempt_id: attempt_id.clone(),
     };
-    let asked_at = Instant::now();
+    let started_at = Instant::now();
     let delivery = context
         .service
         .receive(context.caller, queue, receive)
@@ -58,7 +58,7 @@ pub(super) async fn handle<S: Backend>(
             error => error.into(),
         })?;
     // Any early return below drops the delivery, which releases the messages back to the queue.
-    if !delivery.messages.is_empty() && asked_at.elapsed() >= WAITED {
+    if !delivery.messages.is_empty() && started_at.elapsed() >= REAUTHORIZE_AFTER {
         context.reauthorize_receive(queue).await?;
     }
     let view = View {
@@ -69,14 +69,14 @@ pub(super) async fn handle<S: Backend>(
     let mut size = 0;
     for message in &delivery.messages {
         size += message.body.len() + message.attributes.len() + MESSAGE_OVERHEAD_BYTES;
-        messages.push(view.show(message)?);
+        messages.push(view.render(message)?);
     }
     let messages = List::from(messages);
     // Allow an extra sixteenth for escape sequences.
     let size = size + size / 16;
-    let mut answer = Response::json_of_size(&ReceiveMessageResult { messages }, size)?;
-    answer.delivery = Some(delivery);
-    Ok(answer)
+    let mut response = Response::json_of_size(&ReceiveMessageResult { messages }, size)?;
+    response.delivery = Some(delivery);
+    Ok(response)
 }
 
 /// Returns the system attributes requested in `AttributeNames` or `MessageSystemAttributeNames`,
@@ -84,27 +84,27 @@ pub(super) async fn handle<S: Backend>(
 ///
 /// The AWS service model defines the older `AttributeNames` parameter as a list of queue attribute
 /// names, so those names are accepted in that list and ignored.
-fn wanted(
+fn requested(
     request: &ReceiveMessageRequest<'_>,
 ) -> Result<Vec<MessageSystemAttributeName>, ApiError> {
     let lists = [
         (&request.attribute_names, true),
         (&request.message_system_attribute_names, false),
     ];
-    let mut wanted = Vec::new();
-    for (list, of_queues) in lists {
+    let mut requested = Vec::new();
+    for (list, allows_queue_attributes) in lists {
         for name in list.iter().flat_map(|list| &list.items) {
             match MessageSystemAttributeName::parse(name) {
-                Some(name) => wanted.push(name),
-                None if name.as_str() == "All" => wanted.extend(MessageSystemAttributeName::ALL),
-                None if of_queues && QueueAttributeName::parse(name).is_some() => {}
+                Some(name) => requested.push(name),
+                None if name.as_str() == "All" => requested.extend(MessageSystemAttributeName::ALL),
+                None if allows_queue_attributes && QueueAttributeName::parse(name).is_some() => {}
                 None => return Err(ApiError::unknown_attribute(name)),
             }
         }
     }
-    wanted.sort_unstable();
-    wanted.dedup();
-    Ok(wanted)
+    requested.sort_unstable();
+    requested.dedup();
+    Ok(requested)
 }
 
 fn attempt_id(id: Option<Text<'_>>, queue: &QueueInfo) -> Result<String, ApiError> {
@@ -129,8 +129,8 @@ struct View<'a> {
 }
 
 impl View<'_> {
-    fn show<'a>(&self, message: &'a ReceivedMessage) -> Result<Message<'a>, ApiError> {
-        let body = std::str::from_utf8(&message.body).map_err(|error| damaged(&error))?;
+    fn render<'a>(&self, message: &'a ReceivedMessage) -> Result<Message<'a>, ApiError> {
+        let body = std::str::from_utf8(&message.body).map_err(|error| corrupt_message(&error))?;
         let attributes = self.system_attributes.iter().filter_map(|name| {
             let value = system_attribute(*name, message)?;
             Some((Text::from(name.as_str()), value))
@@ -158,22 +158,22 @@ impl View<'_> {
             return Ok((Map::default(), None));
         }
         let decoded = message_attributes::decode(&message.attributes);
-        let Some(decoded) = decoded.map_err(|error| damaged(&error))? else {
+        let Some(decoded) = decoded.map_err(|error| corrupt_message(&error))? else {
             return Ok((Map::default(), None));
         };
         let count = decoded.attributes.len();
         let mut attributes = decoded.attributes;
-        attributes.retain(|attribute| self.filter.takes(attribute.name));
+        attributes.retain(|attribute| self.filter.matches(attribute.name));
         let digest = match attributes.len() == count {
             true => Some(decoded.digest),
             false => digest_attributes(attributes.iter().copied()),
         };
-        let shown: Vec<_> = attributes.into_iter().map(show_attribute).collect();
-        Ok((shown.into(), digest))
+        let rendered: Vec<_> = attributes.into_iter().map(render_attribute).collect();
+        Ok((rendered.into(), digest))
     }
 }
 
-fn show_attribute(attribute: Attribute<'_>) -> (Text<'_>, MessageAttributeValue<'_>) {
+fn render_attribute(attribute: Attribute<'_>) -> (Text<'_>, MessageAttributeValue<'_>) {
     let mut value = MessageAttributeValue {
         data_type: Some(attribute.data_type.into()),
         ..MessageAttributeValue::default()
@@ -207,7 +207,7 @@ fn system_attribute(
     }
 }
 
-fn damaged(error: &dyn std::error::Error) -> ApiError {
+fn corrupt_message(error: &dyn std::error::Error) -> ApiError {
     tracing::error!(error = %error, "could not decode a stored message");
     ApiError::Internal
 }

@@ -29,7 +29,7 @@ pub(super) async fn handle<S: Backend>(
         .service
         .send(context.caller, queue, vec![entry])
         .await?;
-    let sent = single(sent)?.map_err(ApiError::of_send)?;
+    let sent = single(sent)?.map_err(ApiError::from_send_error)?;
     let text = |digest: [u8; 16]| hex(&digest).into();
     Ok(Response::json(&SendMessageResult {
         md5_of_message_body: Some(text(digests.body)),

@@ -1,7 +1,7 @@
 use squorum_types::limits::BATCH_BYTES_MAX;
 use squorum_types::service::{QueueInfo, SendEntry, SentMessage};
 
-use super::{counted, failed};
+use super::{expect_count, failed};
 use crate::backend::Backend;
 use crate::hex::{hex, uuid};
 use crate::protocol::Response;
@@ -36,7 +36,7 @@ pub(super) async fn handle<S: Backend>(
         .into_iter()
         .map(|mut entry| (entry.id.take(), OutgoingMessage::from(entry)))
         .collect();
-    check_whole(&messages, queue)?;
+    check_send_batch(&messages, queue)?;
     let mut result = SendMessageBatchResult::default();
     let mut prepared = Vec::with_capacity(messages.len());
     let mut to_send = Vec::with_capacity(messages.len());
@@ -55,12 +55,12 @@ pub(super) async fn handle<S: Backend>(
         return Ok(Response::json(&result)?);
     }
     let sent = context.service.send(context.caller, queue, to_send).await?;
-    let sent = counted(sent, prepared.len())?;
+    let sent = expect_count(sent, prepared.len())?;
     for ((id, digests), sent) in prepared.into_iter().zip(sent) {
         match sent {
             Ok(sent) => result.successful.items.push(successful(id, digests, &sent)),
             Err(error) => {
-                let error = ApiError::of_sent_entry(error);
+                let error = ApiError::from_send_entry_error(error);
                 result.failed.items.push(failed(id, &error));
             }
         }
@@ -70,7 +70,7 @@ pub(super) async fn handle<S: Backend>(
 
 /// Runs the checks specific to `SendMessageBatch` that fail the whole batch rather than a single
 /// entry.
-fn check_whole(
+fn check_send_batch(
     messages: &[(Option<Text<'_>>, OutgoingMessage<'_>)],
     queue: &QueueInfo,
 ) -> Result<(), ApiError> {

@@ -16,7 +16,7 @@ pub(super) async fn handle<S: Backend>(
     // If no attributes are given, AWS reports the missing parameter by its Query protocol name.
     let given = request.attributes.filter(|given| !given.is_empty());
     let attributes = given.ok_or_else(|| ApiError::missing("Attribute.Name"))?;
-    let mut changes = validation::changes_of_queue(queue, &attributes)?;
+    let mut changes = validation::check_attribute_changes(queue, &attributes)?;
     // Switching to SQS-managed encryption removes the queue's KMS settings.
     if changes.sqs_managed_sse_enabled == Some(true) && queue.attributes.kms_master_key_id.is_some()
     {

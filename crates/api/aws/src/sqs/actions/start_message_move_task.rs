@@ -49,10 +49,10 @@ pub(in crate::sqs) fn check_start_move(
 fn check_destination(destination: &QueueArn, source: &QueueArn) -> Result<(), ApiError> {
     if destination == source {
         let rejection = "Source queue arn and destination queue arn cannot be the same.";
-        Err(ApiError::ParameterRefused(rejection))
+        Err(ApiError::ParameterRejected(rejection))
     } else if destination.name.is_fifo() != source.name.is_fifo() {
         let rejection = "The source queue and destination queue must be of the same queue type.";
-        Err(ApiError::ParameterRefused(rejection))
+        Err(ApiError::ParameterRejected(rejection))
     } else if destination.region != source.region {
         let parameter = DESTINATION_ARN;
         Err(ApiError::ResourceDoesNotExist { parameter })

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Action;
-use crate::protocol::{Unreadable, parse};
+use crate::protocol::{DecodeError, parse};
 use crate::shape::{Blob, Integer, List, Map, Text, hidden};
 
 /// A decoded request for any SQS action.
@@ -37,7 +37,7 @@ pub(crate) enum Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    pub(crate) fn decode(action: Action, body: &'a [u8]) -> Result<Self, Unreadable> {
+    pub(crate) fn decode(action: Action, body: &'a [u8]) -> Result<Self, DecodeError> {
         Ok(match action {
             Action::AddPermission => Request::AddPermission(parse(body)?),
             Action::CancelMessageMoveTask => Request::CancelMessageMoveTask(parse(body)?),

@@ -30,7 +30,7 @@ pub enum CodecError {
     #[error("stored message attributes have unknown format version {0}")]
     Version(u8),
     #[error("stored message attributes are corrupt")]
-    Damaged,
+    Corrupt,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Option<Decoded<'_>>, CodecError> {
         Some(&VERSION) => rest.take(1)?,
         Some(&version) => return Err(CodecError::Version(version)),
     };
-    let digest = rest.take(16)?.try_into().map_err(|_| CodecError::Damaged)?;
+    let digest = rest.take(16)?.try_into().map_err(|_| CodecError::Corrupt)?;
     let count = rest.byte()?;
     let attributes = (0..count)
         .map(|_| rest.attribute())
@@ -85,7 +85,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Option<Decoded<'_>>, CodecError> {
     if rest.0.is_empty() {
         Ok(Some(Decoded { digest, attributes }))
     } else {
-        Err(CodecError::Damaged)
+        Err(CodecError::Corrupt)
     }
 }
 
@@ -100,7 +100,7 @@ struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
     fn take(&mut self, length: usize) -> Result<&'a [u8], CodecError> {
-        let (taken, rest) = self.0.split_at_checked(length).ok_or(CodecError::Damaged)?;
+        let (taken, rest) = self.0.split_at_checked(length).ok_or(CodecError::Corrupt)?;
         self.0 = rest;
         Ok(taken)
     }
@@ -119,7 +119,7 @@ impl<'a> Reader<'a> {
     }
 
     fn attribute(&mut self) -> Result<Attribute<'a>, CodecError> {
-        let text = |bytes| std::str::from_utf8(bytes).map_err(|_| CodecError::Damaged);
+        let text = |bytes| std::str::from_utf8(bytes).map_err(|_| CodecError::Corrupt);
         let kind = self.byte()?;
         let name = text(self.field::<2>()?)?;
         let data_type = text(self.field::<2>()?)?;
@@ -127,7 +127,7 @@ impl<'a> Reader<'a> {
         let value = match kind {
             KIND_TEXT => Value::Text(text(value)?),
             KIND_BINARY => Value::Binary(value),
-            _ => return Err(CodecError::Damaged),
+            _ => return Err(CodecError::Corrupt),
         };
         Ok(Attribute {
             name,
@@ -171,17 +171,17 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_an_error_and_never_a_panic() {
+    fn corrupt_data_never_causes_a_panic() {
         let whole = encode(&ATTRIBUTES, [0; 16]);
         for length in 1..whole.len() {
             assert_eq!(
                 decode(&whole[..length]),
-                Err(CodecError::Damaged),
+                Err(CodecError::Corrupt),
                 "{length}"
             );
         }
         let longer = [whole.as_ref(), b"x"].concat();
-        assert_eq!(decode(&longer), Err(CodecError::Damaged));
+        assert_eq!(decode(&longer), Err(CodecError::Corrupt));
         assert_eq!(decode(&[2]), Err(CodecError::Version(2)));
         for position in 0..whole.len() {
             for bit in 0..8 {

@@ -10,9 +10,9 @@ use crate::sqs::error::ApiError;
 
 pub(crate) const DELIVER_AT: &str = "squorum.deliver-at";
 
-const FORM: &str = "Must be a Number or String containing milliseconds since the Unix epoch, or a String \
+const FORMAT_RULE: &str = "Must be a Number or String containing milliseconds since the Unix epoch, or a String \
      containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.";
-const SECONDS: &str =
+const SECONDS_RULE: &str =
     "Must be milliseconds since the Unix epoch, but the value appears to be in seconds.";
 /// Values that were probably meant as seconds. As milliseconds they fall between 1970 and 1973, so
 /// the message would be delivered immediately. As seconds they fall after 2001.
@@ -34,20 +34,24 @@ pub(crate) fn deliver_at_of<'a>(
         return Ok(None);
     };
     let Value::Text(text) = attribute.value else {
-        return Err(ApiError::invalid(attribute.data_type, DELIVER_AT, FORM));
+        return Err(ApiError::invalid(
+            attribute.data_type,
+            DELIVER_AT,
+            FORMAT_RULE,
+        ));
     };
     let at = if is_digits(text) {
         // A value that overflows is beyond any retention period, so it is rejected later for that
         // reason.
         let at_ms = text.parse().unwrap_or(u64::MAX);
         if LIKELY_SECONDS.contains(&at_ms) {
-            return Err(ApiError::invalid(text, DELIVER_AT, SECONDS));
+            return Err(ApiError::invalid(text, DELIVER_AT, SECONDS_RULE));
         }
         Timestamp(at_ms)
     } else if attribute.data_type.starts_with("Number") {
-        return Err(ApiError::invalid(text, DELIVER_AT, FORM));
+        return Err(ApiError::invalid(text, DELIVER_AT, FORMAT_RULE));
     } else {
-        rfc_3339(text).ok_or_else(|| ApiError::invalid(text, DELIVER_AT, FORM))?
+        rfc_3339(text).ok_or_else(|| ApiError::invalid(text, DELIVER_AT, FORMAT_RULE))?
     };
     Ok(Some(DeliverAt { text, at }))
 }
@@ -81,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn times_in_every_form() {
+    fn all_time_formats_are_accepted() {
         let at_ms = 1_803_891_600_000;
         for (data_type, text, expected_ms) in [
             ("Number", "1803891600000", at_ms),
@@ -110,20 +114,20 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_time_is_refused() {
+    fn invalid_times_are_rejected() {
         for (data_type, text, reason) in [
-            ("String", "tomorrow", FORM),
-            ("String", "2027-03-01", FORM),
+            ("String", "tomorrow", FORMAT_RULE),
+            ("String", "2027-03-01", FORMAT_RULE),
             // The offset from UTC is missing.
-            ("String", "2027-03-01T09:00:00", FORM),
-            ("String", "2027-02-30T09:00:00Z", FORM),
-            ("String", " 1803891600000", FORM),
-            ("String", "-1803891600000", FORM),
-            ("Number", "-1", FORM),
-            ("Number", "1.8e12", FORM),
-            ("Number", "1803891600.5", FORM),
-            ("Number", "1803891600", SECONDS),
-            ("String", "1803891600", SECONDS),
+            ("String", "2027-03-01T09:00:00", FORMAT_RULE),
+            ("String", "2027-02-30T09:00:00Z", FORMAT_RULE),
+            ("String", " 1803891600000", FORMAT_RULE),
+            ("String", "-1803891600000", FORMAT_RULE),
+            ("Number", "-1", FORMAT_RULE),
+            ("Number", "1.8e12", FORMAT_RULE),
+            ("Number", "1803891600.5", FORMAT_RULE),
+            ("Number", "1803891600", SECONDS_RULE),
+            ("String", "1803891600", SECONDS_RULE),
         ] {
             let rejected = deliver_at_of(&[attribute(data_type, text)]);
             assert_eq!(rejected, Err(ApiError::invalid(text, DELIVER_AT, reason)));
@@ -132,7 +136,7 @@ mod tests {
             value: Value::Binary(b"1803891600000"),
             ..attribute("Binary.time", "")
         };
-        let rejected = ApiError::invalid("Binary.time", DELIVER_AT, FORM);
+        let rejected = ApiError::invalid("Binary.time", DELIVER_AT, FORMAT_RULE);
         assert_eq!(deliver_at_of(&[binary]), Err(rejected));
     }
 }

@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn digests_are_those_of_aws() {
+    fn digests_match_aws() {
         let text = attribute("attribName1", "String", Value::Text("attribValue 1"));
         let number = attribute(
             "customNumberTypeAttrib",

@@ -30,7 +30,7 @@ impl<'a> Filter<'a> {
         !self.all && self.names.is_empty() && self.prefixes.is_empty()
     }
 
-    pub(crate) fn takes(&self, name: &str) -> bool {
+    pub(crate) fn matches(&self, name: &str) -> bool {
         self.all
             || self.names.contains(&name)
             || self.prefixes.iter().any(|prefix| name.starts_with(prefix))
@@ -58,7 +58,7 @@ mod tests {
             let filter = Filter::new(&patterns);
             let taken: Vec<_> = names
                 .into_iter()
-                .filter(|name| filter.takes(name))
+                .filter(|name| filter.matches(name))
                 .collect();
             assert_eq!(taken, expected, "{patterns:?}");
             assert_eq!(filter.is_none(), patterns.is_empty());

@@ -16,8 +16,8 @@ pub(crate) use self::digest::{digest_attributes, digest_body};
 pub(crate) use self::filter::Filter;
 pub(crate) use self::number::{Number, NumberError};
 pub(crate) use self::rules::{
-    MessageAttributeError, bytes_of, check_attributes, check_system_attributes, kept_trace_header,
-    trace_header_of,
+    MessageAttributeError, attributes_size, check_attributes, check_system_attributes,
+    stored_trace_header, trace_header_of,
 };
 
 /// A validated message attribute. `Number` values are represented as text.
@@ -51,10 +51,13 @@ impl<'a> Value<'a> {
 /// because SDKs verify the digest in a receive response against the returned attributes. The stored
 /// digest then differs from the one in the send response.
 pub(crate) fn encode_normalized(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
-    if !attributes.iter().any(|it| number::respelled(it).is_some()) {
+    if !attributes
+        .iter()
+        .any(|it| number::normalized_value(it).is_some())
+    {
         return codec::encode(attributes, digest);
     }
-    let numbers: Vec<_> = attributes.iter().map(number::respelled).collect();
+    let numbers: Vec<_> = attributes.iter().map(number::normalized_value).collect();
     let normalized = attributes
         .iter()
         .zip(&numbers)

@@ -77,7 +77,7 @@ impl Number {
 
 /// Returns the plain notation of a validated `Number` attribute. Returns `None` if the attribute is
 /// not a number or is already in plain notation.
-pub(super) fn respelled(attribute: &Attribute<'_>) -> Option<String> {
+pub(super) fn normalized_value(attribute: &Attribute<'_>) -> Option<String> {
     match attribute.value {
         Value::Text(text) if attribute.data_type.starts_with("Number") => {
             Some(Number::read(text)?.plain()).filter(|plain| plain != text)

@@ -92,7 +92,7 @@ impl MessageAttributeError {
 
 /// Returns the size of the attributes as AWS calculates it, which is the sum of their names, types
 /// and values. The attributes do not have to be validated first.
-pub(crate) fn bytes_of(attributes: &Map<'_, MessageAttributeValue<'_>>) -> usize {
+pub(crate) fn attributes_size(attributes: &Map<'_, MessageAttributeValue<'_>>) -> usize {
     let bytes = |(name, value): &(crate::shape::Text<'_>, MessageAttributeValue<'_>)| {
         name.len()
             + value.data_type.as_ref().map_or(0, |text| text.len())
@@ -276,7 +276,7 @@ pub(crate) fn check_system_attributes<'a>(
 
 /// Returns the trace header to store for an `AWSTraceHeader` attribute. Returns `None` if the value
 /// is malformed, because AWS silently drops such values.
-pub(crate) fn kept_trace_header(attribute: Attribute<'_>) -> Option<&str> {
+pub(crate) fn stored_trace_header(attribute: Attribute<'_>) -> Option<&str> {
     match attribute.value {
         Value::Text(text) if attribute.data_type == "String" => {
             Some(text).filter(|text| is_trace_header(text))

@@ -15,8 +15,8 @@ pub(crate) trait Batch {
     fn missing(&self) -> Option<&'static str>;
 }
 
-/// Runs the checks that fail a whole batch, in the same order as AWS. On success, returns the
-/// entries, of which there are at most ten.
+/// Runs the checks that fail a whole batch, in the same order as AWS, and returns the entries. A
+/// valid batch has at most ten entries.
 pub(crate) fn check_batch<T: Batch>(
     entries: Option<List<T, BATCH_ENTRIES_MAX>>,
 ) -> Result<Vec<T>, ApiError> {

@@ -15,13 +15,13 @@ use crate::sqs::generated::{
     SendMessageRequest,
 };
 use crate::sqs::message_attributes::{
-    Attribute, DELIVER_AT, bytes_of, check_attributes, check_system_attributes, deliver_at_of,
-    digest_attributes, digest_body, encode_normalized, kept_trace_header,
+    Attribute, DELIVER_AT, attributes_size, check_attributes, check_system_attributes,
+    deliver_at_of, digest_attributes, digest_body, encode_normalized, stored_trace_header,
 };
 
 const WRONG_QUEUE_TYPE: &str =
     "The request include parameter that is not valid for this queue type.";
-const TWO_DELAYS: &str =
+const DELAY_CONFLICT: &str =
     "DelaySeconds cannot be combined with the message attribute squorum.deliver-at.";
 const GROUP_ID_RULE: &str =
     "MessageGroupId can only include alphanumeric and punctuation characters. 1 to 128 in length.";
@@ -77,7 +77,7 @@ impl OutgoingMessage<'_> {
     /// Returns the message size as AWS calculates it, which includes the body and the message
     /// attributes but not the system attributes.
     pub(crate) fn size_bytes(&self) -> usize {
-        self.body.len() + bytes_of(&self.attributes)
+        self.body.len() + attributes_size(&self.attributes)
     }
 
     pub(crate) fn has_body(&self) -> bool {
@@ -121,7 +121,7 @@ impl OutgoingMessage<'_> {
         let encoded = attributes_md5.map(|digest| encode_normalized(&attributes, digest));
         let system_attribute = check_system_attributes(&self.system_attributes)?;
         let trace_header = match system_attribute {
-            Some(attribute) => kept_trace_header(attribute),
+            Some(attribute) => stored_trace_header(attribute),
             None => trace_header,
         };
         let trace_header = trace_header.unwrap_or("").to_owned();
@@ -196,6 +196,6 @@ fn check_deliver_at(
     }
     match delay_seconds {
         None | Some(0) => Ok(Some(deliver_at.at)),
-        Some(value) => Err(ApiError::invalid(value, "DelaySeconds", TWO_DELAYS)),
+        Some(value) => Err(ApiError::invalid(value, "DelaySeconds", DELAY_CONFLICT)),
     }
 }

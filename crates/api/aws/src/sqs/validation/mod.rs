@@ -15,12 +15,12 @@ mod text;
 pub(crate) use self::batch::{Batch, check_batch};
 pub(crate) use self::message::{MessageDigests, OutgoingMessage};
 pub(crate) use self::permission::{check_label, check_permission};
-pub(crate) use self::queue_attributes::{changes_of_queue, create_queue};
+pub(crate) use self::queue_attributes::{check_attribute_changes, create_queue};
 pub(crate) use self::queue_url::QueueAddress;
 pub(crate) use self::range::{
     check_max_results, check_messages_max, check_moves_per_second, check_new_visibility,
     check_tasks_listed, check_visibility_timeout, check_wait_time,
 };
-pub(crate) use self::redrive::named_redrive;
+pub(crate) use self::redrive::format_redrive_for_error;
 pub(crate) use self::tags::{check_tag_keys, check_tags};
 pub(crate) use self::text::{check_identifier, has_only_valid_characters, is_identifier};

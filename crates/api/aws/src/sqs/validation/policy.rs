@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn one_of_a_kind_needs_no_list() {
+    fn single_values_do_not_need_a_list() {
         for policy in [
             json!({}),
             json!({"Statement": vec![json!({}); 20]}),

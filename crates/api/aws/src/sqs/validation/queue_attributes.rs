@@ -31,9 +31,9 @@ pub(crate) fn create_queue(
     input: &AttributeInput<'_>,
     tags: &Map<'_, Text<'_>>,
 ) -> Result<CreateQueue, ApiError> {
-    let given = |wanted| {
+    let given = |requested| {
         let mut entries = input.entries.iter();
-        entries.find(|(name, _)| QueueAttributeName::parse(name) == Some(wanted))
+        entries.find(|(name, _)| QueueAttributeName::parse(name) == Some(requested))
     };
     let fifo_queue = given(QueueAttributeName::FifoQueue).map(|(_, value)| value);
     let is_fifo = match fifo_queue.map(|text| parse_bool(QueueAttributeName::FifoQueue, text)) {
@@ -72,7 +72,7 @@ pub(crate) fn create_queue(
 /// Validates changes to an existing queue's attributes. Rules that depend on the queue's other
 /// attributes are checked when the changes are applied, because those attributes may change in the
 /// meantime.
-pub(crate) fn changes_of_queue(
+pub(crate) fn check_attribute_changes(
     queue: &QueueInfo,
     input: &AttributeInput<'_>,
 ) -> Result<AttributeChanges, ApiError> {
@@ -83,7 +83,7 @@ pub(crate) fn changes_of_queue(
                 return Err(ApiError::unknown_attribute("FifoQueue"));
             }
             if !parse_bool(QueueAttributeName::FifoQueue, value)? {
-                return Err(ApiError::AttributeValueRefused {
+                return Err(ApiError::AttributeValueRejected {
                     name: "FifoQueue",
                     reason: "Modifying queue type is not supported.",
                 });

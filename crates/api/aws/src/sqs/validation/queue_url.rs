@@ -18,7 +18,10 @@ pub(crate) struct QueueAddress {
 
 impl QueueAddress {
     /// Returns the queue address from the `QueueUrl` parameter, falling back to the request path.
-    pub(crate) fn of_request(url: Option<&Text<'_>>, path: &str) -> Result<QueueAddress, ApiError> {
+    pub(crate) fn from_request(
+        url: Option<&Text<'_>>,
+        path: &str,
+    ) -> Result<QueueAddress, ApiError> {
         match url.map(Text::as_str) {
             Some(url) if !url.is_empty() => QueueAddress::parse(url),
             _ if path.len() > 1 => QueueAddress::parse(path),

@@ -29,12 +29,12 @@ fn check(
 
 /// Checks the range of a parameter whose value AWS does not include in the error. `rejection` is
 /// the complete error message.
-fn check_untold(
+fn check_without_echo(
     value: Option<Integer>,
     range: &RangeInclusive<i64>,
     rejection: &'static str,
 ) -> Result<Option<u32>, ApiError> {
-    within(value, range).map_err(|_| ApiError::ParameterRefused(rejection))
+    within(value, range).map_err(|_| ApiError::ParameterRejected(rejection))
 }
 
 pub(crate) fn check_delay_seconds(value: Option<Integer>) -> Result<Option<u32>, ApiError> {
@@ -75,20 +75,20 @@ pub(crate) fn check_max_results(value: Option<Integer>) -> Result<Option<usize>,
     let rejection = "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer \
                    between 1 and 1000.";
     let range = 1..=limits::LIST_QUEUES_MAX as i64;
-    let count = check_untold(value, &range, rejection)?;
+    let count = check_without_echo(value, &range, rejection)?;
     Ok(count.map(|count| count as usize))
 }
 
 pub(crate) fn check_moves_per_second(value: Option<Integer>) -> Result<Option<u32>, ApiError> {
     let rejection = "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must \
                    enter a number that's between 1 and 500.";
-    check_untold(value, &limits::MOVES_PER_SECOND, rejection)
+    check_without_echo(value, &limits::MOVES_PER_SECOND, rejection)
 }
 
 /// Validates the `MaxResults` of a `ListMessageMoveTasks` request, which defaults to 1.
 pub(crate) fn check_tasks_listed(value: Option<Integer>) -> Result<usize, ApiError> {
     let rejection = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's \
                    between 1 and 10.";
-    let count = check_untold(value, &limits::MOVE_TASKS_LISTED, rejection)?;
+    let count = check_without_echo(value, &limits::MOVE_TASKS_LISTED, rejection)?;
     Ok(count.unwrap_or(1) as usize)
 }

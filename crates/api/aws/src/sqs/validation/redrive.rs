@@ -57,7 +57,7 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
 
 /// Formats a redrive policy as it appears in AWS's error when the dead-letter queue does not allow
 /// the source queue.
-pub(crate) fn named_redrive(text: &str) -> String {
+pub(crate) fn format_redrive_for_error(text: &str) -> String {
     match parse_redrive(text) {
         Ok(Some(policy)) => format!(
             "RedrivePolicy(maxReceiveCount={}, deadLetterTargetArn={})",
@@ -77,7 +77,7 @@ pub(super) fn parse_redrive_allow(
     if text.is_empty() {
         return Ok(None);
     }
-    let unsupported = ApiError::AttributeValueRefused {
+    let unsupported = ApiError::AttributeValueRejected {
         name: ALLOW,
         reason: "Amazon SQS can't create the redrive allow policy, as it’s in an unsupported format.",
     };
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_count_may_be_a_number_or_a_text() {
+    fn the_count_may_be_a_number_or_a_string() {
         for count in ["3", "\"3\""] {
             let text = format!(r#"{{"deadLetterTargetArn":"{ARN}","maxReceiveCount":{count}}}"#);
             let policy = parse_redrive(&text).ok().flatten();
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_policies_are_refused_in_words() {
+    fn invalid_policies_are_rejected_with_a_reason() {
         let cases = [
             ("[]", "not a valid JSON map"),
             ("x", "not a valid JSON map"),
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn sources_are_named_by_queue() {
+    fn by_queue_lists_the_source_queues() {
         let by_queue = format!(r#"{{"redrivePermission":"byQueue","sourceQueueArns":["{ARN}"]}}"#);
         let region = Region::parse("us-east-1").unwrap_or_default();
         let allowed = parse_redrive_allow(&by_queue, &region).ok().flatten();

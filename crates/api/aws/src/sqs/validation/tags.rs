@@ -54,7 +54,7 @@ fn check_length(
 ) -> Result<(), ApiError> {
     match characters.contains(&text.chars().count()) {
         true => Ok(()),
-        false => Err(ApiError::ParameterRefused(rejection)),
+        false => Err(ApiError::ParameterRejected(rejection)),
     }
 }
 
@@ -66,10 +66,10 @@ fn check_characters(text: &str) -> Result<(), ApiError> {
     };
     let start = text.as_bytes().get(..4);
     if start.is_some_and(|start| start.eq_ignore_ascii_case(b"aws:")) {
-        Err(ApiError::ParameterRefused(RESERVED))
+        Err(ApiError::ParameterRejected(RESERVED))
     } else if text.chars().all(allowed) {
         Ok(())
     } else {
-        Err(ApiError::ParameterRefused(CHARACTERS))
+        Err(ApiError::ParameterRejected(CHARACTERS))
     }
 }

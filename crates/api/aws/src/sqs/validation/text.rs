@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn characters_at_the_borders() {
+    fn characters_at_range_boundaries() {
         for valid in [
             "\t\n\r ",
             "\u{7f}",

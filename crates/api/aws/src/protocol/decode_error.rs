@@ -5,7 +5,7 @@ const ECHO_BYTES_MAX: usize = 1024;
 
 /// An error that occurred while decoding a request.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub(crate) enum Unreadable {
+pub(crate) enum DecodeError {
     #[error("{0}")]
     Malformed(String),
     /// The request contains an unpaired surrogate, which is not a valid character.
@@ -15,11 +15,11 @@ pub(crate) enum Unreadable {
 
 /// Copies a client-supplied value for use in an error message, truncating it if it is very long.
 pub(crate) fn echo(value: &str) -> String {
-    start_of(value).to_owned()
+    truncate(value).to_owned()
 }
 
 /// Truncates a value to at most 1 KiB. No valid name or tag is longer than that, so policies and
 /// the audit log do not need the rest of an unvalidated value.
-pub(crate) fn start_of(value: &str) -> &str {
+pub(crate) fn truncate(value: &str) -> &str {
     &value[..value.floor_char_boundary(ECHO_BYTES_MAX)]
 }

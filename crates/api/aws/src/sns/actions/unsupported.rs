@@ -1,7 +1,7 @@
 //! Stubs for SMS and mobile push, which Squorum does not support. The responses match what AWS
 //! returns for an account that uses neither feature.
 
-use super::Answer;
+use super::ActionResult;
 use crate::protocol::echo;
 use crate::sns::Action;
 use crate::sns::error::{SnsError, invalid};
@@ -27,7 +27,7 @@ pub(in crate::sns) fn unknown_action(name: &str) -> SnsError {
     }
 }
 
-pub(super) fn answer(action: Action) -> Answer {
+pub(super) fn respond(action: Action) -> ActionResult {
     use Action as A;
     let member = match action {
         A::ListPlatformApplications => list("PlatformApplications", []),

@@ -5,7 +5,7 @@ use squorum_audit::AuditLog;
 use squorum_aws::{LIMITS, Server};
 use squorum_pipeline::Pipeline;
 
-use crate::fake::{Counting, Fake};
+use crate::fake::{CounterEntropy, Fake};
 
 /// Runs a server with the in-memory backend, for manual testing with real clients:
 /// `SQUORUM_LISTEN=127.0.0.1:9399 cargo nextest run -p squorum-aws --run-ignored only serve`.
@@ -17,7 +17,7 @@ async fn serve() {
     let fake = Arc::new(Fake::default());
     let (pipeline, entropy) = (
         Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
-        Arc::new(Counting::default()),
+        Arc::new(CounterEntropy::default()),
     );
     let server = Server::bind(address, LIMITS, None, fake, pipeline, entropy)
         .await

@@ -15,7 +15,7 @@ use super::paging::Paging;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct Of {
+pub(super) struct EntityRequest {
     user_name: Option<String>,
     role_name: Option<String>,
 }
@@ -24,7 +24,7 @@ pub(super) struct Of {
 pub(super) fn list(
     context: &Context<'_, impl Records>,
     name: &str,
-    request: &Of,
+    request: &EntityRequest,
 ) -> Result<Value, IamError> {
     if let Some(user) = &request.user_name {
         context.find::<User>(user)?;
@@ -32,12 +32,12 @@ pub(super) fn list(
     if let Some(role) = &request.role_name {
         context.find::<Role>(role)?;
     }
-    Paging::default().page_of_short(name, [])
+    Paging::default().page_by_index(name, [])
 }
 
 pub(super) fn delete_login_profile(
     context: &Context<'_, impl Records>,
-    request: Of,
+    request: EntityRequest,
 ) -> Result<Value, IamError> {
     let user = context.user_name(request.user_name.as_deref())?;
     let user = user.unwrap_or_default();

@@ -4,13 +4,13 @@ const BOUNDARY: &str = "arn:aws:iam::aws:policy/AmazonSQSFullAccess";
 
 impl Account {
     /// Returns the body of the response, whether or not it is an error.
-    async fn evaluated(&self, credentials: &Credentials, form: &str) -> String {
+    async fn response_body(&self, credentials: &Credentials, form: &str) -> String {
         String::from_utf8(self.respond(credentials, form).await.body.to_vec()).unwrap()
     }
 }
 
 #[tokio::test]
-async fn a_user_does_what_his_policies_allow() {
+async fn users_are_restricted_by_their_policies() {
     let account = Account::new().await;
     let policy = format!(
         r#"{{"Version": "2012-10-17", "Statement": [
@@ -24,7 +24,7 @@ async fn a_user_does_what_his_policies_allow() {
         .call("Action=CreateUser&UserName=ana&Path=/team/")
         .await;
     account.call(&(put + &encoded(&policy))).await;
-    let ana = account.credential_of("ana").await;
+    let ana = account.create_access_key("ana").await;
     let bounded = format!("Action=CreateUser&UserName=bob&PermissionsBoundary={BOUNDARY}");
     let tagged = format!("{bounded}&Tags.member.1.Key=a&Tags.member.1.Value=b");
     for (form, expected) in [
@@ -52,17 +52,17 @@ async fn a_user_does_what_his_policies_allow() {
             "<UpdateUserResponse",
         ),
     ] {
-        let answer = account.evaluated(&ana, form).await;
-        assert!(answer.contains(expected), "{form}\n{answer}");
+        let response = account.response_body(&ana, form).await;
+        assert!(response.contains(expected), "{form}\n{response}");
     }
 }
 
 #[tokio::test]
-async fn errors_are_written_as_iam_does() {
+async fn errors_use_the_iam_format() {
     let account = Account::new().await;
     account.call("Action=CreateUser&UserName=ana").await;
-    let ana = account.credential_of("ana").await;
-    let rejected = account.evaluated(&ana, "Action=ListUsers").await;
+    let ana = account.create_access_key("ana").await;
+    let rejected = account.response_body(&ana, "Action=ListUsers").await;
     assert_eq!(
         rejected,
         "<?xml version=\"1.0\"?><ErrorResponse xmlns=\"https://iam.amazonaws.com/doc/2010-05-08/\"><Error>\
@@ -74,7 +74,7 @@ async fn errors_are_written_as_iam_does() {
 }
 
 #[tokio::test]
-async fn simulations_say_what_would_be_allowed() {
+async fn simulations_report_policy_decisions() {
     let account = Account::new().await;
     let policy = r#"{"Statement": [
         {"Effect": "Allow", "Action": "sqs:*", "Resource": "*"},
@@ -89,7 +89,7 @@ async fn simulations_say_what_would_be_allowed() {
                   &ContextEntries.member.1.ContextKeyType=string\
                   &ContextEntries.member.1.ContextKeyValues.member.1=eu-west-1";
     account
-        .follow(&[
+        .assert_responses(&[
             (
                 &form,
                 "<EvalDecision>allowed</EvalDecision><EvalResourceName>*</EvalResourceName>\

@@ -4,8 +4,8 @@ use squorum_proto::identity::{Entity, Role, User};
 use squorum_records::Records;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 use super::paging::Paging;
 
 #[derive(Debug, Deserialize)]
@@ -25,56 +25,57 @@ pub(super) fn list(
     request: &ListEntities,
 ) -> Result<Value, IamError> {
     context.policy(&request.policy_arn)?;
-    let roles = request.of::<Role>(context);
-    let users = request.of::<User>(context);
+    let roles = request.entities_of_type::<Role>(context);
+    let users = request.entities_of_type::<User>(context);
     let page = request.paging.page("Entities", roles.chain(users))?;
-    let of = |name: &str| {
+    let entities_of_type = |name: &str| {
         let entities = page["Entities"].as_array().into_iter().flatten();
-        let is_it = |entity: &&Value| entity.get(format!("{name}Name")).is_some();
-        entities.filter(is_it).cloned().collect::<Value>()
+        let has_type = |entity: &&Value| entity.get(format!("{name}Name")).is_some();
+        entities.filter(has_type).cloned().collect::<Value>()
     };
     Ok(json!({
         "PolicyGroups": [],
-        "PolicyRoles": of(Role::TITLE),
-        "PolicyUsers": of(User::TITLE),
+        "PolicyRoles": entities_of_type(Role::TYPE_NAME),
+        "PolicyUsers": entities_of_type(User::TYPE_NAME),
         "IsTruncated": page["IsTruncated"],
         "Marker": page["Marker"],
     }))
 }
 
 impl ListEntities {
-    fn of<H: Holder>(
+    fn entities_of_type<H: EntityKind>(
         &self,
         context: &Context<'_, impl Records>,
     ) -> impl Iterator<Item = Result<(String, Value), IamError>> {
         let kind = self.entity_filter.as_deref();
-        let is_asked = kind.is_none_or(|kind| kind == H::TITLE);
-        let records = is_asked.then(|| context.records::<H>(None));
+        let is_requested = kind.is_none_or(|kind| kind == H::TYPE_NAME);
+        let records = is_requested.then(|| context.records::<H>(None));
         records.into_iter().flatten().filter_map(|record| {
-            let shown = record.map(|(name, mut holder)| self.shown::<H>(&name, holder.entity()));
-            shown.transpose()
+            let rendered =
+                record.map(|(name, mut principal)| self.render::<H>(&name, principal.entity()));
+            rendered.transpose()
         })
     }
 
     /// Returns the pagination key and list item for an entity, or `None` if the entity does not
     /// match the request's filters.
-    fn shown<H: Holder>(&self, name: &str, entity: &Entity) -> Option<(String, Value)> {
+    fn render<H: EntityKind>(&self, name: &str, entity: &Entity) -> Option<(String, Value)> {
         let is_attached = entity.attached_policies.contains(&self.policy_arn);
         let is_boundary = entity.permissions_boundary == self.policy_arn;
-        let is_used_so = match self.policy_usage_filter.as_deref() {
+        let matches_usage = match self.policy_usage_filter.as_deref() {
             Some("PermissionsPolicy") => is_attached,
             Some(_) => is_boundary,
             None => is_attached || is_boundary,
         };
         let prefix = self.path_prefix.as_deref().unwrap_or("/");
-        if !is_used_so || !entity.path.starts_with(prefix) {
+        if !matches_usage || !entity.path.starts_with(prefix) {
             return None;
         }
-        let title = H::TITLE;
-        let shown = json!({
+        let title = H::TYPE_NAME;
+        let rendered = json!({
             (format!("{title}Name")): entity.name,
             (format!("{title}Id")): entity.id,
         });
-        Some((format!("{title}/{name}"), shown))
+        Some((format!("{title}/{name}"), rendered))
     }
 }

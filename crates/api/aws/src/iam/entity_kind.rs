@@ -1,12 +1,12 @@
 use squorum_identities::{role_arn, user_arn};
 use squorum_proto::identity::{Entity, Role, User};
 
-use super::records::Named;
+use super::records::NamedRecord;
 
 /// A type of IAM entity that can have policies, which is either a user or a role.
-pub(crate) trait Holder: Named {
-    const WORD: &'static str;
-    const TITLE: &'static str;
+pub(crate) trait EntityKind: NamedRecord {
+    const NOUN: &'static str;
+    const TYPE_NAME: &'static str;
     const INLINE_POLICY: &'static str;
     const ID_PREFIX: &'static str;
     /// Maximum combined size of the entity's inline policies, in characters.
@@ -20,9 +20,9 @@ pub(crate) trait Holder: Named {
     fn arn(entity: &Entity) -> String;
 }
 
-impl Holder for User {
-    const WORD: &'static str = "user";
-    const TITLE: &'static str = "User";
+impl EntityKind for User {
+    const NOUN: &'static str = "user";
+    const TYPE_NAME: &'static str = "User";
     const INLINE_POLICY: &'static str = "user policy";
     const ID_PREFIX: &'static str = "AIDA";
     const INLINE_POLICIES_MAX: usize = 2_048;
@@ -40,9 +40,9 @@ impl Holder for User {
     }
 }
 
-impl Holder for Role {
-    const WORD: &'static str = "role";
-    const TITLE: &'static str = "Role";
+impl EntityKind for Role {
+    const NOUN: &'static str = "role";
+    const TYPE_NAME: &'static str = "Role";
     const INLINE_POLICY: &'static str = "role policy";
     const ID_PREFIX: &'static str = "AROA";
     const INLINE_POLICIES_MAX: usize = 10_240;
