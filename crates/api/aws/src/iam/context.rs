@@ -1,4 +1,4 @@
-//! The context in which an action's handler runs.
+//! The request context that is passed to IAM and STS action handlers.
 
 use prost::Message;
 use serde_json::Value;
@@ -8,8 +8,8 @@ use squorum_policy::Identity;
 use squorum_records::{Change, Record, RecordKey, Records};
 use squorum_types::AccountId;
 
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 
 pub(crate) struct Context<'a, I> {
     pub(crate) identities: &'a I,
@@ -18,7 +18,7 @@ pub(crate) struct Context<'a, I> {
 }
 
 impl<'a, I: Identities> Context<'a, I> {
-    pub(crate) fn of(call: &'a Call<'_, I>) -> Result<Self, IamError> {
+    pub(crate) fn from_call(call: &'a Call<'_, I>) -> Result<Self, IamError> {
         let credential = call.requester().credential();
         Ok(Context {
             identities: call.backend,
@@ -28,21 +28,23 @@ impl<'a, I: Identities> Context<'a, I> {
 }
 
 impl<I: Records> Context<'_, I> {
-    /// Returns true if the caller uses temporary credentials, including those of a role.
+    /// Returns `true` if the caller uses temporary credentials, including those of a role session.
     pub(crate) fn is_session(&self) -> bool {
         self.credential.principal.token_issued_at_ms.is_some()
     }
 
-    /// Sessions from `GetSessionToken` may use IAM only with MFA, which Squorum does not support.
-    pub(super) fn refuse_plain_session(&self) -> Result<(), IamError> {
-        let is_of_role = matches!(self.credential.principal.identity, Identity::Session { .. });
-        match self.is_session() && !is_of_role {
-            true => Err(IamError::SessionRefused),
+    /// Rejects credentials that were issued by `GetSessionToken`. AWS lets such sessions call IAM
+    /// only after multi-factor authentication, which Squorum does not support.
+    pub(super) fn reject_plain_session(&self) -> Result<(), IamError> {
+        let is_role_session =
+            matches!(self.credential.principal.identity, Identity::Session { .. });
+        match self.is_session() && !is_role_session {
+            true => Err(IamError::SessionNotAllowed),
             false => Ok(()),
         }
     }
 
-    /// Whatever a request names by a name is of this account.
+    /// Returns the caller's account. User and role names in a request are resolved in this account.
     pub(crate) fn account(&self) -> &AccountId {
         &self.credential.account
     }
@@ -55,7 +57,8 @@ impl<I: Records> Context<'_, I> {
         Ok(self.identities.get(key)?.map(|found| found.value))
     }
 
-    /// The user that a request means: the caller, if it names none. `None`: the account's root.
+    /// Returns the name of the user that the request applies to. If `name` is `None`, the request
+    /// applies to the caller. Returns `None` for the account's root user.
     pub(crate) fn user_name<'n>(
         &'n self,
         name: Option<&'n str>,
@@ -70,19 +73,22 @@ impl<I: Records> Context<'_, I> {
         }
     }
 
-    /// A user or a role.
-    pub(crate) fn find<H: Holder>(&self, name: &str) -> Result<(RecordKey, Record<H>), IamError> {
+    /// Looks up a user or role by name, and returns its key and record.
+    pub(crate) fn find<H: EntityKind>(
+        &self,
+        name: &str,
+    ) -> Result<(RecordKey, Record<H>), IamError> {
         let key = RecordKey::named(H::KIND, self.account(), name);
         let found = self.identities.get::<H>(&key)?;
         let found = found.ok_or_else(|| IamError::NoSuchEntity {
-            kind: H::WORD,
+            kind: H::NOUN,
             name: name.to_owned(),
         })?;
         Ok((key, found))
     }
 
-    /// Changes one user or role, and nothing else.
-    pub(crate) async fn edit<H: Holder>(
+    /// Applies `edit` to a single user or role and commits the result.
+    pub(crate) async fn edit<H: EntityKind>(
         &self,
         name: &str,
         edit: impl Fn(&mut H) -> Result<(), IamError> + Send + Sync,

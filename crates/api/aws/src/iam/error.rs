@@ -1,4 +1,5 @@
-//! Every error that a client of IAM and STS can get, with AWS's words.
+//! Errors returned to IAM and STS clients. Messages use AWS's wording where AWS has an equivalent
+//! error.
 
 use squorum_identities::CredentialError;
 use squorum_identities::named_principals::BindError;
@@ -11,7 +12,7 @@ use crate::protocol::{Fault, ResponseClass, echo};
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum IamError {
-    // What is not there
+    // Missing resources
     #[error("The {kind} with name {name} cannot be found.")]
     NoSuchEntity { kind: &'static str, name: String },
     #[error("The Access Key with id {id} cannot be found.")]
@@ -27,12 +28,12 @@ pub(crate) enum IamError {
     #[error("Policy {arn} version {version} does not exist or is not attachable.")]
     NoSuchVersion { arn: String, version: String },
     #[error(
-        "Squorum does not support the AWS managed policy {arn}. ListPolicies shows the ones that \
-         it provides."
+        "Squorum does not support the AWS managed policy {arn}. Call ListPolicies to see \
+         the supported policies."
     )]
     UnsupportedPolicy { arn: String },
 
-    // What is in the way
+    // Conflicts
     #[error("{kind} with name {name} already exists.")]
     EntityExists { kind: &'static str, name: String },
     #[error("A policy called {name} already exists. Duplicate names are not allowed.")]
@@ -46,19 +47,19 @@ pub(crate) enum IamError {
     ConcurrentModification,
 
     // Limits
-    #[error("Cannot exceed quota for {quota}: {most}")]
-    Quota { quota: &'static str, most: usize },
-    #[error("Maximum policy size of {most} bytes exceeded for {kind} {name}")]
+    #[error("Cannot exceed quota for {quota}: {limit}")]
+    Quota { quota: &'static str, limit: usize },
+    #[error("Maximum policy size of {limit} bytes exceeded for {kind} {name}")]
     InlinePoliciesTooLong {
-        most: usize,
+        limit: usize,
         kind: &'static str,
         name: String,
     },
     #[error(
-        "A managed policy can have up to {most} versions. Before you create a new version, you must \
+        "A managed policy can have up to {limit} versions. Before you create a new version, you must \
          delete an existing version."
     )]
-    TooManyVersions { most: usize },
+    TooManyVersions { limit: usize },
     #[error("Packed size of session policies consumes {percent}% of allotted space.")]
     PackedPolicyTooLarge { percent: usize },
     #[error("Packed size of session tags consumes {percent}% of allotted space.")]
@@ -79,20 +80,23 @@ pub(crate) enum IamError {
         version: &'static str,
     },
 
-    // The caller
+    // Authentication and authorization
     #[error(transparent)]
     Access(#[from] AccessError),
     #[error("{0}")]
     AccessDenied(String),
-    /// What only lasting keys may do.
+    /// The action requires a long-term access key, but the caller used temporary credentials.
     #[error("The security token included in the request is invalid.")]
-    SessionRefused,
+    SessionNotAllowed,
 
-    // This side
-    #[error("There are no sessions until the cluster is secured, by `squorum secure`.")]
-    NotSecured,
+    // Server-side errors
+    #[error(
+        "Temporary credentials are not available until authentication is enabled. Run `squorum \
+         secure` to enable it."
+    )]
+    AuthenticationDisabled,
     #[error("{0}")]
-    NotYet(ChangeError),
+    UpgradeIncomplete(ChangeError),
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]
@@ -157,8 +161,8 @@ impl IamError {
             E::MalformedPolicy(_) => ("MalformedPolicyDocument", 400),
             E::UnknownAction { .. } => ("InvalidAction", 400),
             E::Access(_) | E::AccessDenied(_) => ("AccessDenied", 403),
-            E::SessionRefused => ("InvalidClientTokenId", 403),
-            E::NotSecured | E::NotYet(_) => ("UnsupportedOperation", 400),
+            E::SessionNotAllowed => ("InvalidClientTokenId", 403),
+            E::AuthenticationDisabled | E::UpgradeIncomplete(_) => ("UnsupportedOperation", 400),
             E::Unavailable => ("ServiceUnavailable", 503),
             E::Internal => ("ServiceFailure", 500),
         }
@@ -178,11 +182,11 @@ impl From<RecordError> for IamError {
     fn from(error: RecordError) -> IamError {
         match error {
             RecordError::Unavailable { reason } => {
-                tracing::debug!(reason, "identities are unavailable");
+                tracing::debug!(reason, "identity records are unavailable");
                 IamError::Unavailable
             }
             RecordError::Internal { reason } => {
-                tracing::error!(reason, "cannot use identities");
+                tracing::error!(reason, "could not access identity records");
                 IamError::Internal
             }
         }
@@ -193,7 +197,7 @@ impl From<ChangeError> for IamError {
     fn from(error: ChangeError) -> IamError {
         match error {
             ChangeError::Conflict => IamError::ConcurrentModification,
-            ChangeError::NotYet => IamError::NotYet(error),
+            ChangeError::NotYet => IamError::UpgradeIncomplete(error),
             ChangeError::Store(error) => error.into(),
         }
     }
@@ -202,7 +206,7 @@ impl From<ChangeError> for IamError {
 impl From<CredentialError> for IamError {
     fn from(error: CredentialError) -> IamError {
         match error {
-            CredentialError::Unknown => IamError::SessionRefused,
+            CredentialError::Unknown => IamError::SessionNotAllowed,
             CredentialError::Identity(error) => error.into(),
         }
     }

@@ -1,4 +1,4 @@
-//! IAM as an operation of the pipeline.
+//! Connects IAM to the request pipeline.
 
 use std::sync::LazyLock;
 
@@ -9,10 +9,11 @@ use squorum_types::service::Authorized;
 
 use super::{Action, Context, IamError, NAMESPACE, SERVICE, Subject, run};
 use crate::protocol::Response;
-use crate::protocol::query::{Layout, Namespace, Notation, Parameter, model};
+use crate::protocol::query::{Layout, Namespace, Parameters, ResponseFormat, model};
 
 impl Action {
-    /// Every action of IAM needs the permission of its own name.
+    /// Describes the action to the pipeline. Every IAM action requires the permission of the same
+    /// name.
     pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
         let name = self.as_str();
         let is_read = ["Get", "List", "Simulate"]
@@ -37,7 +38,8 @@ impl Action {
         &NAMES[self as usize]
     }
 
-    /// Returns the action that must also be allowed if a request to create something has tags.
+    /// Returns the tagging action that the caller also needs permission for if a create request
+    /// includes tags.
     fn tagging(self) -> Option<Action> {
         match self {
             Action::CreateUser => Some(Action::TagUser),
@@ -50,15 +52,15 @@ impl Action {
 
 pub(crate) struct Operation {
     action: Action,
-    notation: Notation,
-    parameters: Parameter,
+    format: ResponseFormat,
+    parameters: Parameters,
 }
 
 impl Operation {
-    pub(crate) fn new(action: Action, notation: Notation, parameters: Parameter) -> Operation {
+    pub(crate) fn new(action: Action, format: ResponseFormat, parameters: Parameters) -> Operation {
         Operation {
             action,
-            notation,
+            format,
             parameters,
         }
     }
@@ -67,7 +69,7 @@ impl Operation {
 impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     type Input = Value;
     type Target = Subject;
-    /// Null if the action never has a result.
+    /// The result of the action, or null if the action does not return one.
     type Output = Value;
     type Error = IamError;
     type Response = Response;
@@ -87,8 +89,8 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     }
 
     async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Subject, IamError> {
-        let context = Context::of(call)?;
-        context.refuse_plain_session()?;
+        let context = Context::from_call(call)?;
+        context.reject_plain_session()?;
         Subject::load(&context, self.action, request)
     }
 
@@ -113,13 +115,13 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         request: Value,
         subject: Authorized<Subject>,
     ) -> Result<Value, IamError> {
-        // Renaming a user needs the permission on both names.
+        // Renaming a user requires permission on both the old and the new name.
         if self.action == Action::UpdateUser {
             let mut renamed = subject.describe(&call.caller, &request);
-            renamed.resource.arn = subject.renamed(&request);
+            renamed.resource.arn = subject.renamed_arn(&request);
             call.authorize(self.action.permission(), &renamed)?;
         }
-        run::run(&Context::of(call)?, self.action, request).await
+        run::run(&Context::from_call(call)?, self.action, request).await
     }
 
     fn response_elements(&self, result: &Value) -> Option<Value> {
@@ -128,7 +130,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     fn encode(&self, request_id: &str, result: Result<Value, IamError>) -> Response {
         encode(
-            self.notation,
+            self.format,
             NAMESPACE,
             self.action.as_str(),
             request_id,
@@ -137,22 +139,22 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
     }
 }
 
-/// Encodes a result of IAM or STS.
+/// Encodes the result of an IAM or STS action as a response.
 pub(crate) fn encode(
-    notation: Notation,
+    format: ResponseFormat,
     namespace: Namespace,
     action: &str,
     request_id: &str,
     result: Result<Value, IamError>,
 ) -> Response {
     match result {
-        Ok(Value::Null) => notation.respond(namespace, action, None, request_id),
-        Ok(result) => notation.respond(
+        Ok(Value::Null) => format.respond(namespace, action, None, request_id),
+        Ok(result) => format.respond(
             namespace,
             action,
             Some((&Layout::Plain, &result)),
             request_id,
         ),
-        Err(error) => notation.refuse(namespace, &error.fault(), request_id),
+        Err(error) => format.error_response(namespace, &error.fault(), request_id),
     }
 }

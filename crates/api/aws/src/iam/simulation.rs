@@ -1,4 +1,4 @@
-//! What policies would allow, without doing it.
+//! The IAM policy simulator, which evaluates policies without performing any action.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -15,19 +15,21 @@ use squorum_records::Records;
 use squorum_types::AccountId;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
 use super::matched_statements::Sources;
 use super::paging::Paging;
 use super::simulated_keys::{ContextEntry, ContextIndex, SimulatedKeys};
 
-/// Of all policies of a simulation together.
+/// Maximum combined size of the input policies and the resource policy of a simulation.
 const POLICIES_BYTES_MAX: usize = 131_072;
-/// A page ends early once its results have cost this many steps of a [`Budget`].
+/// Maximum number of [`Budget`] steps to spend on one page of results. The page ends early once
+/// this is exceeded.
 const PAGE_STEPS_MAX: usize = Budget::STEPS_MAX / 2;
-/// The cost of a byte of a result's names, so that a page holds less than a mebibyte of them.
+/// Steps charged for each byte of the resource and key names in a result. This keeps the names on a
+/// page below 1 MiB in total.
 const RESULT_BYTE_STEPS: usize = 16;
-/// The memory that a missing key takes in a result, in addition to its name.
+/// Memory overhead of each missing context key in a result, excluding its name.
 const MISSING_KEY_BYTES: usize = 32;
 
 #[derive(Debug, Deserialize)]
@@ -50,7 +52,7 @@ pub(super) struct Simulation {
     paging: Paging,
 }
 
-/// Judges every action on every resource, as far as the page goes.
+/// Evaluates each combination of action and resource until the requested page is full.
 pub(super) fn run(
     context: &Context<'_, impl Records>,
     mut request: Simulation,
@@ -65,15 +67,15 @@ pub(super) fn run(
     if let Some(text) = &request.resource_policy {
         sources.add(None, text);
     }
-    let trust = trusts_account(&principal.account)?;
-    let boundary = boundary_alone(&principal);
+    let trust = account_trust_policy(&principal.account)?;
+    let boundary = boundary_only_principal(&principal);
     if request.resource_arns.is_empty() {
         request.resource_arns.push("*".to_owned());
     }
     let (actions, resources) = (&request.action_names, &request.resource_arns);
     let numbers = request.first_number()?..actions.len() * resources.len();
     let (index, steps) = (ContextIndex::new(&request.context_entries), Cell::new(0));
-    // The budget does not count the comparison of principals.
+    // Charge for matching principals separately, because the budget does not track that work.
     let principal_steps = request.resource_policy.as_ref().map_or(0, String::len) / 4;
     let results = numbers.map(|number| {
         let resource = &resources[number % resources.len()];
@@ -83,7 +85,7 @@ pub(super) fn run(
             .get(..4)
             .is_some_and(|it| it.eq_ignore_ascii_case("sts:"))
             .then_some(&trust);
-        let asked = Request {
+        let evaluation = Request {
             principal: &principal,
             action,
             resource,
@@ -91,25 +93,25 @@ pub(super) fn run(
             resource_policy: policy.as_ref().or(trust),
             keys: &keys,
         };
-        let mut shown = shown(&asked, &evaluate(&asked, &budget)?, &sources);
+        let mut rendered = render(&evaluation, &evaluate(&evaluation, &budget)?, &sources);
         if let Some(boundary) = &boundary {
-            let asked = Request {
+            let evaluation = Request {
                 principal: boundary,
                 resource_account: &boundary.account,
                 resource_policy: trust,
-                ..asked
+                ..evaluation
             };
-            shown["PermissionsBoundaryDecisionDetail"] =
-                json!({"AllowedByPermissionsBoundary": evaluate(&asked, &budget)?.is_allowed()});
+            rendered["PermissionsBoundaryDecisionDetail"] =
+                json!({"AllowedByPermissionsBoundary": evaluate(&evaluation, &budget)?.is_allowed()});
         }
         let missing = keys.missing();
         let cost = budget.spent() + principal_steps + result_steps(resource, &missing);
         steps.set(steps.get() + cost);
-        shown["MissingContextValues"] = missing.into();
+        rendered["MissingContextValues"] = missing.into();
         if resource != "*" {
-            add_resource_results(&mut shown);
+            add_resource_results(&mut rendered);
         }
-        Ok((format!("{number:09}"), shown))
+        Ok((format!("{number:09}"), rendered))
     });
     let is_full = || steps.get() > PAGE_STEPS_MAX;
     request
@@ -128,9 +130,9 @@ fn result_steps(resource: &str, missing: &[String]) -> usize {
     (resource.len() + keys.sum::<usize>()) * RESULT_BYTE_STEPS
 }
 
-/// Returns a trust policy that leaves the decision to the caller's own policies. A simulation does
-/// not read the role's real one.
-fn trusts_account(account: &str) -> Result<Policy, IamError> {
+/// Returns a trust policy that trusts the whole account, which leaves the decision to the caller's
+/// identity policies. A simulation does not read the role's actual trust policy.
+fn account_trust_policy(account: &str) -> Result<Policy, IamError> {
     let principal = json!({"AWS": account});
     let statement = json!({"Effect": "Allow", "Action": "sts:*", "Principal": principal});
     parse(
@@ -139,8 +141,9 @@ fn trusts_account(account: &str) -> Result<Policy, IamError> {
     )
 }
 
-/// Returns the principal with its permissions boundary as its only policy, if it has a boundary.
-fn boundary_alone(principal: &Principal) -> Option<Principal> {
+/// Returns a copy of the principal whose only policy is its permissions boundary, or `None` if it
+/// has no boundary.
+fn boundary_only_principal(principal: &Principal) -> Option<Principal> {
     let boundary = principal.boundary.clone()?;
     Some(Principal {
         policies: vec![boundary],
@@ -160,8 +163,9 @@ impl Simulation {
         }
     }
 
-    /// Returns the number of the page's first result. Any marker other than a result's key is rejected,
-    /// because paging would evaluate and then skip all results that sort before it.
+    /// Returns the index of the first result on the page. A marker that is not a valid result key
+    /// is rejected, because pagination would otherwise evaluate and discard every result that sorts
+    /// before it.
     fn first_number(&self) -> Result<usize, IamError> {
         let Some(marker) = &self.paging.marker else {
             return Ok(0);
@@ -181,7 +185,7 @@ impl Simulation {
     }
 }
 
-/// Whom the policies are taken from and added to.
+/// Builds the principal to simulate, and adds the policies from the request to it.
 fn principal(
     context: &Context<'_, impl Records>,
     request: &Simulation,
@@ -189,10 +193,10 @@ fn principal(
 ) -> Result<Principal, IamError> {
     let mut principal = match &request.policy_source_arn {
         Some(arn) => existing(context, arn, sources)?,
-        None => imagined(context.account(), request.caller_arn.as_deref())?,
+        None => hypothetical_user(context.account(), request.caller_arn.as_deref())?,
     };
-    for (place, text) in request.policy_input_list.iter().enumerate() {
-        let name = format!("PolicyInputList.{}", place + 1);
+    for (index, text) in request.policy_input_list.iter().enumerate() {
+        let name = format!("PolicyInputList.{}", index + 1);
         principal.policies.push(attached(name, text, sources)?);
     }
     match &request.permissions_boundary_policy_input_list[..] {
@@ -209,7 +213,8 @@ fn principal(
     Ok(principal)
 }
 
-/// A user or a role of the account with his own policies.
+/// Loads the principal for an existing user or role in the caller's account, including its
+/// policies.
 fn existing(
     context: &Context<'_, impl Records>,
     arn: &str,
@@ -217,18 +222,18 @@ fn existing(
 ) -> Result<Principal, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let invalid = || IamError::InvalidInput(format!("Invalid Entity Arn: {arn}"));
-    let is_meant = |own: String| (own == arn).then_some(()).ok_or_else(invalid);
+    let is_match = |own: String| (own == arn).then_some(()).ok_or_else(invalid);
     if arn.contains(":user/") {
         let (_, mut found) = context.find::<User>(name)?;
         let entity = found.value.entity();
-        is_meant(User::arn(entity))?;
+        is_match(User::arn(entity))?;
         add_sources::<User>(context, entity, sources)?;
         return Ok(user_principal(context.identities, entity)?);
     }
     if arn.contains(":role/") {
         let (_, mut found) = context.find::<Role>(name)?;
         let entity = found.value.entity();
-        is_meant(Role::arn(entity))?;
+        is_match(Role::arn(entity))?;
         add_sources::<Role>(context, entity, sources)?;
         return Ok(role_principal(context.identities, entity, "simulation")?);
     }
@@ -239,14 +244,15 @@ fn existing(
     Err(invalid())
 }
 
-/// Records the entity's documents, and renames its inline policies as AWS does in simulations.
-fn add_sources<H: Holder>(
+/// Adds the entity's policy documents to `sources`, and renames its inline policies to match the
+/// names that AWS reports in simulations.
+fn add_sources<H: EntityKind>(
     context: &Context<'_, impl Records>,
     entity: &mut Entity,
     sources: &mut Sources,
 ) -> Result<(), IamError> {
     for policy in &mut entity.inline_policies {
-        policy.name = format!("{}_{}_{}", H::WORD, entity.name, policy.name);
+        policy.name = format!("{}_{}_{}", H::NOUN, entity.name, policy.name);
         sources.add(Some(&policy.name), &policy.document);
     }
     let boundary = Some(&entity.permissions_boundary).filter(|arn| !arn.is_empty());
@@ -260,8 +266,8 @@ fn add_sources<H: Holder>(
     Ok(())
 }
 
-/// A user who need not exist.
-fn imagined(account: &AccountId, arn: Option<&str>) -> Result<Principal, IamError> {
+/// Builds a principal for a hypothetical user with no policies. The user does not have to exist.
+fn hypothetical_user(account: &AccountId, arn: Option<&str>) -> Result<Principal, IamError> {
     let entity = Entity {
         account: account.to_string(),
         name: "simulated".to_owned(),
@@ -300,7 +306,7 @@ fn parse(text: &str, kind: PolicyKind) -> Result<Policy, IamError> {
     policy.map_err(|error| IamError::InvalidInput(error.to_string()))
 }
 
-fn shown(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) -> Value {
+fn render(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) -> Value {
     let (decision, reason) = match decision {
         PolicyDecision::Allowed(reason) => ("allowed", reason.as_ref()),
         PolicyDecision::Denied(reason) => ("explicitDeny", Some(reason)),
@@ -315,7 +321,7 @@ fn shown(request: &Request<'_>, decision: &PolicyDecision, sources: &Sources) ->
     })
 }
 
-/// Adds the members that AWS returns when the request names a resource.
+/// Adds the fields that AWS returns when the request specifies a resource.
 fn add_resource_results(result: &mut Value) {
     result["EvalDecisionDetails"] = json!({});
     result["ResourceSpecificResults"] = json!([{

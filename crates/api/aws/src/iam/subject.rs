@@ -1,4 +1,4 @@
-//! Finds the user, role or policy that a request names, and describes the access to it.
+//! Loads the user, role or policy that a request refers to, and builds the access request for it.
 
 use serde_json::Value;
 use squorum_identities::policy_arn;
@@ -8,12 +8,12 @@ use squorum_records::{RecordKey, Records};
 use squorum_types::Caller;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
 use super::generated::Action;
-use super::holder::Holder;
 use crate::protocol::query::model;
 
-/// A user, role or policy, which does not have to exist.
+/// The user, role or policy that an action applies to. It does not have to exist.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subject {
     pub(crate) arn: String,
@@ -30,7 +30,7 @@ impl Subject {
         subject(context, action, request)
     }
 
-    pub(crate) fn of_arn(arn: String) -> Subject {
+    pub(crate) fn from_arn(arn: String) -> Subject {
         Subject {
             arn,
             ..Subject::default()
@@ -49,7 +49,7 @@ impl Subject {
         resource.tags = Some(Box::new(move || Ok(self.tags.iter().map(pair).collect())));
         let mut access = AccessRequest::from(resource);
         access.keys = model::tag_condition_keys(request);
-        // This is the boundary that the request sets, or else the current one.
+        // Use the boundary that the request sets, falling back to the current one.
         let boundary = text(request, "PermissionsBoundary").unwrap_or(&self.permissions_boundary);
         if !boundary.is_empty() {
             access.keys.add("iam:permissionsboundary", boundary);
@@ -60,8 +60,8 @@ impl Subject {
         access
     }
 
-    /// Returns the ARN that a user has after `UpdateUser`.
-    pub(super) fn renamed(&self, request: &Value) -> String {
+    /// Returns the ARN that the user will have after `UpdateUser`.
+    pub(super) fn renamed_arn(&self, request: &Value) -> String {
         let arn = &self.arn;
         let name = arn.rfind('/').map_or(arn.len(), |slash| slash + 1);
         let path = arn.find('/').unwrap_or(name);
@@ -79,9 +79,9 @@ fn subject(
     let text = |name| text(request, name);
     let has = |name: &str| action.members().iter().any(|member| member.name == name);
     let account = context.account().as_str();
-    let below = |kind: &str| {
+    let path_subject = |kind: &str| {
         let path = text("PathPrefix").unwrap_or("/");
-        Subject::of_arn(format!("arn:aws:iam::{account}:{kind}{path}"))
+        Subject::from_arn(format!("arn:aws:iam::{account}:{kind}{path}"))
     };
     Ok(match action {
         Action::CreateUser => created::<User>(account, text("Path"), text("UserName")),
@@ -89,35 +89,35 @@ fn subject(
         Action::CreatePolicy => {
             let path = text("Path").unwrap_or("/");
             let name = text("PolicyName").unwrap_or_default();
-            Subject::of_arn(policy_arn(account, path, name))
+            Subject::from_arn(policy_arn(account, path, name))
         }
-        Action::ListUsers => below("user"),
-        Action::ListRoles => below("role"),
-        Action::ListPolicies => below("policy"),
+        Action::ListUsers => path_subject("user"),
+        Action::ListRoles => path_subject("role"),
+        Action::ListPolicies => path_subject("policy"),
         Action::GetAccessKeyLastUsed => {
             let key = RecordKey::access_key_owner(text("AccessKeyId").unwrap_or_default());
             match context
                 .get::<AccessKeyOwner>(&key)?
-                .filter(|holder| holder.account == account)
+                .filter(|key_owner| key_owner.account == account)
             {
-                Some(holder) if holder.user.is_empty() => {
-                    Subject::of_arn(format!("arn:aws:iam::{account}:root"))
+                Some(key_owner) if key_owner.user.is_empty() => {
+                    Subject::from_arn(format!("arn:aws:iam::{account}:root"))
                 }
-                Some(holder) => existing::<User>(context, &holder.user)?,
-                None => Subject::of_arn("*".to_owned()),
+                Some(key_owner) => existing::<User>(context, &key_owner.user)?,
+                None => Subject::from_arn("*".to_owned()),
             }
         }
         _ if has("RoleName") => existing::<Role>(context, text("RoleName").unwrap_or_default())?,
         _ if has("UserName") => match context.user_name(text("UserName"))? {
             Some(name) => existing::<User>(context, name)?,
-            None => Subject::of_arn(context.credential.principal.arn()),
+            None => Subject::from_arn(context.credential.principal.arn()),
         },
         _ if has("PolicyArn") => existing_policy(context, text("PolicyArn").unwrap_or_default())?,
         _ => simulated(context, text("PolicySourceArn").unwrap_or("*"))?,
     })
 }
 
-/// Describes the user or role whose policies a simulation reads.
+/// Returns the subject for the user or role whose policies a simulation reads.
 fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let found = match arn.split([':', '/']).nth(5) {
@@ -126,12 +126,12 @@ fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, 
         _ => None,
     };
     let found = found.filter(|found| found.arn == arn);
-    Ok(found.unwrap_or_else(|| Subject::of_arn(arn.to_owned())))
+    Ok(found.unwrap_or_else(|| Subject::from_arn(arn.to_owned())))
 }
 
-/// Describes a user or role that does not exist yet.
-fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> Subject {
-    Subject::of_arn(H::arn(&Entity {
+/// Returns the subject for a user or role that does not exist yet.
+fn created<H: EntityKind>(account: &str, path: Option<&str>, name: Option<&str>) -> Subject {
+    Subject::from_arn(H::arn(&Entity {
         account: account.to_owned(),
         name: name.unwrap_or_default().to_owned(),
         path: path.unwrap_or("/").to_owned(),
@@ -139,8 +139,9 @@ fn created<H: Holder>(account: &str, path: Option<&str>, name: Option<&str>) -> 
     }))
 }
 
-/// Describes a user or role. Only an authorized caller learns whether it exists.
-fn existing<H: Holder>(
+/// Looks up the subject for a user or role. A missing entity is not an error at this stage, so that
+/// unauthorized callers cannot find out whether it exists.
+fn existing<H: EntityKind>(
     context: &Context<'_, impl Records>,
     name: &str,
 ) -> Result<Subject, IamError> {
@@ -167,7 +168,7 @@ fn existing_policy(context: &Context<'_, impl Records>, arn: &str) -> Result<Sub
     };
     Ok(Subject {
         tags,
-        ..Subject::of_arn(arn.to_owned())
+        ..Subject::from_arn(arn.to_owned())
     })
 }
 

@@ -4,10 +4,10 @@ use squorum_proto::identity::Tag;
 use squorum_records::Records;
 
 use super::context::Context;
+use super::entity_kind::EntityKind;
 use super::error::IamError;
-use super::holder::Holder;
+use super::formatting;
 use super::paging::Paging;
-use super::shown;
 
 pub(crate) const TAGS_MAX: usize = 50;
 
@@ -21,7 +21,7 @@ pub(crate) struct NewTag {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(super) struct Tagging {
-    /// The name of a user or a role, the ARN of a policy.
+    /// The name of the user or role, or the ARN of the policy.
     #[serde(alias = "UserName", alias = "RoleName", alias = "PolicyArn")]
     subject: String,
     #[serde(default)]
@@ -32,28 +32,28 @@ pub(super) struct Tagging {
     paging: Paging,
 }
 
-pub(super) async fn tag<H: Holder>(
+pub(super) async fn tag<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
-    let edited = context.edit::<H>(&request.subject, |holder| {
-        add(&mut holder.entity().tags, &request.tags, H::TAGS_QUOTA)
+    let edited = context.edit::<H>(&request.subject, |principal| {
+        add(&mut principal.entity().tags, &request.tags, H::TAGS_QUOTA)
     });
     edited.await
 }
 
-pub(super) async fn untag<H: Holder>(
+pub(super) async fn untag<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: Tagging,
 ) -> Result<Value, IamError> {
-    let edited = context.edit::<H>(&request.subject, |holder| {
-        remove(&mut holder.entity().tags, &request.tag_keys);
+    let edited = context.edit::<H>(&request.subject, |principal| {
+        remove(&mut principal.entity().tags, &request.tag_keys);
         Ok(())
     });
     edited.await
 }
 
-pub(super) fn list<H: Holder>(
+pub(super) fn list<H: EntityKind>(
     context: &Context<'_, impl Records>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
@@ -83,7 +83,7 @@ pub(super) async fn untag_policy(
     edited.await
 }
 
-pub(super) fn list_of_policy(
+pub(super) fn list_policy_tags(
     context: &Context<'_, impl Records>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
@@ -92,21 +92,21 @@ pub(super) fn list_of_policy(
 }
 
 fn page(tags: &[Tag], paging: &Paging) -> Result<Value, IamError> {
-    paging.page_of_short("Tags", tags.iter().map(shown::tag))
+    paging.page_by_index("Tags", tags.iter().map(formatting::tag))
 }
 
-/// Tags of something new.
-pub(crate) fn checked(new: &[NewTag], quota: &'static str) -> Result<Vec<Tag>, IamError> {
+/// Validates and returns the initial tags of a new user, role or policy.
+pub(crate) fn validate(new: &[NewTag], quota: &'static str) -> Result<Vec<Tag>, IamError> {
     let mut tags = Vec::new();
     add(&mut tags, new, quota)?;
     Ok(tags)
 }
 
-/// Adds tags in place of those with the same keys. Keys that differ in case alone are the same.
+/// Adds tags, replacing any existing tags with the same keys. Keys are compared case-insensitively.
 fn add(tags: &mut Vec<Tag>, new: &[NewTag], quota: &'static str) -> Result<(), IamError> {
-    for (place, tag) in new.iter().enumerate() {
+    for (index, tag) in new.iter().enumerate() {
         let is_same = |other: &NewTag| other.key.eq_ignore_ascii_case(&tag.key);
-        if new[..place].iter().any(is_same) {
+        if new[..index].iter().any(is_same) {
             let text = "Duplicate tag keys found. Please note that Tag keys are case insensitive.";
             return Err(IamError::InvalidInput(text.to_owned()));
         }
@@ -128,7 +128,7 @@ fn add(tags: &mut Vec<Tag>, new: &[NewTag], quota: &'static str) -> Result<(), I
     match tags.len() > TAGS_MAX {
         true => Err(IamError::Quota {
             quota,
-            most: TAGS_MAX,
+            limit: TAGS_MAX,
         }),
         false => Ok(()),
     }

@@ -1,29 +1,29 @@
-//! The `Date` of responses. It says the time by which signatures are judged, so that clients can set theirs
-//! right by it.
+//! The `Date` header of responses. It reports the clock that signatures are verified against, so
+//! that clients can correct for clock skew.
 
 use http::HeaderValue;
 use parking_lot::Mutex;
 use squorum_types::Timestamp;
 
-/// Written once a second.
+/// A cached `Date` header value that is formatted at most once per second.
 #[derive(Debug, Default)]
 pub(crate) struct DateHeader {
-    // Held for a comparison, and once a second for a line of text.
-    written: Mutex<Option<(u64, HeaderValue)>>,
+    // The lock is held only to compare the timestamp and, once per second, to format the date.
+    cached: Mutex<Option<(u64, HeaderValue)>>,
 }
 
 impl DateHeader {
     pub(crate) fn at(&self, now: Timestamp) -> Option<HeaderValue> {
         let second = now.0 / 1000;
-        let mut written = self.written.lock();
-        if let Some((of, header)) = &*written
-            && *of == second
+        let mut cached = self.cached.lock();
+        if let Some((cached_second, header)) = &*cached
+            && *cached_second == second
         {
             return Some(header.clone());
         }
         let date = httpdate::fmt_http_date(now.to_utc()?.into());
         let header = HeaderValue::try_from(date).ok()?;
-        *written = Some((second, header.clone()));
+        *cached = Some((second, header.clone()));
         Some(header)
     }
 }
@@ -35,9 +35,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_those_of_http() {
+    fn dates_use_the_http_format() {
         let header = DateHeader::default();
-        // The example of RFC 9110.
+        // This is the example date from RFC 9110.
         let date = header.at(Timestamp(784_111_777_999)).unwrap();
         assert_eq!(date, "Sun, 06 Nov 1994 08:49:37 GMT");
         assert_eq!(

@@ -1,8 +1,8 @@
-//! What clients asked for, how it was answered and how long that took, counted for operators.
+//! Request counts and latencies, broken down by action and response class.
 //!
-//! A request counts once, when its answer is ready or its client has gone. Its time runs from the
-//! last byte of its body, so that it says how long this side took: a long poll's waiting is in it, a
-//! slow upload is not.
+//! Each request is counted once, either when its response is ready or when the client disconnects.
+//! Latency is measured from the last byte of the request body, so it reflects only server-side
+//! time. It includes the wait of a long poll, but not a slow upload.
 
 use std::sync::Arc;
 
@@ -14,31 +14,33 @@ use crate::protocol::ResponseClass;
 use crate::sns;
 use crate::sqs::Action;
 
-/// Where the actions of SNS begin.
-const FIRST_OF_SNS: usize = Action::ALL.len() + 1;
+/// The index of the first SNS action in `RequestMetrics::actions`.
+const FIRST_SNS_SLOT: usize = Action::ALL.len() + 1;
 
-/// The counters of a server.
+/// The request metrics of one server.
 #[derive(Debug)]
 pub(crate) struct RequestMetrics {
-    /// In the order of [`Action::ALL`], then one for requests that name no action, then those of SNS.
-    actions: [ActionMetrics; FIRST_OF_SNS + sns::Action::ALL.len()],
+    /// Metrics for each SQS action in the order of [`Action::ALL`], followed by one slot for
+    /// requests with no known action, and then by the SNS actions.
+    actions: [ActionMetrics; FIRST_SNS_SLOT + sns::Action::ALL.len()],
 }
 
 #[derive(Debug, Default)]
 struct ActionMetrics {
-    /// In the order of [`ResponseClass::ALL`].
+    /// Response counts, in the order of [`ResponseClass::ALL`].
     responses: [Counter; ResponseClass::ALL.len()],
     durations: DurationHistogram,
 }
 
-/// A reading of what one action's requests came to.
+/// A snapshot of the request metrics for one action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionCounts {
-    /// `unknown` stands for requests that name no action. Those of SNS begin with `sns:`.
+    /// The action name, or `unknown` for requests with no known action. SNS actions have the prefix
+    /// `sns:`.
     pub action: &'static str,
-    /// The number of responses of each class that occurred.
+    /// The number of responses in each class. Classes with no responses are omitted.
     pub responses: Vec<(ResponseClass, u64)>,
-    /// How long the answered requests took.
+    /// The latency histogram of completed requests.
     pub durations: DurationCounts,
 }
 
@@ -49,17 +51,17 @@ impl RequestMetrics {
         }
     }
 
-    /// A request has come.
-    pub(crate) fn begin(self: &Arc<Self>, action: Option<Action>) -> OpenRequest {
-        OpenRequest {
+    /// Starts tracking a new request.
+    pub(crate) fn begin(self: &Arc<Self>, action: Option<Action>) -> PendingRequest {
+        PendingRequest {
             metrics: Arc::clone(self),
             slot: action.map_or(Action::ALL.len(), |action| action as usize),
-            begun: Instant::now(),
+            started_at: Instant::now(),
             class: ResponseClass::Abandoned,
         }
     }
 
-    /// The actions that were asked for.
+    /// Returns the metrics of every action that has been requested at least once.
     pub(crate) fn read(&self) -> Vec<ActionCounts> {
         let names = Action::ALL.iter().map(|action| action.as_str());
         let actions = names
@@ -85,41 +87,42 @@ impl ActionMetrics {
     }
 }
 
-/// A request under way. Counts it when dropped: as abandoned unless it was answered.
+/// A pending request, which is counted when this value is dropped. The request is counted as
+/// abandoned unless [`PendingRequest::complete`] was called.
 #[derive(Debug)]
-pub(crate) struct OpenRequest {
+pub(crate) struct PendingRequest {
     metrics: Arc<RequestMetrics>,
     slot: usize,
-    begun: Instant,
+    started_at: Instant,
     class: ResponseClass,
 }
 
-impl OpenRequest {
-    /// Records the action, which a request may name only in its body.
+impl PendingRequest {
+    /// Records the action after routing, because some requests specify it only in the body.
     pub(super) fn set_route(&mut self, route: &Route) {
         match route {
             Route::Sqs(action, _) => self.slot = *action as usize,
-            Route::Sns(action, _) => self.slot = FIRST_OF_SNS + *action as usize,
+            Route::Sns(action, _) => self.slot = FIRST_SNS_SLOT + *action as usize,
             Route::Iam(..) | Route::Sts(..) | Route::SigningCertificate => {}
         }
     }
 
-    /// The request's body has arrived: its time begins.
-    pub(crate) fn has_arrived(&mut self) {
-        self.begun = Instant::now();
+    /// Starts the latency timer. Called once the whole request body has been received.
+    pub(crate) fn start_timer(&mut self) {
+        self.started_at = Instant::now();
     }
 
-    pub(crate) fn answered(mut self, class: ResponseClass) {
+    pub(crate) fn complete(mut self, class: ResponseClass) {
         self.class = class;
     }
 }
 
-impl Drop for OpenRequest {
+impl Drop for PendingRequest {
     fn drop(&mut self) {
         let metrics = &self.metrics.actions[self.slot];
         metrics.responses[self.class as usize].increment();
         if self.class != ResponseClass::Abandoned {
-            metrics.durations.record(self.begun.elapsed());
+            metrics.durations.record(self.started_at.elapsed());
         }
     }
 }
@@ -129,14 +132,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_action_and_class_has_its_own_place() {
+    fn every_action_and_class_has_its_own_counter() {
         let metrics = Arc::new(RequestMetrics::new());
         for action in Action::ALL {
             for class in ResponseClass::ALL {
-                metrics.begin(Some(action)).answered(class);
+                metrics.begin(Some(action)).complete(class);
             }
         }
-        metrics.begin(None).answered(ResponseClass::ClientError);
+        metrics.begin(None).complete(ResponseClass::ClientError);
         let read = metrics.read();
         let names: Vec<_> = read.iter().map(|counts| counts.action).collect();
         let expected = Action::ALL.iter().map(|action| action.as_str());
@@ -148,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn who_goes_is_counted_and_not_timed() {
+    fn abandoned_requests_are_counted_but_not_timed() {
         let metrics = Arc::new(RequestMetrics::new());
         drop(metrics.begin(Some(Action::ReceiveMessage)));
         let read = metrics.read();

@@ -1,4 +1,5 @@
-//! Topics as a publish needs them: with policy and filters parsed.
+//! A cache of topics with their access policies and filter policies already parsed, for use when
+//! publishing.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,32 +17,36 @@ use super::error::{SnsError, internal, throttled};
 use super::topic::Topic;
 use crate::offload::Offload;
 
-/// The records of the topics in memory have so many bytes, at most, and those of one more.
+/// Maximum total size of the cached topics' records. The most recently inserted topic may take the
+/// cache over this limit.
 const CACHED_BYTES_MAX: usize = 16 << 20;
-/// More bytes of filter policies than this are parsed outside the request threads.
+/// Maximum total size of a topic's filter policies that is parsed on a request thread. Larger
+/// topics are parsed on a separate thread.
 const INLINE_FILTER_BYTES_MAX: usize = 64 * 1024;
-/// A request waits at most this long for other requests that load large topics.
+/// Maximum time that a request waits for other requests to finish loading large topics.
 const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Catalog {
-    // Held for a lookup or an insertion.
+    // The lock is held only for a single lookup or insertion.
     cached: Mutex<Cached>,
-    /// Held while a topic with large filter policies is loaded, so that only one is in memory twice.
+    /// Serializes the loading of topics with large filter policies, so that only one such topic is
+    /// in memory in both raw and parsed form.
     large: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct Cached {
-    /// Of all records: what is here was read at this one, or later.
+    /// The revision of the record store. Every cached topic was read at this revision or a later
+    /// one.
     revision: u64,
     bytes: usize,
-    topics: HashMap<TopicArn, Arc<Audience>>,
+    topics: HashMap<TopicArn, Arc<ParsedTopic>>,
 }
 
-/// A topic and its confirmed subscriptions.
+/// A topic and its confirmed subscriptions, in parsed form.
 #[derive(Debug)]
-pub(super) struct Audience {
+pub(super) struct ParsedTopic {
     pub(super) topic: Topic,
     pub(super) subscribers: Vec<Subscriber>,
 }
@@ -56,19 +61,19 @@ pub(super) struct Subscriber {
     pub(super) filters_body: bool,
 }
 
-/// The records of a topic and its confirmed subscriptions.
+/// The stored records of a topic and its confirmed subscriptions.
 struct Stored {
     topic: Topic,
     subscriptions: Vec<Subscription>,
 }
 
 impl Catalog {
-    pub(super) async fn audience(
+    pub(super) async fn parsed_topic(
         &self,
         records: &impl Identities,
         arn: &TopicArn,
         threads: &Offload,
-    ) -> Result<Option<Arc<Audience>>, SnsError> {
+    ) -> Result<Option<Arc<ParsedTopic>>, SnsError> {
         let revision = records.access().await?.revision;
         if let Some(known) = self.cached.lock().get(arn, revision) {
             return Ok(Some(known));
@@ -82,20 +87,20 @@ impl Catalog {
         arn: &TopicArn,
         revision: u64,
         threads: &Offload,
-    ) -> Result<Option<Arc<Audience>>, SnsError> {
+    ) -> Result<Option<Arc<ParsedTopic>>, SnsError> {
         let Some(mut stored) = Stored::read(records, arn)? else {
             return Ok(None);
         };
         let filters = stored.subscriptions.iter().map(|it| it.filter_policy.len());
         if filters.sum::<usize>() <= INLINE_FILTER_BYTES_MAX {
-            return Ok(Some(self.keep(stored.parse()?, revision)));
+            return Ok(Some(self.insert(stored.parse()?, revision)));
         }
-        let _turn = match self.large.try_lock() {
-            Ok(turn) => turn,
+        let _guard = match self.large.try_lock() {
+            Ok(guard) => guard,
             Err(_) => {
                 drop(stored);
-                let turn = timeout(LARGE_WAIT_MAX, self.large.lock()).await;
-                let turn = turn.map_err(|_| throttled())?;
+                let guard = timeout(LARGE_WAIT_MAX, self.large.lock()).await;
+                let guard = guard.map_err(|_| throttled())?;
                 if let Some(known) = self.cached.lock().get(arn, revision) {
                     return Ok(Some(known));
                 }
@@ -103,17 +108,21 @@ impl Catalog {
                     return Ok(None);
                 };
                 stored = current;
-                turn
+                guard
             }
         };
         let parsed = threads.run(move || stored.parse()).await??;
-        Ok(Some(self.keep(parsed, revision)))
+        Ok(Some(self.insert(parsed, revision)))
     }
 
-    fn keep(&self, (audience, bytes): (Audience, usize), revision: u64) -> Arc<Audience> {
-        let audience = Arc::new(audience);
-        self.cached.lock().insert(&audience, revision, bytes);
-        audience
+    fn insert(
+        &self,
+        (parsed_topic, bytes): (ParsedTopic, usize),
+        revision: u64,
+    ) -> Arc<ParsedTopic> {
+        let parsed_topic = Arc::new(parsed_topic);
+        self.cached.lock().insert(&parsed_topic, revision, bytes);
+        parsed_topic
     }
 }
 
@@ -130,27 +139,28 @@ impl Stored {
         }))
     }
 
-    /// Also returns the size of the records.
-    fn parse(self) -> Result<(Audience, usize), SnsError> {
+    /// Parses the records, and returns the result together with their encoded size in bytes.
+    fn parse(self) -> Result<(ParsedTopic, usize), SnsError> {
         let (topic, subscriptions) = (self.topic, self.subscriptions);
         let sizes = subscriptions.iter().map(Message::encoded_len);
         let bytes = topic.record.value.encoded_len() + sizes.sum::<usize>();
-        let subscribers = subscriptions.into_iter().map(|it| Subscriber::of(&it));
+        let subscribers = subscriptions.into_iter().map(|it| Subscriber::parse(&it));
         let subscribers: Option<_> = subscribers.collect();
-        let subscribers = subscribers.ok_or_else(|| internal("a subscription cannot be read"))?;
-        Ok((Audience { topic, subscribers }, bytes))
+        let subscribers =
+            subscribers.ok_or_else(|| internal("could not parse a stored subscription"))?;
+        Ok((ParsedTopic { topic, subscribers }, bytes))
     }
 }
 
 impl Cached {
-    fn get(&self, arn: &TopicArn, revision: u64) -> Option<Arc<Audience>> {
+    fn get(&self, arn: &TopicArn, revision: u64) -> Option<Arc<ParsedTopic>> {
         self.topics
             .get(arn)
             .filter(|_| self.revision >= revision)
             .cloned()
     }
 
-    fn insert(&mut self, audience: &Arc<Audience>, revision: u64, bytes: usize) {
+    fn insert(&mut self, parsed_topic: &Arc<ParsedTopic>, revision: u64, bytes: usize) {
         if revision != self.revision || self.bytes > CACHED_BYTES_MAX {
             *self = Cached {
                 revision,
@@ -159,12 +169,12 @@ impl Cached {
         }
         self.bytes += bytes;
         self.topics
-            .insert(audience.topic.arn.clone(), Arc::clone(audience));
+            .insert(parsed_topic.topic.arn.clone(), Arc::clone(parsed_topic));
     }
 }
 
 impl Subscriber {
-    fn of(subscription: &Subscription) -> Option<Subscriber> {
+    fn parse(subscription: &Subscription) -> Option<Subscriber> {
         Some(Subscriber {
             id: SubscriptionArn::parse(&subscription.arn)?.id,
             queue: QueueArn::parse(&subscription.endpoint)?,

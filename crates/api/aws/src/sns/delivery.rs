@@ -1,4 +1,5 @@
-//! Which queues get a message. All of it is decided before anything is proposed.
+//! Selects the queues that receive a published message. The selection is complete before the
+//! message is proposed to the Raft log.
 
 use std::sync::Arc;
 
@@ -12,71 +13,80 @@ use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use thiserror::Error;
 
 use super::Context;
-use super::catalog::Audience;
+use super::catalog::ParsedTopic;
 use super::error::SnsError;
 use super::metrics::TopicCounts;
 use super::topic::Topic;
-use super::validation::message::Checked;
+use super::validation::message::ValidatedMessage;
 use crate::backend::Backend;
 use crate::offload::Pacer;
 
 const SEND: &str = "sqs:SendMessage";
 
-/// Why a queue does not get a message. Nothing is tried again, as on AWS.
+/// The reason why a message cannot be delivered to a queue. As on AWS, these failures are not
+/// retried.
 #[derive(Clone, Copy, Debug, Error)]
-pub(super) enum Obstacle {
+pub(super) enum DeliveryFailure {
     #[error("the queue does not exist")]
     NoQueue,
-    #[error("the queue's policy does not let the topic send")]
+    #[error("the queue's policy does not allow the topic to send messages")]
     Forbidden,
-    /// This obstacle never drops a copy: without a usable dead-letter queue, the publish fails.
-    #[error("the KMS rejects the queue's key")]
+    /// The KMS denied access to the queue's key. This failure never causes a message to be dropped.
+    /// If there is no usable dead-letter queue, the publish request fails instead.
+    #[error("the KMS denied access to the queue's key")]
     KeyDenied(KeyDenial),
-    #[error("the message has more than 10 attributes, or characters that queues do not take")]
+    #[error(
+        "the message has more than 10 attributes or contains characters that SQS does not allow"
+    )]
     Content,
 }
 
-/// What becomes of one message.
+/// The delivery outcome of one published message across all subscriptions.
 #[derive(Debug, Default)]
-pub(super) struct Fate {
+pub(super) struct DeliveryOutcome {
     counts: TopicCounts,
-    last_dropped: Option<(QueueArn, Obstacle)>,
+    last_dropped: Option<(QueueArn, DeliveryFailure)>,
 }
 
 impl<S: Backend> Context<'_, S> {
-    /// Gives the message its recipients, and its signature if any of them sees it.
-    pub(super) async fn address(
+    /// Adds the recipient queues to a message. Also signs the message if any recipient gets the
+    /// JSON envelope rather than a raw delivery.
+    pub(super) async fn add_recipients(
         &self,
-        audience: &Arc<Audience>,
-        message: &mut Checked,
-    ) -> Result<Fate, SnsError> {
-        let topic = &audience.topic;
+        parsed_topic: &Arc<ParsedTopic>,
+        message: &mut ValidatedMessage,
+    ) -> Result<DeliveryOutcome, SnsError> {
+        let topic = &parsed_topic.topic;
         let notification = &message.publication.notification;
-        let takers = self.sns.filtering.select(audience, notification).await?;
-        let mut fate = Fate::default();
-        fate.counts.published = 1;
-        fate.counts.published_bytes = message.size_bytes as u64;
-        fate.counts.filtered_out = (audience.subscribers.len() - takers.len()) as u64;
-        if takers.iter().any(|subscriber| !subscriber.is_raw) {
-            self.complete_document(topic, message).await?;
+        let matching = self
+            .sns
+            .filtering
+            .select(parsed_topic, notification)
+            .await?;
+        let mut outcome = DeliveryOutcome::default();
+        outcome.counts.published = 1;
+        outcome.counts.published_bytes = message.size_bytes as u64;
+        outcome.counts.filtered_out = (parsed_topic.subscribers.len() - matching.len()) as u64;
+        if matching.iter().any(|subscriber| !subscriber.is_raw) {
+            self.complete_envelope(topic, message).await?;
         } else {
             message.publication.notification.attributes.clear();
         }
         let mut pacer = Pacer::start();
-        for subscriber in takers {
+        for subscriber in matching {
             pacer.pace().await;
             let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
             let is_valid = !is_raw || message.is_valid_raw;
             let mut queue = self
                 .recipient(&topic.arn, &subscriber.queue, is_valid)
                 .await?;
-            fate.counts.delivered += u64::from(queue.is_ok());
+            outcome.counts.delivered += u64::from(queue.is_ok());
             if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
                 queue = match self.recipient(&topic.arn, dead_letters, is_valid).await? {
-                    fallback @ (Ok(_) | Err(Obstacle::KeyDenied(_))) => fallback,
+                    fallback @ (Ok(_) | Err(DeliveryFailure::KeyDenied(_))) => fallback,
                     Err(_) => queue,
                 };
-                fate.counts.dead_letters += u64::from(queue.is_ok());
+                outcome.counts.dead_letters += u64::from(queue.is_ok());
             }
             match queue {
                 Ok(queue) => message.publication.recipients.push(Recipient {
@@ -84,24 +94,24 @@ impl<S: Backend> Context<'_, S> {
                     subscription,
                     is_raw,
                 }),
-                Err(Obstacle::KeyDenied(rejection)) => {
+                Err(DeliveryFailure::KeyDenied(rejection)) => {
                     let queue = subscriber.queue.name.to_string();
                     return Err(SnsError::KeyDenied { rejection, queue });
                 }
-                Err(obstacle) => {
-                    fate.counts.dropped += 1;
-                    fate.last_dropped = Some((subscriber.queue.clone(), obstacle));
+                Err(failure) => {
+                    outcome.counts.dropped += 1;
+                    outcome.last_dropped = Some((subscriber.queue.clone(), failure));
                 }
             }
         }
-        Ok(fate)
+        Ok(outcome)
     }
 
-    /// Adds what only the JSON document shows.
-    async fn complete_document(
+    /// Fills in the fields that appear only in the JSON envelope, such as the signature.
+    async fn complete_envelope(
         &self,
         topic: &Topic,
-        message: &mut Checked,
+        message: &mut ValidatedMessage,
     ) -> Result<(), SnsError> {
         let (id, stored) = (
             message.publication.id,
@@ -122,55 +132,58 @@ impl<S: Backend> Context<'_, S> {
         Ok(())
     }
 
-    /// The queue, if it accepts the message from the topic. As on AWS, its `MaximumMessageSize` does not
-    /// apply. `is_valid` says whether an SQS message can hold the content.
+    /// Returns the queue if it accepts the message from the topic, or the reason why it does not.
+    /// As on AWS, the queue's `MaximumMessageSize` is not enforced. `is_valid` indicates whether
+    /// the content is valid for an SQS message.
     pub(super) async fn recipient(
         &self,
         topic: &TopicArn,
         queue: &QueueArn,
         is_valid: bool,
-    ) -> Result<Result<Authorized<Arc<QueueInfo>>, Obstacle>, SnsError> {
+    ) -> Result<Result<Authorized<Arc<QueueInfo>>, DeliveryFailure>, SnsError> {
         let queue = match self.service.recipient(queue).await {
-            Err(ServiceError::QueueDoesNotExist) => return Ok(Err(Obstacle::NoQueue)),
+            Err(ServiceError::QueueDoesNotExist) => return Ok(Err(DeliveryFailure::NoQueue)),
             found => found?,
         };
         if self.call.requester().has_policies() {
             let access = delivery_access(topic, self.call.queue(&queue)?);
             match self.call.authorize_service(&sender(topic), SEND, &access) {
-                Err(AccessError::Denied(_)) => return Ok(Err(Obstacle::Forbidden)),
+                Err(AccessError::Denied(_)) => return Ok(Err(DeliveryFailure::Forbidden)),
                 authorized => authorized?,
             }
         }
         let queue = Authorized::new(queue);
         if !is_valid {
-            return Ok(Err(Obstacle::Content));
+            return Ok(Err(DeliveryFailure::Content));
         }
         Ok(self.check_key(&queue).await?.map(|()| queue))
     }
 
-    /// Transient KMS errors fail the request, so that the client retries it.
-    async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), Obstacle>, SnsError> {
+    /// Checks that the queue's KMS key is usable. A transient KMS error fails the whole request, so
+    /// that the client retries it.
+    async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), DeliveryFailure>, SnsError> {
         match self.service.check_key(queue).await {
             Err(ServiceError::KeyDenied { rejection, .. }) if rejection != KeyDenial::Throttled => {
-                Ok(Err(Obstacle::KeyDenied(rejection)))
+                Ok(Err(DeliveryFailure::KeyDenied(rejection)))
             }
             checked => Ok(Ok(checked?)),
         }
     }
 
-    /// Counts a message that was published. The log tells of drops whenever their number has doubled.
-    pub(super) fn note(&self, topic: &TopicArn, fate: &Fate) {
-        let dropped = self.sns.metrics.add(topic, &fate.counts).dropped;
-        if let Some((queue, reason)) = &fate.last_dropped
-            && dropped.checked_ilog2() > (dropped - fate.counts.dropped).checked_ilog2()
+    /// Updates the metrics for a published message. Logs a warning each time the topic's number of
+    /// dropped messages doubles.
+    pub(super) fn record_outcome(&self, topic: &TopicArn, outcome: &DeliveryOutcome) {
+        let dropped = self.sns.metrics.add(topic, &outcome.counts).dropped;
+        if let Some((queue, reason)) = &outcome.last_dropped
+            && dropped.checked_ilog2() > (dropped - outcome.counts.dropped).checked_ilog2()
         {
-            tracing::warn!(%topic, %queue, %reason, dropped, "a subscription's message is dropped");
+            tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
         }
     }
 }
 
-/// Returns whether a queue would accept a topic's messages with authentication on. `revision` is the
-/// current revision of the records.
+/// Returns `true` if the queue would accept messages from the topic when authentication is enabled.
+/// `revision` is the current revision of the record store.
 pub fn may_deliver(
     pipeline: &Pipeline,
     backend: &impl Backend,
@@ -185,7 +198,8 @@ pub fn may_deliver(
     }
 }
 
-/// A topic sends as a service, regardless of who published, so only the queue's policy can allow it.
+/// Returns the service principal that a topic delivers messages as, regardless of who published
+/// them. Only the queue's policy can grant access to this principal.
 fn sender(topic: &TopicArn) -> Principal {
     let service = Identity::Service {
         name: SERVICE_PRINCIPAL.to_owned(),

@@ -1,7 +1,7 @@
 //! Applies the filter policies of a topic's subscriptions to a message.
 //!
-//! Each policy reads the message once, so the work is the size of the message times the number of
-//! policies. Unless that is small, it is done outside the request threads.
+//! Each policy reads the message once, so the cost is proportional to the message size times the
+//! number of policies. Filtering runs outside the request threads unless this cost is small.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -9,14 +9,16 @@ use std::time::{Duration, Instant};
 use squorum_proto::topic::Notification;
 use squorum_topics::Filterable;
 
-use super::catalog::{Audience, Subscriber};
+use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use crate::offload::Offload;
 
-/// The most bytes that policies read on a request thread. The slowest input takes about 3 ms.
+/// Maximum total number of bytes that filter policies may scan on a request thread. In the worst
+/// case, this takes about 3 ms.
 const INLINE_BYTES_MAX: usize = 64 * 1024;
-/// After this time, a message waits for a thread again, so that it does not delay smaller ones.
-const TURN: Duration = Duration::from_millis(5);
+/// Time that a filtering job may run before it gives up its thread and rejoins the queue. This
+/// keeps large messages from delaying small ones.
+const TIME_SLICE: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
 pub(super) struct Filtering {
@@ -31,39 +33,39 @@ impl Default for Filtering {
 }
 
 impl Filtering {
-    /// Returns the subscribers whose filters accept the message.
+    /// Returns the subscribers whose filter policies match the message.
     pub(super) async fn select<'a>(
         &self,
-        audience: &'a Arc<Audience>,
+        parsed_topic: &'a Arc<ParsedTopic>,
         message: &Notification,
     ) -> Result<Vec<&'a Subscriber>, SnsError> {
-        let subscribers = &audience.subscribers;
+        let subscribers = &parsed_topic.subscribers;
         if bytes_to_read(subscribers, message) <= INLINE_BYTES_MAX {
-            let mut parsed = Parsed::default();
+            let mut parsed = ParsedMessage::default();
             let accepted = subscribers.iter().filter(|it| parsed.passes(it, message));
             return Ok(accepted.collect());
         }
-        let accepted = Box::pin(self.decide_in_turns(audience, message)).await?;
+        let accepted = Box::pin(self.evaluate_in_slices(parsed_topic, message)).await?;
         let decided = subscribers.iter().zip(accepted);
         Ok(decided
             .filter_map(|(it, passes)| passes.then_some(it))
             .collect())
     }
 
-    async fn decide_in_turns(
+    async fn evaluate_in_slices(
         &self,
-        audience: &Arc<Audience>,
+        parsed_topic: &Arc<ParsedTopic>,
         message: &Notification,
     ) -> Result<Vec<bool>, SnsError> {
         let mut job = Job {
-            audience: Arc::clone(audience),
+            parsed_topic: Arc::clone(parsed_topic),
             message: message.clone(),
-            parsed: Parsed::default(),
+            parsed: ParsedMessage::default(),
             accepted: Vec::new(),
         };
-        // Every turn decides for at least one subscriber.
-        while job.accepted.len() < audience.subscribers.len() {
-            job = self.threads.run(move || job.take_turn()).await?;
+        // The loop terminates because every slice evaluates at least one subscriber.
+        while job.accepted.len() < parsed_topic.subscribers.len() {
+            job = self.threads.run(move || job.run_slice()).await?;
         }
         Ok(job.accepted)
     }
@@ -81,20 +83,20 @@ fn bytes_to_read(subscribers: &[Subscriber], message: &Notification) -> usize {
 }
 
 struct Job {
-    audience: Arc<Audience>,
+    parsed_topic: Arc<ParsedTopic>,
     message: Notification,
-    parsed: Parsed,
-    /// The decisions so far, in the order of the subscribers.
+    parsed: ParsedMessage,
+    /// The results computed so far, in subscriber order.
     accepted: Vec<bool>,
 }
 
 impl Job {
-    fn take_turn(mut self) -> Job {
+    fn run_slice(mut self) -> Job {
         let started = Instant::now();
-        for subscriber in &self.audience.subscribers[self.accepted.len()..] {
+        for subscriber in &self.parsed_topic.subscribers[self.accepted.len()..] {
             self.accepted
                 .push(self.parsed.passes(subscriber, &self.message));
-            if started.elapsed() >= TURN {
+            if started.elapsed() >= TIME_SLICE {
                 break;
             }
         }
@@ -102,14 +104,14 @@ impl Job {
     }
 }
 
-/// The parts of a message that a filter has needed so far.
+/// The body and attributes of a message, each parsed when a filter first needs it.
 #[derive(Default)]
-struct Parsed {
+struct ParsedMessage {
     body: Option<Filterable>,
     attributes: Option<Filterable>,
 }
 
-impl Parsed {
+impl ParsedMessage {
     fn passes(&mut self, subscriber: &Subscriber, message: &Notification) -> bool {
         let Some(filter) = &subscriber.filter else {
             return true;

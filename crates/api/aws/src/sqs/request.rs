@@ -1,4 +1,4 @@
-//! Which action a request asks for.
+//! Determines the action of an SQS request.
 
 use bytes::Bytes;
 use http::request::Parts;
@@ -6,12 +6,12 @@ use http::request::Parts;
 use super::error::ApiError;
 use super::generated::Action;
 use super::validation::QueueAddress;
-use crate::protocol::query::{Parameter, to_json};
+use crate::protocol::query::{Parameters, to_json};
 use crate::protocol::{BODY_BYTES_MAX, echo};
 
 const TARGET_PREFIX: &str = "AmazonSQS.";
 
-/// The action that the target header names.
+/// Returns the action specified in the `X-Amz-Target` header.
 pub(crate) fn action_of(head: &Parts) -> Result<Action, ApiError> {
     let target = head.headers.get("x-amz-target");
     let target = target.and_then(|value| value.to_str().ok()).unwrap_or("");
@@ -22,14 +22,14 @@ pub(crate) fn action_of(head: &Parts) -> Result<Action, ApiError> {
         })
 }
 
-/// The action that parameters of the Query protocol name, and the body that the request would have in AWS JSON.
-pub(crate) fn of_query(
+/// Parses the action of a Query protocol request and translates its parameters to an AWS JSON body.
+pub(crate) fn from_query(
     name: &str,
-    parameters: &Parameter,
+    parameters: &Parameters,
     path: &str,
 ) -> Result<(Action, Bytes), ApiError> {
     let action =
-        Action::parse(name).filter(|action| !(is_of_account(*action) && is_path_of_queue(path)));
+        Action::parse(name).filter(|action| !(is_account_action(*action) && is_queue_path(path)));
     let action = action.ok_or_else(|| ApiError::UnknownAction { action: echo(name) })?;
     let bytes_max = BODY_BYTES_MAX;
     let json = to_json(action.request_layout(), parameters, bytes_max);
@@ -37,11 +37,12 @@ pub(crate) fn of_query(
     Ok((action, Bytes::from(json)))
 }
 
-/// A queue's own path takes only what concerns that queue (recorded from AWS).
-fn is_of_account(action: Action) -> bool {
+/// Returns `true` for actions that apply to the account rather than to a queue. AWS rejects these
+/// actions when they are sent to a queue's URL.
+fn is_account_action(action: Action) -> bool {
     matches!(action, Action::CreateQueue | Action::ListQueues)
 }
 
-fn is_path_of_queue(path: &str) -> bool {
+fn is_queue_path(path: &str) -> bool {
     QueueAddress::parse(path).is_ok_and(|address| address.account.is_some())
 }

@@ -1,4 +1,4 @@
-//! STS as an operation of the pipeline.
+//! Connects STS to the request pipeline.
 
 use serde_json::{Value, json};
 use squorum_identities::Identities;
@@ -9,9 +9,10 @@ use super::assume_role::AssumedRole;
 use super::{Action, NAMESPACE, SERVICE, session_token};
 use crate::iam::{self, Context, IamError, Subject, parse};
 use crate::protocol::Response;
-use crate::protocol::query::{Layout, Member, Notation, Parameter, model};
+use crate::protocol::query::{Layout, Member, Parameters, ResponseFormat, model};
 
-/// The members of GetCallerIdentity's result, in the order in which AWS returns them.
+/// The layout of the `GetCallerIdentity` result, with its members in the order that AWS returns
+/// them.
 const CALLER_IDENTITY: Layout =
     Layout::Structure(&[scalar("Arn"), scalar("UserId"), scalar("Account")]);
 
@@ -21,7 +22,8 @@ const fn scalar(name: &'static str) -> Member {
 }
 
 impl Action {
-    /// An action that is missing here does not compile.
+    /// Describes the action to the pipeline. The match is exhaustive, so an undeclared action is a
+    /// compile error.
     pub(crate) fn declaration(self) -> squorum_pipeline::Action<'static> {
         use Signature::{AlwaysRequired, Required};
         let (permission, signature, category) = match self {
@@ -30,7 +32,7 @@ impl Action {
                 AlwaysRequired,
                 Category::Write,
             ),
-            // As on AWS, no policy can deny these two.
+            // As on AWS, no policy can deny these two actions.
             Action::GetCallerIdentity => (Permission::None, Required, Category::Read),
             Action::GetSessionToken => (Permission::None, AlwaysRequired, Category::Write),
         };
@@ -46,8 +48,8 @@ impl Action {
 
 pub(crate) struct Operation {
     action: Action,
-    notation: Notation,
-    parameters: Parameter,
+    format: ResponseFormat,
+    parameters: Parameters,
 }
 
 pub(crate) enum Target {
@@ -56,10 +58,10 @@ pub(crate) enum Target {
 }
 
 impl Operation {
-    pub(crate) fn new(action: Action, notation: Notation, parameters: Parameter) -> Operation {
+    pub(crate) fn new(action: Action, format: ResponseFormat, parameters: Parameters) -> Operation {
         Operation {
             action,
-            notation,
+            format,
             parameters,
         }
     }
@@ -87,11 +89,11 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Target, IamError> {
         if self.action != Action::AssumeRole {
-            return Ok(Target::Caller(Subject::of_arn(
+            return Ok(Target::Caller(Subject::from_arn(
                 call.caller.principal.clone(),
             )));
         }
-        let role = AssumedRole::load(&Context::of(call)?, parse(request.clone())?)?;
+        let role = AssumedRole::load(&Context::from_call(call)?, parse(request.clone())?)?;
         Ok(Target::Role(Box::new(role)))
     }
 
@@ -114,9 +116,9 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         target: Authorized<Target>,
     ) -> Result<Value, IamError> {
         match (&*target, self.action) {
-            (Target::Role(role), _) => role.assume(&Context::of(call)?),
+            (Target::Role(role), _) => role.assume(&Context::from_call(call)?),
             (_, Action::GetSessionToken) => {
-                session_token::get(&Context::of(call)?, &parse(request)?)
+                session_token::get(&Context::from_call(call)?, &parse(request)?)
             }
             _ => Ok(caller_identity(call)),
         }
@@ -131,14 +133,15 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         match result {
             Ok(identity) if self.action == Action::GetCallerIdentity => {
                 let result = Some((&CALLER_IDENTITY, &identity));
-                self.notation.respond(NAMESPACE, name, result, request_id)
+                self.format.respond(NAMESPACE, name, result, request_id)
             }
-            result => iam::encode(self.notation, NAMESPACE, name, request_id, result),
+            result => iam::encode(self.format, NAMESPACE, name, request_id, result),
         }
     }
 }
 
-/// Without authentication, every caller is the root of the account that it names.
+/// Returns the result of `GetCallerIdentity`. When authentication is disabled, every caller is
+/// reported as the root user of the account in its request.
 fn caller_identity(call: &Call<'_, impl Identities>) -> Value {
     let (account, region) = (&call.caller.account, &call.caller.region);
     let (arn, id) = match call.requester().credential() {

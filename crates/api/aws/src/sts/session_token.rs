@@ -8,7 +8,8 @@ use super::session;
 use crate::iam::{Context, IamError};
 
 const SECONDS_DEFAULT: u32 = 43_200;
-/// A longer one of an account's root is made shorter, as on AWS.
+/// Maximum session duration for the root user. As on AWS, a longer duration is reduced to this
+/// value rather than rejected.
 const ROOT_SECONDS_MAX: u32 = 3_600;
 
 #[derive(Debug, Deserialize)]
@@ -19,7 +20,7 @@ pub(super) struct GetSessionToken {
     token_code: Option<String>,
 }
 
-/// A session of the caller himself, who needs no right for it.
+/// Issues temporary credentials for the caller's own identity. This action requires no permission.
 pub(super) fn get(
     context: &Context<'_, impl Records>,
     request: &GetSessionToken,
@@ -29,7 +30,7 @@ pub(super) fn get(
         return Err(IamError::AccessDenied(text.to_owned()));
     }
     let code = request.token_code.as_deref();
-    session::refuse_second_factor(request.serial_number.as_deref(), code)?;
+    session::reject_mfa(request.serial_number.as_deref(), code)?;
     let seconds = request.duration_seconds.unwrap_or(SECONDS_DEFAULT);
     let (seconds, token) = match &context.credential.principal.identity {
         Identity::User { name, id, .. } => {
@@ -41,8 +42,8 @@ pub(super) fn get(
             (seconds, token)
         }
         Identity::Root => (seconds.min(ROOT_SECONDS_MAX), SessionToken::default()),
-        _ => return Err(IamError::SessionRefused),
+        _ => return Err(IamError::SessionNotAllowed),
     };
-    let credentials = session::begin(context, context.account(), seconds, token)?;
+    let credentials = session::start(context, context.account(), seconds, token)?;
     Ok(json!({"Credentials": credentials}))
 }

@@ -1,12 +1,13 @@
-//! Queues: creating, finding, listing, deleting; who the caller is; how a queue is named.
+//! Tests for creating, finding, listing and deleting queues, and for how requests identify the
+//! caller and the queue.
 
 use serde_json::json;
 
-use crate::client::{FIFO, QUEUE, Running};
+use crate::client::{FIFO, QUEUE, TestServer};
 
 #[tokio::test]
 async fn queues_are_created_found_listed_and_deleted() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let body = json!({"QueueName": "b", "Attributes": {}, "tags": {}}).to_string();
     let created = client.call("CreateQueue", &body).await;
@@ -37,7 +38,7 @@ async fn queues_are_created_found_listed_and_deleted() {
     let none = client
         .call("ListQueues", r#"{"QueueNamePrefix":"x"}"#)
         .await;
-    assert_eq!(none.json(), json!({}), "an empty list is absent");
+    assert_eq!(none.json(), json!({}), "an empty list should be omitted");
     let some = client
         .call("ListQueues", r#"{"QueueNamePrefix":"b"}"#)
         .await;
@@ -56,8 +57,8 @@ async fn queues_are_created_found_listed_and_deleted() {
 }
 
 #[tokio::test]
-async fn pages_follow_each_other() {
-    let running = Running::start().await;
+async fn queue_lists_are_paginated() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     for name in ["a", "b", "c", "d"] {
         client
@@ -76,14 +77,14 @@ async fn pages_follow_each_other() {
     }
     let url = |name: &str| format!("http://localhost:9324/000000000000/{name}");
     assert_eq!(seen, [url("a"), url("b"), url("c"), url("d")]);
-    // Who does not ask for pages gets no token.
+    // Without `MaxResults`, the response has no pagination token.
     let all = client.call("ListQueues", "").await.json();
     assert_eq!(all.get("NextToken"), None);
 }
 
 #[tokio::test]
-async fn the_caller_is_who_signed() {
-    let running = Running::start().await;
+async fn the_signature_identifies_the_caller() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     let authorization = "Authorization: AWS4-HMAC-SHA256 Credential=111122223333/20261124/eu-west-1/\
                          sqs/aws4_request, SignedHeaders=host, Signature=0\r\n";
@@ -99,7 +100,7 @@ async fn the_caller_is_who_signed() {
         created.header("x-amzn-requestid")
     );
     assert!(caller.source_address.is_loopback());
-    // Another account finds it by its URL and by its owner, but not by name.
+    // Another account can reach the queue by URL or by specifying the owner, but not by name alone.
     let stranger = authorization.replace("111122223333", "444455556666");
     let get =
         |owner: &str| json!({"QueueName": "mine", "QueueOwnerAWSAccountId": owner}).to_string();
@@ -122,7 +123,7 @@ async fn the_caller_is_who_signed() {
             .status,
         200
     );
-    // Queues of another region are others.
+    // The same URL refers to a different queue in another region.
     let elsewhere = authorization.replace("eu-west-1", "us-west-2");
     assert_eq!(
         client
@@ -134,8 +135,8 @@ async fn the_caller_is_who_signed() {
 }
 
 #[tokio::test]
-async fn a_queue_is_named_by_url_name_or_path() {
-    let running = Running::start().await;
+async fn a_queue_is_identified_by_url_name_or_path() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     for url in [
         QUEUE,
@@ -156,8 +157,8 @@ async fn a_queue_is_named_by_url_name_or_path() {
 }
 
 #[tokio::test]
-async fn what_asks_for_nothing() {
-    let running = Running::start().await;
+async fn requests_without_an_action_return_404() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     for request in [
         "GET /000000000000/orders HTTP/1.1\r\nHost: x\r\nAccept: application/json\r\n\r\n",

@@ -1,4 +1,4 @@
-//! A running server and a client that speaks bare HTTP.
+//! A test server and a minimal raw HTTP client.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -14,35 +14,35 @@ use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::fake::{Counting, Fake, LOCALHOST};
+use crate::fake::{CounterEntropy, Fake, LOCALHOST};
 
 pub(crate) const QUEUE: &str = "http://localhost/000000000000/orders";
 pub(crate) const FIFO: &str = "http://localhost/000000000000/orders.fifo";
 
-/// How long anything may take before a test gives up.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+/// Maximum time that a test waits for any single step.
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub(crate) struct Running {
+pub(crate) struct TestServer {
     pub(crate) fake: Arc<Fake>,
     pub(crate) handle: ServerHandle,
     pub(crate) shutdown: Option<oneshot::Sender<()>>,
     pub(crate) task: JoinHandle<()>,
 }
 
-impl Running {
-    pub(crate) async fn start() -> Running {
-        Running::start_with(LIMITS).await
+impl TestServer {
+    pub(crate) async fn start() -> TestServer {
+        TestServer::start_with(LIMITS).await
     }
 
-    pub(crate) async fn start_with(limits: Limits) -> Running {
-        Running::serve(limits, Fake::default()).await
+    pub(crate) async fn start_with(limits: Limits) -> TestServer {
+        TestServer::serve(limits, Fake::default()).await
     }
 
-    async fn serve(limits: Limits, fake: Fake) -> Running {
+    async fn serve(limits: Limits, fake: Fake) -> TestServer {
         let fake = Arc::new(fake);
         let (pipeline, entropy) = (
             Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
-            Arc::new(Counting::default()),
+            Arc::new(CounterEntropy::default()),
         );
         let address = SocketAddr::from((LOCALHOST, 0));
         let server = Server::bind(address, limits, None, fake.clone(), pipeline, entropy)
@@ -53,7 +53,7 @@ impl Running {
         let task = tokio::spawn(server.run(async move {
             let _ = begun.await;
         }));
-        Running {
+        TestServer {
             fake,
             handle,
             shutdown: Some(shutdown),
@@ -71,7 +71,7 @@ impl Running {
         }
     }
 
-    /// A client and the queues `orders` and `orders.fifo`.
+    /// Creates the queues `orders` and `orders.fifo`, and returns a connected client.
     pub(crate) async fn client_with_queues(&self) -> Client {
         let mut client = self.client().await;
         let created = client
@@ -130,7 +130,7 @@ impl Client {
         self.call_with(action, "", body).await
     }
 
-    /// `more` are further header lines, each with its end.
+    /// Sends a JSON request. `more` contains additional header lines, each terminated by CRLF.
     pub(crate) async fn call_with(
         &mut self,
         action: &str,
@@ -152,16 +152,17 @@ impl Client {
         reply
     }
 
-    /// The next reply; `None` if the connection ended before it was whole.
+    /// Reads the next response. Returns `None` if the connection closes before the response is
+    /// complete.
     pub(crate) async fn reply(&mut self) -> Option<Reply> {
         loop {
             if let Some(reply) = self.take_reply() {
                 return Some(reply);
             }
             let read = self.stream.read_buf(&mut self.read);
-            match tokio::time::timeout(PATIENCE, read)
+            match tokio::time::timeout(TEST_TIMEOUT, read)
                 .await
-                .expect("no reply")
+                .expect("timed out waiting for a response")
             {
                 Ok(0) | Err(_) => return None,
                 Ok(_) => {}
@@ -190,22 +191,25 @@ impl Client {
         Some(reply)
     }
 
-    /// Whether the server ends the connection, without a further reply.
-    pub(crate) async fn is_ended(&mut self) -> bool {
+    /// Returns `true` if the server closes the connection without sending any more data.
+    pub(crate) async fn is_closed(&mut self) -> bool {
         let mut byte = [0; 1];
         let read = self.stream.read(&mut byte);
         matches!(
-            tokio::time::timeout(PATIENCE, read).await,
+            tokio::time::timeout(TEST_TIMEOUT, read).await,
             Ok(Ok(0) | Err(_))
         )
     }
 }
 
-/// Waits until `condition` holds.
+/// Waits until `condition` returns `true`, and panics on timeout.
 pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let until = tokio::time::Instant::now() + TEST_TIMEOUT;
     while !condition() {
-        assert!(tokio::time::Instant::now() < until, "never: {what}");
+        assert!(
+            tokio::time::Instant::now() < until,
+            "timed out waiting until {what}"
+        );
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }

@@ -1,4 +1,5 @@
-//! Connections: slow, half-open and greedy ones, and what becomes of a delivery.
+//! Tests for slow, half-open and memory-hungry connections, and for confirming or undoing message
+//! deliveries.
 
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -9,12 +10,13 @@ use squorum_http::Limits;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
 
-use crate::client::{Client, PATIENCE, QUEUE, Running, eventually, head};
+use crate::client::{Client, QUEUE, TEST_TIMEOUT, TestServer, eventually, head};
 
 const MEBIBYTE: usize = 1_048_576;
 
-/// Deadlines short enough for tests. Those that a test does not mean are long.
-fn impatient(change: impl FnOnce(&mut Limits)) -> Limits {
+/// Returns limits with very long timeouts, after applying `change`. Each test shortens only the
+/// timeouts that it exercises.
+fn limits_with(change: impl FnOnce(&mut Limits)) -> Limits {
     let long = Duration::from_secs(600);
     let mut limits = Limits {
         idle_timeout: long,
@@ -32,49 +34,49 @@ fn impatient(change: impl FnOnce(&mut Limits)) -> Limits {
 const SHORT: Duration = Duration::from_millis(200);
 
 #[tokio::test]
-async fn a_slow_head_is_cut_off() {
-    let running = Running::start_with(impatient(|limits| limits.head_timeout = SHORT)).await;
+async fn slow_headers_time_out() {
+    let running = TestServer::start_with(limits_with(|limits| limits.head_timeout = SHORT)).await;
     let mut quick = running.client_with_queues().await;
     let mut slow = running.client().await;
     slow.stream
         .write_all(b"POST / HTTP/1.1\r\nHost: x\r\nX-A: ")
         .await
         .unwrap();
-    assert!(slow.is_ended().await);
-    // Drop by drop is no better.
-    let mut drops = running.client().await;
-    let dripping = async {
-        while drops.stream.write_all(b"P").await.is_ok() {
+    assert!(slow.is_closed().await);
+    // Sending the headers one byte at a time does not extend the deadline.
+    let mut trickling = running.client().await;
+    let trickle = async {
+        while trickling.stream.write_all(b"P").await.is_ok() {
             tokio::time::sleep(SHORT / 10).await;
         }
     };
-    tokio::time::timeout(PATIENCE, dripping).await.unwrap();
-    // The deadline is the head's: who is silent between requests stays.
+    tokio::time::timeout(TEST_TIMEOUT, trickle).await.unwrap();
+    // The header timeout does not apply to a connection that is idle between requests.
     assert_eq!(quick.call("ListQueues", "{}").await.status, 200);
     tokio::time::sleep(SHORT * 2).await;
     assert_eq!(quick.call("ListQueues", "{}").await.status, 200);
 }
 
 #[tokio::test]
-async fn a_silent_connection_is_closed() {
-    let running = Running::start_with(impatient(|limits| limits.idle_timeout = SHORT)).await;
+async fn an_idle_connection_is_closed() {
+    let running = TestServer::start_with(limits_with(|limits| limits.idle_timeout = SHORT)).await;
     let mut fresh = running.client().await;
-    assert!(fresh.is_ended().await);
+    assert!(fresh.is_closed().await);
     let mut used = running.client_with_queues().await;
-    assert!(used.is_ended().await);
-    // A parked receive is not silence.
+    assert!(used.is_closed().await);
+    // A connection with a pending long poll is not idle.
     let mut parked = running.client().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 1}).to_string();
     assert_eq!(parked.call("ReceiveMessage", body).await.text(), "{}");
-    eventually("connections are gone", || {
+    eventually("the idle connections are closed", || {
         running.handle.connection_count() <= 1
     })
     .await;
 }
 
 #[tokio::test]
-async fn a_slow_body_is_cut_off() {
-    let running = Running::start_with(impatient(|limits| {
+async fn a_slow_body_times_out() {
+    let running = TestServer::start_with(limits_with(|limits| {
         limits.head_timeout = SHORT;
         limits.body_timeout = SHORT;
         limits.body_bytes_per_second_min = u64::MAX;
@@ -88,32 +90,36 @@ async fn a_slow_body_is_cut_off() {
         .unwrap();
     client.stream.write_all(b"{").await.unwrap();
     let reply = client.reply().await.unwrap();
-    // Not the client's fault for certain: this process may have been stopped meanwhile.
+    // The status is 503 because the client may not be at fault. The server process could have been
+    // paused.
     assert_eq!(reply.status, 503);
     assert_eq!(
         reply.header("x-amzn-query-error"),
         Some("ServiceUnavailable;Receiver")
     );
-    assert!(client.is_ended().await);
+    assert!(client.is_closed().await);
 }
 
-/// While one client holds all memory for large bodies, other large bodies get an error that SDKs
-/// retry, and small ones are served from the reserve.
+/// While one client holds all the memory for large bodies, other large requests get a retryable
+/// error. Small requests are still served from a reserve.
 #[tokio::test]
-async fn bodies_wait_for_their_share_of_memory() {
-    let running = Running::start_with(impatient(|limits| limits.request_bytes_max = 0)).await;
+async fn request_memory_is_limited() {
+    let running = TestServer::start_with(limits_with(|limits| limits.request_bytes_max = 0)).await;
     let mut client = running.client_with_queues().await;
     let mut greedy = running.client().await;
     let almost = head("ListQueues", "", 7 * MEBIBYTE) + &" ".repeat(7 * MEBIBYTE - 1);
     greedy.stream.write_all(almost.as_bytes()).await.unwrap();
     let large = " ".repeat(200_000) + "{}";
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let until = tokio::time::Instant::now() + TEST_TIMEOUT;
     let rejected = loop {
         let reply = running.client().await.call("ListQueues", &large).await;
         if reply.status != 200 {
             break reply;
         }
-        assert!(tokio::time::Instant::now() < until, "never refused");
+        assert!(
+            tokio::time::Instant::now() < until,
+            "the large request was never rejected"
+        );
     };
     assert_eq!(
         (rejected.status, rejected.header("x-amzn-query-error")),
@@ -126,14 +132,14 @@ async fn bodies_wait_for_their_share_of_memory() {
     assert_eq!(client.call("ListQueues", &large).await.status, 200);
 }
 
-/// Nobody knows the length of a body that comes in chunks before its end. From then on it holds no
-/// more memory than it needs, however long its call waits.
+/// The length of a chunked body is unknown until it has been read. After that, the request must
+/// hold only the memory that it needs, even during a long poll.
 #[tokio::test]
-async fn long_polls_that_come_in_chunks_leave_room_for_others() {
-    // Room for one body of unknown length at a time.
+async fn chunked_long_polls_release_unused_memory() {
+    // This is enough memory for only one body of unknown length at a time.
     let bytes_max = 8 * MEBIBYTE;
-    let limits = impatient(|limits| limits.request_bytes_max = bytes_max);
-    let running = Running::start_with(limits).await;
+    let limits = limits_with(|limits| limits.request_bytes_max = bytes_max);
+    let running = TestServer::start_with(limits).await;
     let mut client = running.client_with_queues().await;
     let poll = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let (first, second) = poll.split_at(10);
@@ -147,7 +153,7 @@ async fn long_polls_that_come_in_chunks_leave_room_for_others() {
         let mut poll = running.client().await;
         let request = request.concat();
         poll.stream.write_all(request.as_bytes()).await.unwrap();
-        eventually("poll is parked", || {
+        eventually("the long poll is waiting", || {
             running.fake.counts.parked.load(SeqCst) == count
         })
         .await;
@@ -160,8 +166,8 @@ async fn long_polls_that_come_in_chunks_leave_room_for_others() {
 }
 
 #[tokio::test]
-async fn an_oversized_body_gets_awss_error_and_the_connection_goes_on() {
-    let running = Running::start().await;
+async fn an_oversized_body_is_rejected_and_the_connection_stays_open() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = "x".repeat(8 * MEBIBYTE);
     let reply = client.call("SendMessage", &body).await;
@@ -179,14 +185,14 @@ async fn an_oversized_body_gets_awss_error_and_the_connection_goes_on() {
         (400, &message.into())
     );
     assert_eq!(client.call("ListQueues", &body).await.status, 413);
-    // The same in chunks, where nobody knows before.
+    // Repeat the request with chunked encoding, where the length is not known in advance.
     let mut request = head("SendMessage", "Transfer-Encoding: chunked\r\n", 0)
         .replace("Content-Length: 0\r\n", "")
         .into_bytes();
     request.extend(format!("{:x}\r\n{body}\r\n0\r\n\r\n", body.len()).bytes());
     assert_eq!(client.raw(&request).await.status, 400);
     assert_eq!(client.call("ListQueues", "{}").await.status, 200);
-    // The longest message there is, every character escaped, is no such body.
+    // The largest valid message fits within the limit, even with every character escaped.
     let escaped = "\\u0041".repeat(MEBIBYTE);
     let body = format!("{{\"QueueUrl\":\"{QUEUE}\",\"MessageBody\":\"{escaped}\"}}");
     assert_eq!(client.call("SendMessage", body).await.status, 200);
@@ -194,8 +200,8 @@ async fn an_oversized_body_gets_awss_error_and_the_connection_goes_on() {
 }
 
 #[tokio::test]
-async fn bodies_come_in_chunks_and_requests_in_a_row() {
-    let running = Running::start().await;
+async fn chunked_bodies_and_pipelined_requests_are_supported() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "MessageBody": "chunked"}).to_string();
     let (start, end) = body.split_at(20);
@@ -221,17 +227,20 @@ async fn bodies_come_in_chunks_and_requests_in_a_row() {
 }
 
 #[tokio::test]
-async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
-    let running = Running::start().await;
+async fn disconnecting_during_a_long_poll_consumes_no_messages() {
+    let running = TestServer::start().await;
     let mut sender = running.client_with_queues().await;
     let counts = &running.fake.counts;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body.clone()].concat();
-    // One closes its socket, one only its sending half, one resets.
+    // Disconnect in three ways: a full close, a half-close and a reset.
     for (number, way) in ["close", "half", "reset"].into_iter().enumerate() {
         let mut client = running.client().await;
         client.stream.write_all(request.as_bytes()).await.unwrap();
-        eventually("receive is parked", || counts.parked.load(SeqCst) == 1).await;
+        eventually("the long poll is waiting", || {
+            counts.parked.load(SeqCst) == 1
+        })
+        .await;
         match way {
             "close" => drop(client),
             "half" => client.stream.shutdown().await.unwrap(),
@@ -240,7 +249,7 @@ async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
                 drop(client);
             }
         }
-        eventually("receive is dropped", || {
+        eventually("the receive is cancelled", || {
             counts.dropped.load(SeqCst) == number + 1
         })
         .await;
@@ -251,14 +260,14 @@ async fn a_client_that_hangs_up_during_a_long_poll_takes_nothing() {
     let received = sender.call("ReceiveMessage", &body).await.json();
     assert_eq!(received["Messages"][0]["Attributes"], json!(null));
     assert_eq!(received["Messages"][0]["Body"], "x");
-    eventually("delivery is confirmed", || {
+    eventually("the delivery is confirmed", || {
         counts.confirmed.load(SeqCst) == 1
     })
     .await;
     assert_eq!(counts.undone.load(SeqCst), 0);
 }
 
-/// Puts ten messages of most of a mebibyte into the queue: far more than socket buffers hold.
+/// Sends ten messages of almost 1 MiB each, which is far more than the socket buffers can hold.
 async fn fill(client: &mut Client) {
     for _ in 0..10 {
         let body = json!({"QueueUrl": QUEUE, "MessageBody": "x".repeat(1_000_000)}).to_string();
@@ -266,8 +275,9 @@ async fn fill(client: &mut Client) {
     }
 }
 
-/// A client with a small window that has asked for ten messages and reads nothing.
-async fn reluctant(running: &Running) -> tokio::net::TcpStream {
+/// Opens a connection with a small receive window and requests ten messages without reading the
+/// response.
+async fn slow_reader(running: &TestServer) -> tokio::net::TcpStream {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(4096).unwrap();
     let mut stream = socket
@@ -281,13 +291,13 @@ async fn reluctant(running: &Running) -> tokio::net::TcpStream {
 }
 
 #[tokio::test]
-async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
-    let running = Running::start().await;
+async fn a_delivery_is_confirmed_only_after_the_whole_response_is_sent() {
+    let running = TestServer::start().await;
     let mut sender = running.client_with_queues().await;
     let counts = &running.fake.counts;
     fill(&mut sender).await;
-    // Some of the answer, and gone.
-    let mut stream = reluctant(&running).await;
+    // Read part of the response, then disconnect.
+    let mut stream = slow_reader(&running).await;
     let mut some = vec![0; 100_000];
     stream.read_exact(&mut some).await.unwrap();
     assert_eq!(
@@ -295,26 +305,29 @@ async fn a_delivery_is_confirmed_only_when_the_whole_answer_is_out() {
         (0, 0)
     );
     drop(stream);
-    eventually("delivery is undone", || counts.undone.load(SeqCst) == 1).await;
+    eventually("the delivery is undone", || counts.undone.load(SeqCst) == 1).await;
     assert_eq!(counts.confirmed.load(SeqCst), 0);
-    // All of it, however slowly.
+    // Read the response slowly, until the rest fits in the socket buffers.
     fill(&mut sender).await;
-    let mut stream = reluctant(&running).await;
+    let mut stream = slow_reader(&running).await;
     let mut read = 0;
     while read < 9_000_000 {
         read += stream.read(&mut some).await.unwrap();
     }
-    eventually("rest is out", || counts.confirmed.load(SeqCst) == 1).await;
+    eventually("the delivery is confirmed", || {
+        counts.confirmed.load(SeqCst) == 1
+    })
+    .await;
     assert_eq!(counts.undone.load(SeqCst), 1);
 }
 
 #[tokio::test]
-async fn a_client_that_takes_nothing_is_cut_off() {
-    let running = Running::start_with(impatient(|limits| limits.write_timeout = SHORT)).await;
+async fn a_client_that_stops_reading_is_disconnected() {
+    let running = TestServer::start_with(limits_with(|limits| limits.write_timeout = SHORT)).await;
     let mut sender = running.client_with_queues().await;
     fill(&mut sender).await;
-    let stream = reluctant(&running).await;
-    eventually("delivery is undone", || {
+    let stream = slow_reader(&running).await;
+    eventually("the delivery is undone", || {
         running.fake.counts.undone.load(SeqCst) == 1
     })
     .await;
@@ -322,39 +335,39 @@ async fn a_client_that_takes_nothing_is_cut_off() {
 }
 
 #[tokio::test]
-async fn answers_have_their_share_of_memory() {
-    let running = Running::start_with(impatient(|limits| {
+async fn response_memory_is_limited() {
+    let running = TestServer::start_with(limits_with(|limits| {
         limits.response_bytes_max = 15_000_000;
     }))
     .await;
     let mut sender = running.client_with_queues().await;
     fill(&mut sender).await;
     fill(&mut sender).await;
-    let first = reluctant(&running).await;
-    eventually("first has its messages", || {
+    let first = slow_reader(&running).await;
+    eventually("the first receive reaches the backend", || {
         running.fake.state().received.is_some()
     })
     .await;
     running.fake.state().received = None;
-    let second = reluctant(&running).await;
+    let second = slow_reader(&running).await;
     let mut status = [0; 12];
     let mut second = second;
     second.read_exact(&mut status).await.unwrap();
     let mut other = first;
-    // Either may have come first; one of them was refused, and its delivery undone.
+    // The requests can arrive in either order. One of them is rejected, and its delivery is undone.
     if &status != b"HTTP/1.1 400" {
         other.read_exact(&mut status).await.unwrap();
     }
     assert_eq!(&status, b"HTTP/1.1 400");
-    eventually("delivery is undone", || {
+    eventually("the delivery is undone", || {
         running.fake.counts.undone.load(SeqCst) == 1
     })
     .await;
 }
 
 #[tokio::test]
-async fn connections_are_bounded_and_come_in_turn() {
-    let running = Running::start_with(impatient(|limits| limits.connections_max = 2)).await;
+async fn connections_over_the_limit_wait() {
+    let running = TestServer::start_with(limits_with(|limits| limits.connections_max = 2)).await;
     let first = running.client_with_queues().await;
     let mut second = running.client().await;
     assert_eq!(second.call("ListQueues", "{}").await.status, 200);
@@ -365,27 +378,30 @@ async fn connections_are_bounded_and_come_in_turn() {
         .await
         .unwrap();
     let waiting = tokio::time::timeout(Duration::from_millis(100), third.stream.readable()).await;
-    assert!(waiting.is_err(), "there is no room for a third");
+    assert!(
+        waiting.is_err(),
+        "the third connection should not be served yet"
+    );
     drop(first);
     assert_eq!(third.reply().await.unwrap().status, 200);
 }
 
 #[tokio::test]
-async fn a_shutdown_lets_requests_end() {
-    let mut running = Running::start_with(impatient(|_| {})).await;
+async fn shutdown_waits_for_pending_requests() {
+    let mut running = TestServer::start_with(limits_with(|_| {})).await;
     let mut idle = running.client_with_queues().await;
     let mut parked = running.client().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 2}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();
     parked.stream.write_all(request.as_bytes()).await.unwrap();
-    eventually("receive is parked", || {
+    eventually("the long poll is waiting", || {
         running.fake.counts.parked.load(SeqCst) == 1
     })
     .await;
     running.shutdown.take().unwrap().send(()).unwrap();
-    assert!(idle.is_ended().await);
+    assert!(idle.is_closed().await);
     assert_eq!(parked.reply().await.unwrap().text(), "{}");
-    tokio::time::timeout(PATIENCE, running.task)
+    tokio::time::timeout(TEST_TIMEOUT, running.task)
         .await
         .unwrap()
         .unwrap();
@@ -397,13 +413,14 @@ async fn a_shutdown_lets_requests_end() {
 }
 
 #[tokio::test]
-async fn a_shutdown_does_not_wait_for_ever() {
-    let mut running = Running::start_with(impatient(|limits| limits.shutdown_grace = SHORT)).await;
+async fn shutdown_cancels_requests_after_the_grace_period() {
+    let mut running =
+        TestServer::start_with(limits_with(|limits| limits.shutdown_grace = SHORT)).await;
     let mut parked = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();
     parked.stream.write_all(request.as_bytes()).await.unwrap();
-    eventually("receive is parked", || {
+    eventually("the long poll is waiting", || {
         running.fake.counts.parked.load(SeqCst) == 1
     })
     .await;

@@ -1,11 +1,12 @@
-//! Errors that the service reports: status, type, code of the Query protocol, text. What one call of a
-//! client brings about is in the table of cases, `cluster-tests/squorum_tests/parity/cases.py`.
+//! Tests the status, type, Query protocol code and message of errors that the backend reports.
+//! Errors that a single client request can trigger are covered in
+//! `cluster-tests/squorum_tests/parity/cases.py`.
 
 use serde_json::{Value, json};
 use squorum_types::QueueName;
 use squorum_types::service::{MessageError, ServiceError};
 
-use crate::client::{Client, FIFO, QUEUE, Reply, Running};
+use crate::client::{Client, FIFO, QUEUE, Reply, TestServer};
 use crate::fake::PANIC_QUEUE;
 
 const INVALID: &str = "InvalidParameterValue";
@@ -43,8 +44,8 @@ async fn rejected(client: &mut Client, action: &str, body: Value, message: &str)
 }
 
 #[tokio::test]
-async fn what_the_service_refuses() {
-    let running = Running::start().await;
+async fn backend_errors_map_to_aws_errors() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let prefix = "AWS.SimpleQueueService";
     let orders = QueueName::parse("orders").unwrap();
@@ -140,7 +141,7 @@ async fn what_the_service_refuses() {
         running.fake.state().failure = Some(failure);
         let reply = client.call("CreateQueue", r#"{"QueueName":"x"}"#).await;
         check(&reply, status, &json_type, &query_code, message);
-        // Another node may serve: the next try shall not come here by habit.
+        // A 503 closes the connection, so that the retry can reach another node.
         let closes = reply.header("connection") == Some("close");
         assert_eq!(closes, status == 503);
     }
@@ -158,13 +159,17 @@ async fn what_the_service_refuses() {
     let reply = client
         .call("GetQueueUrl", r#"{"QueueName":"orders"}"#)
         .await;
-    assert_eq!(reply.status, 200, "a panic harms nobody else");
+    assert_eq!(
+        reply.status, 200,
+        "a panic should not affect other requests"
+    );
 }
 
-/// The table of cases is about AWS, which has no such attribute.
+/// These errors are tested here because the parity cases cover only AWS behavior, and AWS has no
+/// `squorum.deliver-at` attribute.
 #[tokio::test]
-async fn what_is_refused_of_a_time_of_delivery() {
-    let running = Running::start().await;
+async fn invalid_delivery_times_are_rejected() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let at = |kind: &str, value: &str| json!({"squorum.deliver-at": {"DataType": kind, "StringValue": value}});
     for (request, message) in [
@@ -176,14 +181,14 @@ async fn what_is_refused_of_a_time_of_delivery() {
         ),
         (
             json!({"QueueUrl": QUEUE, "DelaySeconds": 1, "MessageAttributes": at("Number", "0")}),
-            "Value 1 for parameter DelaySeconds is invalid. Reason: The message attribute \
-             squorum.deliver-at says when the message is delivered.",
+            "Value 1 for parameter DelaySeconds is invalid. Reason: DelaySeconds cannot be \
+             combined with the message attribute squorum.deliver-at.",
         ),
         (
             json!({"QueueUrl": QUEUE, "MessageAttributes": at("String", "soon")}),
-            "Value soon for parameter squorum.deliver-at is invalid. Reason: Must be a Number of \
-             milliseconds since the Unix epoch, or a String with such a number or an RFC 3339 time \
-             like 2027-03-01T09:00:00Z.",
+            "Value soon for parameter squorum.deliver-at is invalid. Reason: Must be a \
+             Number or String containing milliseconds since the Unix epoch, or a String \
+             containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.",
         ),
     ] {
         let mut request = request;
@@ -192,10 +197,10 @@ async fn what_is_refused_of_a_time_of_delivery() {
     }
 }
 
-/// What a client sees only after it has waited.
+/// These errors are injected, because a real client would have to wait for a timeout to see them.
 #[tokio::test]
-async fn what_the_service_refuses_of_a_receipt_handle() {
-    let running = Running::start().await;
+async fn receipt_handle_errors_are_reported() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     for (failure, action, message) in [
         (
@@ -216,10 +221,11 @@ async fn what_the_service_refuses_of_a_receipt_handle() {
     }
 }
 
-/// The node may find that a queue has changed since the message was checked.
+/// The backend can reject a message if the queue's attributes changed after the front end validated
+/// it.
 #[tokio::test]
-async fn what_is_refused_of_a_message_by_newer_attributes() {
-    let running = Running::start().await;
+async fn messages_are_rejected_if_queue_attributes_change() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let shorter = "Message must be shorter than 1024 bytes.";
     let no_id = "The queue should either have ContentBasedDeduplication enabled or \
@@ -243,8 +249,8 @@ async fn what_is_refused_of_a_message_by_newer_attributes() {
         running.fake.state().message_failure = Some(failure);
         let entries = json!([{"Id": "a", "MessageBody": "x"}]);
         let body = json!({"QueueUrl": QUEUE, "Entries": entries}).to_string();
-        let answer = client.call("SendMessageBatch", body).await.json();
-        assert_eq!(answer["Failed"][0]["Message"], in_batch);
-        assert_eq!(answer["Failed"][0]["SenderFault"], true);
+        let response = client.call("SendMessageBatch", body).await.json();
+        assert_eq!(response["Failed"][0]["Message"], in_batch);
+        assert_eq!(response["Failed"][0]["SenderFault"], true);
     }
 }

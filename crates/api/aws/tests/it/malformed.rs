@@ -1,15 +1,16 @@
-//! What is not a request: an error of the client's, always, and never the end of anything.
+//! Tests that malformed requests always produce a client error and never crash the server.
 
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use serde_json::{Value, json};
 
-use crate::client::{Client, FIFO, PATIENCE, QUEUE, Running};
+use crate::client::{Client, FIFO, QUEUE, TEST_TIMEOUT, TestServer};
 
 const SERIALIZATION: &str = "com.amazon.coral.service#SerializationException";
 
-/// Runs of each random test; `SQUORUM_LONG=1` makes them many.
+/// Returns the number of iterations for each randomized test. Set `SQUORUM_LONG=1` to run many
+/// more.
 fn cases() -> u32 {
     match std::env::var_os("SQUORUM_LONG") {
         Some(_) => 20_000,
@@ -18,8 +19,8 @@ fn cases() -> u32 {
 }
 
 #[tokio::test]
-async fn bodies_that_are_no_json_or_have_wrong_types() {
-    let running = Running::start().await;
+async fn invalid_json_and_wrong_types_are_rejected() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let deep = format!("{{\"x\":{}", "[".repeat(999_999));
     let too_deep = format!("{{\"x\":{}", "[".repeat(1_000_000));
@@ -74,44 +75,44 @@ async fn bodies_that_are_no_json_or_have_wrong_types() {
         ),
     ] {
         let reply = client.call("SendMessage", body).await;
-        let shown = reply.json();
+        let error = reply.json();
         assert_eq!(
-            (reply.status, &shown["__type"]),
+            (reply.status, &error["__type"]),
             (400, &SERIALIZATION.into()),
             "{message}"
         );
-        let text = shown["message"].as_str().unwrap();
-        assert!(text.starts_with(message), "{text} instead of {message}");
+        let text = error["message"].as_str().unwrap();
+        assert!(text.starts_with(message), "expected {message}, got {text}");
     }
     let reply = client.call("SendMessageBatch", r#"{"Entries":"x"}"#).await;
     assert_eq!(reply.json()["message"], "Expected list or null");
-    // Bytes that are no text.
+    // The body is not valid UTF-8.
     let body = b"{\"MessageBody\":\"\xff\xfe\",\"QueueUrl\":\"orders\"}";
     let reply = client.call("SendMessage", body).await;
     assert_eq!(
         (reply.status, reply.json()["__type"].as_str()),
         (400, Some(SERIALIZATION))
     );
-    // Half of a surrogate pair.
+    // The body contains an unpaired surrogate.
     for character in ["\\ud800", "\\udc00x"] {
         let body = format!("{{\"QueueUrl\":\"orders\",\"MessageBody\":\"a{character}\"}}");
         let reply = client.call("SendMessage", body).await;
-        let shown = reply.json();
+        let error = reply.json();
         assert_eq!(reply.status, 400);
         assert_eq!(
-            shown["__type"], "com.amazonaws.sqs#InvalidMessageContents",
+            error["__type"], "com.amazonaws.sqs#InvalidMessageContents",
             "{character}"
         );
     }
-    // What AWS takes as a text or a number, whatever it is in JSON.
+    // Like AWS, the server accepts a number in place of a string and vice versa.
     let body = r#"{"QueueUrl":"orders","MessageBody":0,"DelaySeconds":"7","Unknown":[{}]}"#;
     assert_eq!(client.call("SendMessage", body).await.status, 200);
     assert_eq!(running.fake.state().sent[0].body, "0");
 }
 
 #[tokio::test]
-async fn null_is_as_good_as_nothing() {
-    let running = Running::start().await;
+async fn null_is_treated_as_missing() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     for (action, parameter) in [("SendMessage", "MessageBody"), ("TagQueue", "Tags")] {
         let body = json!({"QueueUrl": QUEUE, parameter: null}).to_string();
@@ -122,19 +123,19 @@ async fn null_is_as_good_as_nothing() {
 }
 
 #[tokio::test]
-async fn actions_that_do_not_exist() {
-    let running = Running::start().await;
+async fn unknown_actions_are_rejected() {
+    let running = TestServer::start().await;
     let mut client = running.client().await;
     for target in ["FooBar", "sendMessage", ""] {
         let reply = client.call(target, "{}").await;
-        let shown = reply.json();
+        let error = reply.json();
         assert_eq!(reply.status, 400);
         assert_eq!(
-            shown["__type"],
+            error["__type"],
             "com.amazon.coral.service#UnknownOperationException"
         );
         let message = format!("The action {target} is not valid for this endpoint.");
-        assert_eq!(shown["message"], message);
+        assert_eq!(error["message"], message);
         assert_eq!(
             reply.header("x-amzn-query-error"),
             Some("InvalidAction;Sender")
@@ -145,10 +146,11 @@ async fn actions_that_do_not_exist() {
     assert_eq!(client.raw(request.as_bytes()).await.status, 400);
 }
 
-/// Bytes that come instead of an HTTP request: an error or the end, and others are served on.
+/// Random bytes in place of an HTTP request result in an error or a closed connection, and other
+/// clients are unaffected.
 #[tokio::test]
-async fn bytes_that_are_no_http() {
-    let running = Running::start().await;
+async fn random_bytes_never_break_the_server() {
+    let running = TestServer::start().await;
     let runner = &mut TestRunner::deterministic();
     let bytes = prop::collection::vec(any::<u8>(), 1..200);
     for _ in 0..cases() {
@@ -157,7 +159,7 @@ async fn bytes_that_are_no_http() {
         use tokio::io::AsyncWriteExt;
         client.stream.write_all(&bytes).await.unwrap();
         let _ = client.stream.shutdown().await;
-        let reply = tokio::time::timeout(PATIENCE, client.reply())
+        let reply = tokio::time::timeout(TEST_TIMEOUT, client.reply())
             .await
             .unwrap();
         assert!(reply.is_none_or(|reply| reply.status < 500));
@@ -188,7 +190,7 @@ const ACTIONS: [&str; 19] = [
     "UntagQueue",
 ];
 
-/// The members of all requests, so that random values meet the code that reads them.
+/// Real request member names, so that random values reach the code that validates them.
 const MEMBERS: [&str; 29] = [
     "QueueUrl",
     "QueueName",
@@ -221,7 +223,7 @@ const MEMBERS: [&str; 29] = [
     "Actions",
 ];
 
-/// Parts of the names of the Query protocol.
+/// Components of Query protocol parameter names.
 const QUERY_NAME_PARTS: [&str; 15] = [
     "QueueUrl",
     "QueueName",
@@ -240,7 +242,7 @@ const QUERY_NAME_PARTS: [&str; 15] = [
     "MessageBody",
 ];
 
-/// Values of any type and depth, often under names and with texts that mean something.
+/// Generates JSON values of arbitrary type and depth, biased toward meaningful names and strings.
 fn value() -> impl Strategy<Value = Value> {
     let known = prop::sample::select(vec![
         QUEUE,
@@ -282,7 +284,7 @@ fn value() -> impl Strategy<Value = Value> {
     })
 }
 
-async fn is_answered(client: &mut Client, action: &str, body: &[u8]) {
+async fn assert_handled(client: &mut Client, action: &str, body: &[u8]) {
     let reply = client.call(action, body).await;
     assert!(
         reply.status < 500,
@@ -297,7 +299,7 @@ async fn is_answered(client: &mut Client, action: &str, body: &[u8]) {
 
 #[tokio::test]
 async fn random_requests_never_break_the_server() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let runner = &mut TestRunner::deterministic();
     let members = prop::collection::vec((prop::sample::select(MEMBERS.to_vec()), value()), 0..8);
@@ -309,14 +311,14 @@ async fn random_requests_never_break_the_server() {
         for (name, value) in members {
             body[name] = value;
         }
-        is_answered(&mut client, action, body.to_string().as_bytes()).await;
+        assert_handled(&mut client, action, body.to_string().as_bytes()).await;
     }
 }
 
-/// A good request with some bytes changed.
+/// Sends a valid request with a few bytes changed at random.
 #[tokio::test]
-async fn damaged_requests_never_break_the_server() {
-    let running = Running::start().await;
+async fn corrupted_requests_never_break_the_server() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 0, "Entries": [
         {"Id": "a", "MessageBody": "häßlich \u{1f600} \"x\"", "DelaySeconds": 3, "MessageAttributes": {
@@ -332,21 +334,21 @@ async fn damaged_requests_never_break_the_server() {
         for (position, byte) in changes.new_tree(runner).unwrap().current() {
             bytes[position] = byte;
         }
-        // A parked receive would only cost time.
+        // ReceiveMessage is left out, because a long poll would only slow the test down.
         for action in [
             "SendMessageBatch",
             "DeleteMessageBatch",
             "ChangeMessageVisibilityBatch",
         ] {
-            is_answered(&mut client, action, &bytes).await;
+            assert_handled(&mut client, action, &bytes).await;
         }
     }
 }
 
-/// Forms of names that mean something and of any, with any values.
+/// Sends forms that mix real and random parameter names, with random values.
 #[tokio::test]
 async fn random_forms_never_break_the_server() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let runner = &mut TestRunner::deterministic();
     let part = prop_oneof![

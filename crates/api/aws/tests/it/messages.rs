@@ -1,10 +1,11 @@
-//! Messages: sent, received, deleted, changed, one by one and in batches.
+//! Tests for sending, receiving and deleting messages and changing their visibility, both
+//! individually and in batches.
 
 use serde_json::{Value, json};
 use squorum_types::Timestamp;
 use squorum_types::service::MessageError;
 
-use crate::client::{Client, FIFO, QUEUE, Running};
+use crate::client::{Client, FIFO, QUEUE, TestServer};
 
 async fn ok(client: &mut Client, action: &str, body: Value) -> Value {
     let reply = client.call(action, body.to_string()).await;
@@ -18,7 +19,7 @@ async fn ok(client: &mut Client, action: &str, body: Value) -> Value {
 
 #[tokio::test]
 async fn a_message_comes_back_as_it_was_sent() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let text = "tab\t newline\n quote \" backslash \\ ü € 😀 \u{7f}";
     let sent = ok(
@@ -87,12 +88,16 @@ async fn a_message_comes_back_as_it_was_sent() {
         (Some(20), 1)
     );
     let empty = ok(&mut client, "ReceiveMessage", json!({"QueueUrl": QUEUE})).await;
-    assert_eq!(empty, json!({}), "no messages are an absent list");
+    assert_eq!(
+        empty,
+        json!({}),
+        "an empty list of messages should be omitted"
+    );
 }
 
 #[tokio::test]
-async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
-    let running = Running::start().await;
+async fn a_receive_returns_and_hashes_only_the_requested_attributes() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let attributes = json!({
         "attribName1": {"DataType": "String", "StringValue": "attribValue 1"},
@@ -108,7 +113,7 @@ async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
         sent["MD5OfMessageAttributes"],
         "c932db14a896c663f83c260297d594ff"
     );
-    for (names, shown, digest) in [
+    for (names, returned, digest) in [
         (vec![], vec![], None),
         (vec!["nothing"], vec![], None),
         (
@@ -139,11 +144,11 @@ async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
             .get("MessageAttributes")
             .map(|map| map.as_object().unwrap().keys());
         let keys: Vec<_> = keys.into_iter().flatten().collect();
-        assert_eq!(keys, shown, "{names:?}");
-        let shown = message
+        assert_eq!(keys, returned, "{names:?}");
+        let returned = message
             .get("MD5OfMessageAttributes")
             .map(|text| text.as_str().unwrap());
-        assert_eq!(shown, digest, "{names:?}");
+        assert_eq!(returned, digest, "{names:?}");
         assert_eq!(message.get("Attributes"), None);
         let handle = &message["ReceiptHandle"];
         let back = json!({"QueueUrl": QUEUE, "ReceiptHandle": handle, "VisibilityTimeout": 0});
@@ -152,8 +157,8 @@ async fn a_receive_shows_what_it_asked_for_and_hashes_that() {
 }
 
 #[tokio::test]
-async fn system_attributes_are_hashed_apart() {
-    let running = Running::start().await;
+async fn system_attributes_are_hashed_separately() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let trace = json!({"AWSTraceHeader": {"DataType": "String", "StringValue": "some-trace-id"}});
     let send = json!({"QueueUrl": QUEUE, "MessageBody": "x", "MessageSystemAttributes": trace});
@@ -164,8 +169,8 @@ async fn system_attributes_are_hashed_apart() {
     );
     assert_eq!(sent.get("MD5OfMessageAttributes"), None);
     let kept = running.fake.state().sent[0].trace_header.clone();
-    assert_eq!(kept, "", "what is no trace header is dropped");
-    // Without one, the request's own header is taken, and not hashed.
+    assert_eq!(kept, "", "a malformed trace header should be dropped");
+    // Without the attribute, the request's trace header is stored, but no digest is returned.
     let body = json!({"QueueUrl": QUEUE, "MessageBody": "x"}).to_string();
     let sent = client
         .call_with("SendMessage", "X-Amzn-Trace-Id: Root=7\r\n", body)
@@ -176,7 +181,7 @@ async fn system_attributes_are_hashed_apart() {
 
 #[tokio::test]
 async fn fifo_messages_have_ids_and_numbers() {
-    let running = Running::start().await;
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let send = json!({
         "QueueUrl": FIFO, "MessageBody": "x", "MessageGroupId": "g!~", "DelaySeconds": 0,
@@ -186,7 +191,10 @@ async fn fifo_messages_have_ids_and_numbers() {
     let number = sent["SequenceNumber"].as_str().unwrap();
     assert_eq!(number.len(), 20);
     let entry = running.fake.state().sent[0].clone();
-    assert_eq!(entry.delay_seconds, None, "zero means the queue's delay");
+    assert_eq!(
+        entry.delay_seconds, None,
+        "a delay of zero should fall back to the queue's delay"
+    );
     assert_eq!(
         (entry.group_id.as_str(), entry.deduplication_id.as_str()),
         ("g!~", "d")
@@ -205,7 +213,7 @@ async fn fifo_messages_have_ids_and_numbers() {
         running.fake.state().received.as_ref().unwrap().attempt_id,
         "attempt"
     );
-    // An id of the content: SHA-256 of the body alone.
+    // A content-based deduplication ID is the SHA-256 digest of the body, excluding attributes.
     let content = json!({"QueueUrl": FIFO, "Attributes": {"ContentBasedDeduplication": "true"}});
     ok(&mut client, "SetQueueAttributes", content).await;
     let send = json!({
@@ -222,8 +230,8 @@ async fn fifo_messages_have_ids_and_numbers() {
 }
 
 #[tokio::test]
-async fn a_time_of_delivery_is_an_attribute_like_any_other() {
-    let running = Running::start().await;
+async fn the_delivery_time_is_an_ordinary_attribute() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let number = json!({"squorum.deliver-at":
         {"DataType": "Number", "StringValue": "1803891600000"}});
@@ -255,12 +263,13 @@ async fn a_time_of_delivery_is_an_attribute_like_any_other() {
         {"Id": "a", "MessageBody": "x"},
         {"Id": "b", "MessageBody": "x", "MessageAttributes": text},
     ]});
-    let answer = ok(&mut client, "SendMessageBatch", send).await;
+    let response = ok(&mut client, "SendMessageBatch", send).await;
     assert_eq!(
-        answer["Failed"][1],
+        response["Failed"][1],
         json!({"Id": "b", "SenderFault": true, "Code": "InvalidParameterValue", "Message":
-            "Value 1803891600000 for parameter squorum.deliver-at is invalid. Reason: The message \
-             would be gone by then: the queue's MessageRetentionPeriod is 345600 seconds."})
+            "Value 1803891600000 for parameter squorum.deliver-at is invalid. Reason: The \
+             message would expire before its delivery time, because the queue's \
+             MessageRetentionPeriod is 345600 seconds."})
     );
     let entries = running.fake.state().sent.clone();
     let times: Vec<_> = entries.iter().map(|entry| entry.deliver_at).collect();
@@ -268,8 +277,8 @@ async fn a_time_of_delivery_is_an_attribute_like_any_other() {
 }
 
 #[tokio::test]
-async fn batches_answer_per_entry() {
-    let running = Running::start().await;
+async fn batches_return_a_result_per_entry() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let small = json!({"QueueUrl": QUEUE, "Attributes": {"MaximumMessageSize": "1024"}});
     ok(&mut client, "SetQueueAttributes", small).await;
@@ -345,7 +354,7 @@ async fn batches_answer_per_entry() {
         json!([{"Id": "b", "SenderFault": true, "Code": "ReceiptHandleIsInvalid", "Message":
             "The input receipt handle \"garbage\" is not a valid receipt handle."}])
     );
-    // Nothing failed, nothing succeeded: either list is absent.
+    // The `Failed` and `Successful` lists are each omitted when empty.
     let delete = json!({"QueueUrl": QUEUE, "Entries": [{"Id": "a", "ReceiptHandle": handles[1]}]});
     assert_eq!(
         ok(&mut client, "DeleteMessageBatch", delete.clone()).await,

@@ -1,4 +1,4 @@
-//! What the server counts of its requests.
+//! Tests for the request metrics.
 
 use std::sync::atomic::Ordering;
 
@@ -6,22 +6,22 @@ use serde_json::json;
 use squorum_aws::ResponseClass;
 use squorum_types::service::ServiceError;
 
-use crate::client::{QUEUE, Running, eventually, head};
+use crate::client::{QUEUE, TestServer, eventually, head};
 
-impl Running {
-    /// How many requests of an action ended in a class.
+impl TestServer {
+    /// Returns the number of requests for `action` whose outcome was `class`.
     pub(crate) fn count(&self, action: &str, class: ResponseClass) -> u64 {
         let requests = self.handle.requests();
         let counts = requests.iter().find(|counts| counts.action == action);
-        let answers = counts.into_iter().flat_map(|counts| &counts.responses);
-        let of_class = answers.filter(|(known, _)| *known == class);
+        let responses = counts.into_iter().flat_map(|counts| &counts.responses);
+        let of_class = responses.filter(|(known, _)| *known == class);
         of_class.map(|(_, count)| count).sum()
     }
 }
 
 #[tokio::test]
-async fn requests_are_counted_by_what_came_of_them() {
-    let running = Running::start().await;
+async fn requests_are_counted_by_outcome() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     assert_eq!(running.count("CreateQueue", ResponseClass::Success), 2);
 
@@ -56,8 +56,8 @@ async fn requests_are_counted_by_what_came_of_them() {
 }
 
 #[tokio::test]
-async fn a_client_that_hangs_up_is_counted_as_gone() {
-    let running = Running::start().await;
+async fn a_disconnect_is_counted_as_abandoned() {
+    let running = TestServer::start().await;
     let mut client = running.client_with_queues().await;
     let body = json!({"QueueUrl": QUEUE, "WaitTimeSeconds": 20}).to_string();
     let request = [head("ReceiveMessage", "", body.len()), body].concat();
@@ -65,9 +65,12 @@ async fn a_client_that_hangs_up_is_counted_as_gone() {
         .await
         .unwrap();
     let parked = running.fake.counts.clone();
-    eventually("poll parks", || parked.parked.load(Ordering::SeqCst) == 1).await;
+    eventually("the long poll is waiting", || {
+        parked.parked.load(Ordering::SeqCst) == 1
+    })
+    .await;
     drop(client);
     let abandoned = || running.count("ReceiveMessage", ResponseClass::Abandoned) == 1;
-    eventually("poll is abandoned", abandoned).await;
+    eventually("the long poll is counted as abandoned", abandoned).await;
     assert_eq!(running.count("ReceiveMessage", ResponseClass::Success), 0);
 }

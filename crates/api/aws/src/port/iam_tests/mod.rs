@@ -1,10 +1,13 @@
-//! Calls and what AWS answers them.
+//! Tests that IAM and STS requests get the same responses as they do from AWS.
 
 #![allow(clippy::unwrap_used)]
-#![allow(clippy::too_many_lines, reason = "tables of what is answered")]
+#![allow(
+    clippy::too_many_lines,
+    reason = "tests contain long tables of expected responses"
+)]
 
+mod permissions;
 mod policies;
-mod rights;
 mod roles;
 mod sessions;
 mod users;
@@ -19,12 +22,12 @@ use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
 
 use super::FrontEnd;
-use crate::fake::{Counting, Fake};
+use crate::fake::{CounterEntropy, Fake};
 use crate::{iam, sts};
 
 const NOW_MS: u64 = 1_767_323_045_000;
 
-/// An account whose root is the caller unless a test says otherwise.
+/// A test account. Requests are signed as its root user by default.
 struct Account {
     identities: Arc<Fake>,
     front_end: FrontEnd<Fake>,
@@ -42,7 +45,7 @@ impl Account {
             .remove(0);
         close(&*identities).await.unwrap();
         let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
-        let entropy = Arc::new(Counting::default());
+        let entropy = Arc::new(CounterEntropy::default());
         Account {
             front_end: FrontEnd::new(Arc::clone(&identities), pipeline, entropy, None),
             identities,
@@ -88,7 +91,7 @@ impl Account {
     }
 
     /// Creates an access key for a user.
-    async fn credential_of(&self, user: &str) -> Credentials {
+    async fn create_access_key(&self, user: &str) -> Credentials {
         let form = format!("Action=CreateAccessKey&UserName={user}");
         credentials_in(&self.call(&form).await)
     }
@@ -104,11 +107,14 @@ impl Account {
         assert!(put.contains("PolicyResponse"), "{put}");
     }
 
-    /// Makes calls one after the other. An answer has to contain what stands beside its call.
-    async fn follow(&self, calls: &[(&str, &str)]) {
+    /// Sends the requests in order, and asserts that each response contains the expected string.
+    async fn assert_responses(&self, calls: &[(&str, &str)]) {
         for (form, expected) in calls {
-            let answer = self.call(form).await;
-            assert!(answer.contains(expected), "{form}\n{answer}\n{expected}");
+            let response = self.call(form).await;
+            assert!(
+                response.contains(expected),
+                "{form}\n{response}\n{expected}"
+            );
         }
     }
 }
@@ -128,11 +134,11 @@ fn credentials_in(response: &str) -> Credentials {
 fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
     let (_, rest) = text
         .split_once(start)
-        .unwrap_or_else(|| panic!("no {start} in {text}"));
+        .unwrap_or_else(|| panic!("{start} not found in {text}"));
     rest.split_once(end).unwrap().0
 }
 
-/// As a form has it.
+/// Percent-encodes a form value.
 fn encoded(text: &str) -> String {
     percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
 }

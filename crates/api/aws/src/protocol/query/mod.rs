@@ -1,13 +1,15 @@
-//! The Query protocol. Requests are parameters, in a form or behind a question mark; responses are XML,
-//! or JSON for clients that accept nothing else.
+//! The AWS Query protocol.
+//!
+//! Request parameters are sent in a form body or in the query string. Responses are XML, unless the
+//! client requests JSON.
 //!
 //! ```text
-//! parameters   names and values, split at the dots of the names
+//! parameters   decodes names and values, and splits the names at their dots
 //!     │
-//! reader       parameters → the JSON that AWS JSON 1.0 has for the same request
-//! model        the same for services that have no other protocol: members are checked, too
-//!     ┊        (the action's handler)
-//! xml, json    AWS JSON's response → the Query protocol's
+//! reader       converts parameters to the equivalent AWS JSON 1.0 request
+//! model        converts and validates parameters for services that only use this protocol
+//!     ┊        (the action's handler runs here)
+//! xml, json    convert the AWS JSON response to a Query protocol response
 //! ```
 
 mod json;
@@ -24,28 +26,28 @@ use http::HeaderValue;
 use serde_json::Value;
 
 pub(crate) use self::layout::{Layout, Member};
-pub(crate) use self::parameters::{Parameter, names_action};
+pub(crate) use self::parameters::{Parameters, has_action_parameter};
 pub(crate) use self::reader::to_json;
 pub(crate) use self::xml::{Namespace, escape};
-use super::{Fault, Response, Unwritable};
+use super::{EncodeError, Fault, Response};
 
-/// How responses are written.
+/// The format of a Query protocol response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Notation {
+pub(crate) enum ResponseFormat {
     Xml,
     Json,
 }
 
-impl Notation {
+impl ResponseFormat {
     const fn content_type(self) -> HeaderValue {
         match self {
-            Notation::Xml => HeaderValue::from_static("text/xml"),
-            Notation::Json => HeaderValue::from_static("application/json"),
+            ResponseFormat::Xml => HeaderValue::from_static("text/xml"),
+            ResponseFormat::Json => HeaderValue::from_static("application/json"),
         }
     }
 
-    /// Turns the response of an action's handler into one of this protocol. Actions without a layout
-    /// have no result.
+    /// Converts a handler's AWS JSON response to a Query protocol response. `layout` is `None` if
+    /// the action has no result.
     pub(crate) fn translate(
         self,
         namespace: Namespace,
@@ -53,13 +55,13 @@ impl Notation {
         layout: Option<&Layout>,
         response: Response,
         request_id: &str,
-    ) -> Result<Response, Unwritable> {
+    ) -> Result<Response, EncodeError> {
         let result = match layout {
             Some(layout) => match serde_json::from_slice::<Value>(&response.body) {
                 Ok(result) => Some((layout, result)),
                 Err(error) => {
-                    tracing::error!(%error, "cannot translate a response");
-                    return Err(Unwritable);
+                    tracing::error!(%error, "could not convert a response to the Query protocol");
+                    return Err(EncodeError);
                 }
             },
             None => None,
@@ -73,7 +75,7 @@ impl Notation {
         })
     }
 
-    /// The response of an action that succeeded; `None`: it never has a result.
+    /// Builds a success response. `result` is `None` if the action has no result.
     pub(crate) fn respond(
         self,
         namespace: Namespace,
@@ -82,16 +84,21 @@ impl Notation {
         request_id: &str,
     ) -> Response {
         let body = match self {
-            Notation::Xml => xml::response(namespace, action, result, request_id),
-            Notation::Json => json::response(action, result, request_id),
+            ResponseFormat::Xml => xml::response(namespace, action, result, request_id),
+            ResponseFormat::Json => json::response(action, result, request_id),
         };
         Response::success(self.content_type(), Bytes::from(body))
     }
 
-    pub(crate) fn refuse(self, namespace: Namespace, fault: &Fault, request_id: &str) -> Response {
+    pub(crate) fn error_response(
+        self,
+        namespace: Namespace,
+        fault: &Fault,
+        request_id: &str,
+    ) -> Response {
         let body = match self {
-            Notation::Xml => xml::error(namespace, fault, request_id),
-            Notation::Json => json::error(fault, request_id),
+            ResponseFormat::Xml => xml::error(namespace, fault, request_id),
+            ResponseFormat::Json => json::error(fault, request_id),
         };
         Response::failure(fault, self.content_type(), Bytes::from(body))
     }

@@ -1,16 +1,17 @@
-//! What the members of a request are and what values they take, as a service's model has it.
+//! Validation of request parameters against the shapes and constraints in a service model.
 
 use std::ops::RangeInclusive;
 
 use serde_json::{Map, Value};
 use squorum_pipeline::ConditionKeys;
 
-use super::parameters::{Node, Parameter};
+use super::parameters::{Node, Parameters};
 pub(crate) use super::pattern::Pattern;
 use super::violations::Violations;
-use crate::protocol::start_of;
+use crate::protocol::truncate;
 
-/// The pattern of a text is checked if it is at most this many characters too long.
+/// Maximum number of characters by which a string can exceed its length limit and still be checked
+/// against its pattern.
 const EXCESS_CHECKED_MAX: usize = 4_096;
 
 #[derive(Debug)]
@@ -22,12 +23,12 @@ pub(crate) enum Shape {
     Choice(&'static [&'static str]),
     Integer(RangeInclusive<i64>),
     Boolean,
-    /// `name.member.1`, `name.member.2`, …
+    /// A list, encoded as `name.member.1`, `name.member.2` and so on.
     List {
         element: &'static Shape,
         count_max: usize,
     },
-    /// `name.entry.1.key_name` with `name.entry.1.value_name`, …
+    /// A map, encoded as pairs such as `name.entry.1.key_name` and `name.entry.1.value_name`.
     Map {
         key_name: &'static str,
         value_name: &'static str,
@@ -59,9 +60,9 @@ pub(crate) const fn optional(name: &'static str, shape: &'static Shape) -> Field
     }
 }
 
-pub(crate) const fn text(least: usize, most: usize, pattern: Pattern) -> Shape {
+pub(crate) const fn text(minimum: usize, maximum: usize, pattern: Pattern) -> Shape {
     Shape::Text {
-        characters: least..=most,
+        characters: minimum..=maximum,
         pattern,
     }
 }
@@ -82,20 +83,21 @@ pub(crate) const fn map(
     }
 }
 
-/// The JSON of a request, or what is wrong with it in AWS's words. What the model does not know is left out.
-pub(crate) fn read(fields: &[Field], parameters: &Parameter) -> Result<Value, String> {
+/// Validates the parameters and converts them to JSON. Parameters that are not in the model are
+/// ignored. On failure, returns a validation message in AWS's format.
+pub(crate) fn read(fields: &[Field], parameters: &Parameters) -> Result<Value, String> {
     check(fields, parameters, Violations::default())
 }
 
-/// Like [`read`], but errors do not quote the invalid value. This is the format that IAM uses.
+/// Like [`read`], but error messages do not quote the invalid value. IAM uses this format.
 pub(crate) fn read_without_quoting(
     fields: &[Field],
-    parameters: &Parameter,
+    parameters: &Parameters,
 ) -> Result<Value, String> {
     check(fields, parameters, Violations::without_values())
 }
 
-/// Returns the elements of a list in a decoded request.
+/// Returns the elements of the list called `name` in a decoded request.
 pub(crate) fn elements<'a>(request: &'a Value, name: &str) -> std::slice::Iter<'a, Value> {
     let list = request.get(name).and_then(Value::as_array);
     list.map_or(&[][..], Vec::as_slice).iter()
@@ -115,7 +117,7 @@ pub(crate) fn tag_condition_keys(request: &Value) -> ConditionKeys {
 
 fn check(
     fields: &[Field],
-    parameters: &Parameter,
+    parameters: &Parameters,
     mut violations: Violations,
 ) -> Result<Value, String> {
     let value = structure(fields, parameters.root(), "", &mut violations);
@@ -128,29 +130,30 @@ fn check(
 fn structure(
     fields: &[Field],
     parameter: Node<'_>,
-    place: &str,
+    location: &str,
     violations: &mut Violations,
 ) -> Value {
     let mut values = Map::new();
     for field in fields {
-        let place = [place, &uncapitalized(field.name)].concat();
+        let location = [location, &uncapitalized(field.name)].concat();
         let given = parameter.part(field.name);
-        match given.and_then(|given| read_value(field.shape, given, &place, violations)) {
+        match given.and_then(|given| read_value(field.shape, given, &location, violations)) {
             Some(value) => {
                 values.insert(field.name.to_owned(), value);
             }
-            None if field.is_required => violations.missing(&place),
+            None if field.is_required => violations.missing(&location),
             None => {}
         }
     }
     Value::Object(values)
 }
 
-/// `None` if there is no value of this shape.
+/// Converts a parameter to JSON and records any constraint violations. Returns `None` if a scalar
+/// parameter has no value.
 fn read_value(
     shape: &Shape,
     given: Node<'_>,
-    place: &str,
+    location: &str,
     violations: &mut Violations,
 ) -> Option<Value> {
     match shape {
@@ -160,34 +163,35 @@ fn read_value(
         } => {
             let text = given.value?;
             let length = text.chars().count();
-            violations.check_length(text, place, length, characters);
-            // A value that is far too long is not worth a second error.
+            violations.check_length(text, location, length, characters);
+            // Skip the pattern check for a very long value, which has already failed the length
+            // check.
             if length <= characters.end().saturating_add(EXCESS_CHECKED_MAX) {
-                violations.check_pattern(text, place, *pattern);
+                violations.check_pattern(text, location, *pattern);
             }
             Some(text.into())
         }
         Shape::Choice(choices) => {
             let text = given.value?;
-            violations.check_choice(text, place, choices);
+            violations.check_choice(text, location, choices);
             Some(text.into())
         }
         Shape::Integer(range) => {
             let text = given.value?;
-            Some(violations.check_integer(text, place, range).into())
+            Some(violations.check_integer(text, location, range).into())
         }
         Shape::Boolean => {
             let text = given.value?;
-            violations.check_choice(text, place, &["true", "false"]);
+            violations.check_choice(text, location, &["true", "false"]);
             Some((text == "true").into())
         }
         Shape::List { element, count_max } => {
             let elements = given.part("member").unwrap_or(given).elements();
-            violations.check_length("", place, elements.len(), &(0..=*count_max));
+            violations.check_length("", location, elements.len(), &(0..=*count_max));
             let elements = elements.into_iter().enumerate();
             let elements = elements.filter_map(|(index, given)| {
-                let place = format!("{place}.{}.member", index + 1);
-                read_value(element, given, &place, violations)
+                let location = format!("{location}.{}.member", index + 1);
+                read_value(element, given, &location, violations)
             });
             Some(elements.collect())
         }
@@ -200,19 +204,19 @@ fn read_value(
             let entries = entries.into_iter().filter_map(|entry| {
                 let key = entry.text(key_name).unwrap_or_default();
                 let given = entry.part(value_name).unwrap_or_else(Node::empty);
-                let place = format!("{place}.{}.member", start_of(key));
-                Some((key, read_value(value, given, &place, violations)?))
+                let location = format!("{location}.{}.member", truncate(key));
+                Some((key, read_value(value, given, &location, violations)?))
             });
             Some(entries.collect())
         }
         Shape::Structure(fields) => {
-            let place = format!("{place}.");
-            Some(structure(fields, given, &place, violations))
+            let location = format!("{location}.");
+            Some(structure(fields, given, &location, violations))
         }
     }
 }
 
-/// As AWS names members in its errors.
+/// Lowercases the first letter of a member name, as AWS does in validation errors.
 fn uncapitalized(name: &str) -> String {
     let mut characters = name.chars();
     let first = characters.next().map(|first| first.to_ascii_lowercase());

@@ -1,6 +1,8 @@
-//! A queue of another account gets a token, and nothing else until somebody shows it.
+//! Confirmation of cross-account subscriptions.
 //!
-//! A token is random bytes and the subscription's ARN, in hexadecimal. Only its digest is kept.
+//! A queue in another account is first sent a confirmation token. It receives no notifications
+//! until a caller presents that token. The token consists of random bytes followed by the
+//! subscription ARN, encoded in hexadecimal. Only its digest is stored.
 
 use std::sync::Arc;
 
@@ -16,18 +18,18 @@ use squorum_topics::{
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo};
 
-use super::Answer;
+use super::ActionResult;
 use crate::backend::Backend;
 use crate::hex::hex;
 use crate::sns::Context;
-use crate::sns::delivery::Obstacle;
+use crate::sns::delivery::DeliveryFailure;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::text;
 
 const RANDOM_BYTES: usize = 32;
-const LIFE_MS: u64 = 48 * 60 * 60 * 1000;
-/// Of one subscription; a further one ends the oldest.
+const TOKEN_LIFETIME_MS: u64 = 48 * 60 * 60 * 1000;
+/// Maximum number of tokens per subscription. Issuing another token invalidates the oldest one.
 const TOKENS_MAX: usize = 16;
 
 #[derive(Debug, Default, Deserialize)]
@@ -37,21 +39,21 @@ pub(super) struct Request {
     authenticate_on_unsubscribe: String,
 }
 
-/// Returns the subscription that a token claims to be for.
+/// Extracts the subscription ARN from a token, without verifying the token.
 pub(in crate::sns) fn subscription_of_token(token: &str) -> Result<SubscriptionArn, SnsError> {
-    let token = of_hex(token).ok_or(SnsError::Invalid("Invalid token"))?;
+    let token = decode_hex(token).ok_or(SnsError::Invalid("Invalid token"))?;
     let arn = token.get(RANDOM_BYTES..);
     let arn = arn.and_then(|arn| SubscriptionArn::parse(str::from_utf8(arn).ok()?));
     arn.ok_or_else(|| invalid("Token"))
 }
 
-pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let unknown = || invalid("Token");
     let arn = subscription_of_token(&request.token)?;
-    let digest = digest_of(&of_hex(&request.token).ok_or_else(unknown)?);
+    let digest = digest_of(&decode_hex(&request.token).ok_or_else(unknown)?);
     let plan = || {
         let Some((topic, mut subscription)) = context.find_subscription()? else {
-            // A record that is still there has expired, and its token with it.
+            // If the record still exists, the subscription has expired, and so has its token.
             let record = context
                 .service
                 .read(&records::subscription(&arn.to_string()))?;
@@ -81,7 +83,8 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
     Ok(vec![text("SubscriptionArn", arn)])
 }
 
-/// Makes the subscription wait for this token, or for an earlier one.
+/// Issues a new confirmation token and marks the subscription as pending. Earlier tokens remain
+/// valid.
 pub(super) fn new_token(
     context: &Context<'_, impl Backend>,
     subscription: &mut Subscription,
@@ -89,7 +92,7 @@ pub(super) fn new_token(
     let mut token = vec![0; RANDOM_BYTES];
     context.service.entropy().fill(&mut token);
     token.extend(subscription.arn.bytes());
-    let expires_at_ms = context.service.now().plus_ms(LIFE_MS).0;
+    let expires_at_ms = context.service.now().plus_ms(TOKEN_LIFETIME_MS).0;
     if subscription.tokens.len() == TOKENS_MAX {
         subscription.tokens.remove(0);
     }
@@ -102,8 +105,9 @@ pub(super) fn new_token(
     hex(&token)
 }
 
-/// Sends the token to the queue, if that takes the topic's messages.
-pub(super) async fn ask(
+/// Sends the confirmation token to the queue, provided that the queue accepts messages from the
+/// topic.
+pub(super) async fn send_token(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
     queue: &QueueArn,
@@ -161,14 +165,15 @@ pub(super) async fn ask(
     Ok(())
 }
 
-/// Returns the queue if it accepts the topic's messages. Fails if the KMS rejects its key.
+/// Returns the queue if it accepts messages from the topic. Fails if the KMS denies access to the
+/// queue's key.
 pub(super) async fn recipient(
     context: &Context<'_, impl Backend>,
     topic: &TopicArn,
     queue: &QueueArn,
 ) -> Result<Option<Authorized<Arc<QueueInfo>>>, SnsError> {
     match context.recipient(topic, queue, true).await? {
-        Err(Obstacle::KeyDenied(rejection)) => {
+        Err(DeliveryFailure::KeyDenied(rejection)) => {
             let queue = queue.name.to_string();
             Err(SnsError::KeyDenied { rejection, queue })
         }
@@ -180,7 +185,7 @@ fn digest_of(token: &[u8]) -> Bytes {
     Sha256::digest(token).to_vec().into()
 }
 
-fn of_hex(text: &str) -> Option<Vec<u8>> {
+fn decode_hex(text: &str) -> Option<Vec<u8>> {
     let digit = |byte: &u8| char::from(*byte).to_digit(16);
     let byte = |pair: &[u8]| u8::try_from(digit(&pair[0])? * 16 + digit(pair.get(1)?)?).ok();
     text.as_bytes().chunks(2).map(byte).collect()

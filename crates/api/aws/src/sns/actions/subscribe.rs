@@ -7,8 +7,8 @@ use squorum_topics::{TopicArn, records};
 use squorum_types::QueueArn;
 
 use super::subscriptions::check_filter_count;
-use super::topics::REMOVED_MAX;
-use super::{Answer, confirmation};
+use super::topics::DELETE_BATCH_SIZE;
+use super::{ActionResult, confirmation};
 use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
@@ -16,7 +16,7 @@ use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
 
-/// The protocols that Amazon SNS offers besides `sqs`.
+/// The protocols other than `sqs` that Amazon SNS supports.
 const OTHER_PROTOCOLS: [&str; 8] = [
     "application",
     "email",
@@ -37,11 +37,12 @@ pub(super) struct Request {
     return_subscription_arn: bool,
 }
 
-pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> Answer {
+pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     if let Some(queue) = QueueArn::parse(&request.endpoint)
         && queue.account != context.caller.account
     {
-        // A subscription must not remain if its confirmation cannot be encrypted.
+        // Check the queue's key first, to avoid leaving behind a subscription whose confirmation
+        // message cannot be encrypted.
         confirmation::recipient(context, context.topic_arn()?, &queue).await?;
     }
     let plan = || {
@@ -49,7 +50,7 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
         let queue = endpoint(&topic.arn, &request)?;
         let (mut change, others) = without_expired(context, &topic)?;
         let existing = others.iter().find(|it| it.endpoint == request.endpoint);
-        let mut subscription = asked_for(context, &topic, &request, existing)?;
+        let mut subscription = requested_subscription(context, &topic, &request, existing)?;
         if existing.is_some_and(|existing| !records::is_pending(existing)) {
             return Ok((Change::default(), (subscription.arn, None)));
         }
@@ -57,7 +58,7 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
             return Err(SnsError::TooManySubscriptions);
         }
         check_filter_count(&subscription, &others)?;
-        // Whoever subscribes a queue of his own has agreed.
+        // No confirmation is needed if the queue belongs to the caller's account.
         let is_own = queue.account == context.caller.account;
         (subscription.pending_until_ms, subscription.is_authenticated) = (0, is_own);
         let token = (!is_own).then(|| confirmation::new_token(context, &mut subscription));
@@ -67,9 +68,9 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
             (subscription.arn, token.map(|token| (topic, queue, token))),
         ))
     };
-    let (mut arn, question) = context.service.update(plan).await?;
-    if let Some((topic, queue, token)) = question {
-        confirmation::ask(context, &topic, &queue, token).await?;
+    let (mut arn, confirmation_to_send) = context.service.update(plan).await?;
+    if let Some((topic, queue, token)) = confirmation_to_send {
+        confirmation::send_token(context, &topic, &queue, token).await?;
         if !request.return_subscription_arn {
             arn = "pending confirmation".to_owned();
         }
@@ -100,7 +101,8 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
     }
 }
 
-/// A change of the topic that removes subscriptions which nobody has confirmed in time, and those that count.
+/// Returns a change that deletes subscriptions that expired without being confirmed, along with the
+/// topic's remaining subscriptions.
 fn without_expired(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
@@ -112,14 +114,15 @@ fn without_expired(
     Ok((
         expired
             .iter()
-            .take(REMOVED_MAX)
+            .take(DELETE_BATCH_SIZE)
             .fold(topic.change(), remove),
         others,
     ))
 }
 
-/// A new subscription, or the existing one if the request says nothing else.
-fn asked_for(
+/// Builds the subscription that the request describes. If the subscription already exists, returns
+/// it, or fails if the requested attributes differ.
+fn requested_subscription(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
     request: &Request,
@@ -133,9 +136,10 @@ fn asked_for(
         ..Subscription::default()
     });
     let level = context.service.feature_level();
-    let asked = subscription_attributes::with(before, &topic.arn, level, &request.attributes);
-    match asked.map_err(SnsError::among_attributes)? {
-        asked if existing.is_none_or(|existing| *existing == asked) => Ok(asked),
+    let requested =
+        subscription_attributes::with_attributes(before, &topic.arn, level, &request.attributes);
+    match requested.map_err(SnsError::in_attributes_parameter)? {
+        requested if existing.is_none_or(|existing| *existing == requested) => Ok(requested),
         _ => Err(invalid(
             "Attributes Reason: Subscription already exists with different attributes",
         )),

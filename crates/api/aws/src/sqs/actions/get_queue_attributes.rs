@@ -18,7 +18,7 @@ pub(super) async fn handle<S: Backend>(
     request: GetQueueAttributesRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {
-    let names = wanted(&request.attribute_names.unwrap_or_default())?;
+    let names = requested(&request.attribute_names.unwrap_or_default())?;
     if names.is_empty() {
         return Ok(Response::json(&GetQueueAttributesResult::default())?);
     }
@@ -41,22 +41,23 @@ pub(super) async fn handle<S: Backend>(
     })?)
 }
 
-/// The names that a request asks for, each once, in the order of their texts.
-fn wanted(names: &List<Text<'_>>) -> Result<Vec<QueueAttributeName>, ApiError> {
-    let mut wanted = Vec::new();
+/// Parses the requested attribute names and returns them sorted, without duplicates.
+fn requested(names: &List<Text<'_>>) -> Result<Vec<QueueAttributeName>, ApiError> {
+    let mut requested = Vec::new();
     for name in &names.items {
         match QueueAttributeName::parse(name) {
-            Some(name) => wanted.push(name),
-            None if name.as_str() == "All" => wanted.extend(QueueAttributeName::ALL),
+            Some(name) => requested.push(name),
+            None if name.as_str() == "All" => requested.extend(QueueAttributeName::ALL),
             None => return Err(ApiError::unknown_attribute(name)),
         }
     }
-    wanted.sort_unstable();
-    wanted.dedup();
-    Ok(wanted)
+    requested.sort_unstable();
+    requested.dedup();
+    Ok(requested)
 }
 
-/// An attribute's value as AWS shows it; `None` if the queue has none.
+/// Formats an attribute's value as AWS does. Returns `None` if the attribute is not set on the
+/// queue.
 fn value_of(name: QueueAttributeName, described: &QueueDescription) -> Option<String> {
     use QueueAttributeName as N;
     let info = &described.info;
@@ -96,7 +97,8 @@ fn value_of(name: QueueAttributeName, described: &QueueDescription) -> Option<St
     })
 }
 
-/// AWS rewrites the policy, with the count as a number however it was given.
+/// Formats a redrive policy as AWS does, with `maxReceiveCount` as a number even if it was
+/// submitted as a string.
 fn redrive_policy(policy: &RedrivePolicy) -> String {
     format!(
         r#"{{"deadLetterTargetArn":"{}","maxReceiveCount":{}}}"#,
@@ -104,7 +106,8 @@ fn redrive_policy(policy: &RedrivePolicy) -> String {
     )
 }
 
-/// Without a key, AWS hides the period while it equals the default, even if it was set.
+/// Formats the data key reuse period. If the queue has no KMS key, AWS omits a period that equals
+/// the default, even if it was set explicitly.
 fn reuse_period(attributes: &QueueAttributes) -> Option<String> {
     let seconds = attributes.kms_data_key_reuse_period_seconds;
     let is_default = seconds == QueueAttributes::KMS_REUSE_SECONDS_DEFAULT;

@@ -1,4 +1,4 @@
-//! Lists of queues, page by page.
+//! Pagination for actions that list queues.
 
 use crate::backend::Backend;
 use base64::Engine;
@@ -12,11 +12,11 @@ use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::validation::check_max_results;
 
-/// What a request asks for.
+/// The validated pagination parameters of a request.
 #[derive(Debug)]
 pub(super) struct Paging {
     pub(super) page: Page,
-    /// Only who asks for pages gets a token.
+    /// Whether the request set `MaxResults`. A `NextToken` is returned only if it did.
     wants_token: bool,
 }
 
@@ -29,7 +29,7 @@ impl Paging {
         let after = match next_token {
             None | Some("") => None,
             Some(_) if count_max.is_none() => {
-                return Err(ApiError::ParameterRefused(
+                return Err(ApiError::ParameterRejected(
                     "MaxResults is a mandatory parameter when you provide a value for NextToken.",
                 ));
             }
@@ -44,8 +44,8 @@ impl Paging {
         })
     }
 
-    /// The URLs of a page, and the token of the next one.
-    pub(super) fn answer<S: Backend>(
+    /// Returns the queue URLs on this page and the token for the next page, if any.
+    pub(super) fn render<S: Backend>(
         &self,
         context: &Context<'_, S>,
         list: &QueueList,
@@ -69,5 +69,7 @@ fn decode_token(token: &str) -> Result<QueueName, ApiError> {
     let bytes = URL_SAFE_NO_PAD.decode(token).ok();
     let name = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
     let name = name.and_then(|name| QueueName::parse(&name).ok());
-    name.ok_or(ApiError::ParameterRefused("Invalid or expired next token."))
+    name.ok_or(ApiError::ParameterRejected(
+        "Invalid or expired next token.",
+    ))
 }

@@ -1,5 +1,5 @@
-//! `squorum.deliver-at`: a message attribute like any other, by which a standard queue's message says
-//! when receivers may see it.
+//! Parsing of the `squorum.deliver-at` attribute. This is an ordinary message attribute that sets
+//! the time at which a message in a standard queue becomes visible to consumers.
 
 use squorum_types::Timestamp;
 use time::OffsetDateTime;
@@ -10,22 +10,23 @@ use crate::sqs::error::ApiError;
 
 pub(crate) const DELIVER_AT: &str = "squorum.deliver-at";
 
-const FORM: &str = "Must be a Number of milliseconds since the Unix epoch, or a String with such a \
-                    number or an RFC 3339 time like 2027-03-01T09:00:00Z.";
-const SECONDS: &str = "Must be milliseconds since the Unix epoch; this looks like seconds.";
-/// Taken for milliseconds these lie in 1970 to 1973, and the message would come at once; taken for
-/// seconds they lie after 2001.
+const FORMAT_RULE: &str = "Must be a Number or String containing milliseconds since the Unix epoch, or a String \
+     containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.";
+const SECONDS_RULE: &str =
+    "Must be milliseconds since the Unix epoch, but the value appears to be in seconds.";
+/// Values that were probably meant as seconds. As milliseconds they fall between 1970 and 1973, so
+/// the message would be delivered immediately. As seconds they fall after 2001.
 const LIKELY_SECONDS: std::ops::Range<u64> = 1_000_000_000..100_000_000_000;
 const NANOSECONDS_PER_MS: i128 = 1_000_000;
 
-/// The attribute's text as the sender gave it, and the time that it names.
+/// The attribute's original text and the parsed delivery time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct DeliverAt<'a> {
     pub(crate) text: &'a str,
     pub(crate) at: Timestamp,
 }
 
-/// The time that checked attributes name, if one does.
+/// Returns the delivery time specified in a message's validated attributes, if any.
 pub(crate) fn deliver_at_of<'a>(
     attributes: &[Attribute<'a>],
 ) -> Result<Option<DeliverAt<'a>>, ApiError> {
@@ -33,19 +34,24 @@ pub(crate) fn deliver_at_of<'a>(
         return Ok(None);
     };
     let Value::Text(text) = attribute.value else {
-        return Err(ApiError::invalid(attribute.data_type, DELIVER_AT, FORM));
+        return Err(ApiError::invalid(
+            attribute.data_type,
+            DELIVER_AT,
+            FORMAT_RULE,
+        ));
     };
     let at = if is_digits(text) {
-        // What has more digits lies beyond every retention, and is refused for that.
+        // A value that overflows is beyond any retention period, so it is rejected later for that
+        // reason.
         let at_ms = text.parse().unwrap_or(u64::MAX);
         if LIKELY_SECONDS.contains(&at_ms) {
-            return Err(ApiError::invalid(text, DELIVER_AT, SECONDS));
+            return Err(ApiError::invalid(text, DELIVER_AT, SECONDS_RULE));
         }
         Timestamp(at_ms)
     } else if attribute.data_type.starts_with("Number") {
-        return Err(ApiError::invalid(text, DELIVER_AT, FORM));
+        return Err(ApiError::invalid(text, DELIVER_AT, FORMAT_RULE));
     } else {
-        rfc_3339(text).ok_or_else(|| ApiError::invalid(text, DELIVER_AT, FORM))?
+        rfc_3339(text).ok_or_else(|| ApiError::invalid(text, DELIVER_AT, FORMAT_RULE))?
     };
     Ok(Some(DeliverAt { text, at }))
 }
@@ -54,7 +60,8 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The first millisecond at or after the time; the epoch for a time before the epoch.
+/// Parses an RFC 3339 timestamp, rounding up to the next millisecond. Times before the Unix epoch
+/// are clamped to the epoch.
 fn rfc_3339(text: &str) -> Option<Timestamp> {
     let time = OffsetDateTime::parse(text, &Rfc3339).ok()?;
     let nanoseconds = time.unix_timestamp_nanos().max(0);
@@ -78,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn times_in_every_form() {
+    fn all_time_formats_are_accepted() {
         let at_ms = 1_803_891_600_000;
         for (data_type, text, expected_ms) in [
             ("Number", "1803891600000", at_ms),
@@ -88,7 +95,7 @@ mod tests {
             ("String", "2027-03-01T10:30:00+01:30", at_ms),
             ("String.time", "2027-02-28T23:00:00.000-10:00", at_ms),
             ("String", "2027-03-01T09:00:00.25Z", at_ms + 250),
-            // Never before its time.
+            // Times are rounded up, so that a message is never delivered early.
             ("String", "2027-03-01T09:00:00.0000001Z", at_ms + 1),
             ("String", "2027-03-01T09:00:00.001000Z", at_ms + 1),
             ("String", "1969-12-31T23:59:59Z", 0),
@@ -107,20 +114,20 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_time_is_refused() {
+    fn invalid_times_are_rejected() {
         for (data_type, text, reason) in [
-            ("String", "tomorrow", FORM),
-            ("String", "2027-03-01", FORM),
+            ("String", "tomorrow", FORMAT_RULE),
+            ("String", "2027-03-01", FORMAT_RULE),
             // The offset from UTC is missing.
-            ("String", "2027-03-01T09:00:00", FORM),
-            ("String", "2027-02-30T09:00:00Z", FORM),
-            ("String", " 1803891600000", FORM),
-            ("String", "-1803891600000", FORM),
-            ("Number", "-1", FORM),
-            ("Number", "1.8e12", FORM),
-            ("Number", "1803891600.5", FORM),
-            ("Number", "1803891600", SECONDS),
-            ("String", "1803891600", SECONDS),
+            ("String", "2027-03-01T09:00:00", FORMAT_RULE),
+            ("String", "2027-02-30T09:00:00Z", FORMAT_RULE),
+            ("String", " 1803891600000", FORMAT_RULE),
+            ("String", "-1803891600000", FORMAT_RULE),
+            ("Number", "-1", FORMAT_RULE),
+            ("Number", "1.8e12", FORMAT_RULE),
+            ("Number", "1803891600.5", FORMAT_RULE),
+            ("Number", "1803891600", SECONDS_RULE),
+            ("String", "1803891600", SECONDS_RULE),
         ] {
             let rejected = deliver_at_of(&[attribute(data_type, text)]);
             assert_eq!(rejected, Err(ApiError::invalid(text, DELIVER_AT, reason)));
@@ -129,7 +136,7 @@ mod tests {
             value: Value::Binary(b"1803891600000"),
             ..attribute("Binary.time", "")
         };
-        let rejected = ApiError::invalid("Binary.time", DELIVER_AT, FORM);
+        let rejected = ApiError::invalid("Binary.time", DELIVER_AT, FORMAT_RULE);
         assert_eq!(deliver_at_of(&[binary]), Err(rejected));
     }
 }

@@ -1,6 +1,7 @@
 use crate::shape::Text;
 
-/// Which message attributes a receive asks for: names, `All`, `.*`, `prefix.*` and `prefix*`.
+/// A filter that selects the message attributes returned by a receive request. Each pattern is an
+/// exact name, `All`, `.*`, `prefix.*` or `prefix*`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Filter<'a> {
     all: bool,
@@ -29,7 +30,7 @@ impl<'a> Filter<'a> {
         !self.all && self.names.is_empty() && self.prefixes.is_empty()
     }
 
-    pub(crate) fn takes(&self, name: &str) -> bool {
+    pub(crate) fn matches(&self, name: &str) -> bool {
         self.all
             || self.names.contains(&name)
             || self.prefixes.iter().any(|prefix| name.starts_with(prefix))
@@ -57,7 +58,7 @@ mod tests {
             let filter = Filter::new(&patterns);
             let taken: Vec<_> = names
                 .into_iter()
-                .filter(|name| filter.takes(name))
+                .filter(|name| filter.matches(name))
                 .collect();
             assert_eq!(taken, expected, "{patterns:?}");
             assert_eq!(filter.is_none(), patterns.is_empty());

@@ -1,5 +1,8 @@
-//! What Squorum does not have: groups, instance profiles, passwords, second factors. Terraform asks for it before
-//! it deletes users and roles, and goes on when there is none.
+//! Stubs for IAM features that Squorum does not support, such as groups, instance profiles,
+//! passwords and MFA devices.
+//!
+//! Terraform queries these features before it deletes a user or role, and proceeds if the results
+//! are empty.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -12,16 +15,16 @@ use super::paging::Paging;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct Of {
+pub(super) struct EntityRequest {
     user_name: Option<String>,
     role_name: Option<String>,
 }
 
-/// An empty list, if whom it is about exists.
+/// Returns an empty list. Fails if the request specifies a user or role that does not exist.
 pub(super) fn list(
     context: &Context<'_, impl Records>,
     name: &str,
-    request: &Of,
+    request: &EntityRequest,
 ) -> Result<Value, IamError> {
     if let Some(user) = &request.user_name {
         context.find::<User>(user)?;
@@ -29,12 +32,12 @@ pub(super) fn list(
     if let Some(role) = &request.role_name {
         context.find::<Role>(role)?;
     }
-    Paging::default().page_of_short(name, [])
+    Paging::default().page_by_index(name, [])
 }
 
 pub(super) fn delete_login_profile(
     context: &Context<'_, impl Records>,
-    request: Of,
+    request: EntityRequest,
 ) -> Result<Value, IamError> {
     let user = context.user_name(request.user_name.as_deref())?;
     let user = user.unwrap_or_default();
