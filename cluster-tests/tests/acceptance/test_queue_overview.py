@@ -136,5 +136,5 @@ def test_operators_hear_of_a_queue_in_another_region(own_node, sqs_of_own):
             elsewhere.get_queue_url(QueueName=name)
     (line,) = [line for line in own_node.log_tail().splitlines() if "another region" in line]
     assert 'queue="near"' in line
-    assert 'asked_in="eu-west-1"' in line
-    assert 'exists_in="us-east-1"' in line
+    assert 'requested_region="eu-west-1"' in line
+    assert 'existing_regions="us-east-1"' in line

@@ -1,9 +1,12 @@
-//! What a failed `accept` means for those who come next.
+//! Classifies the errors returned by `accept`.
 
 use std::io::{Error, ErrorKind};
 
-/// Whether the failure is of one connection, whose network error Linux passes on through `accept`. Then
-/// the next one can be taken at once; after any other, file descriptors or memory are short.
+/// Returns `true` if the error affects only the connection that was being accepted.
+///
+/// Linux reports a pending network error on a new socket through `accept`. After such an error the
+/// listener can accept the next connection immediately. Any other error means that file descriptors
+/// or memory are exhausted.
 pub fn is_of_one_connection(error: &Error) -> bool {
     matches!(
         error.kind(),

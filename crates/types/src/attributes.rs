@@ -1,10 +1,10 @@
-//! What a queue's owner can set.
+//! The configurable attributes of a queue.
 
 use crate::limits::MESSAGE_BYTES_MAX;
 use crate::{RedriveAllowPolicy, RedrivePolicy};
 
-/// The settable attributes of a queue with their current values. Durations are in seconds because
-/// that is how they are set and echoed.
+/// The current values of a queue's configurable attributes. Durations are stored in seconds because
+/// the SQS API sets and returns them in seconds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueAttributes {
     pub delay_seconds: u32,
@@ -12,20 +12,22 @@ pub struct QueueAttributes {
     pub message_retention_seconds: u32,
     pub receive_message_wait_time_seconds: u32,
     pub visibility_timeout_seconds: u32,
-    /// `None` while unset, and then absent from answers. The same for the other texts.
+    /// The queue's access policy. Like the other optional attributes, it is omitted from responses
+    /// while it is `None`.
     pub policy: Option<String>,
-    /// The users and roles that `policy` names. Empty if it was set before feature level 6.
+    /// The users and roles that `policy` refers to. The list is empty if the policy was set before
+    /// feature level 6.
     pub policy_principals: Vec<PolicyPrincipal>,
     pub redrive_policy: Option<RedrivePolicy>,
     pub redrive_allow_policy: Option<RedriveAllowPolicy>,
     pub kms_master_key_id: Option<String>,
     pub kms_data_key_reuse_period_seconds: u32,
     pub sqs_managed_sse_enabled: bool,
-    /// `None` for a standard queue.
+    /// The FIFO attributes, or `None` for a standard queue.
     pub fifo: Option<FifoAttributes>,
 }
 
-/// A user or role that a policy names, with the unique id that it had when the policy was set.
+/// A user or role that a policy refers to, with the unique ID that it had when the policy was set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyPrincipal {
     pub arn: String,
@@ -91,8 +93,10 @@ impl QueueAttributes {
     }
 }
 
-/// Validated values to put in place of the current ones; `None` leaves a value as it is. The inner
-/// `None` of a text removes it.
+/// A validated update to a queue's attributes.
+///
+/// A field that is `None` leaves the attribute unchanged. For optional attributes, `Some(None)`
+/// removes the current value.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttributeChanges {
     pub delay_seconds: Option<u32>,
@@ -101,7 +105,8 @@ pub struct AttributeChanges {
     pub receive_message_wait_time_seconds: Option<u32>,
     pub visibility_timeout_seconds: Option<u32>,
     pub policy: Option<Option<String>>,
-    /// These replace the current ones whenever `policy` is set.
+    /// The users and roles that the new policy refers to. This list replaces the stored list
+    /// whenever `policy` is `Some`.
     pub policy_principals: Vec<PolicyPrincipal>,
     pub redrive_policy: Option<Option<RedrivePolicy>>,
     pub redrive_allow_policy: Option<Option<RedriveAllowPolicy>>,
@@ -113,17 +118,17 @@ pub struct AttributeChanges {
     pub fifo_throughput_limit: Option<FifoThroughputLimit>,
 }
 
-/// Values that cannot stand together.
+/// An invalid combination of attribute values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AttributeConflict {
-    #[error("two kinds of server-side encryption")]
+    #[error("only one type of server-side encryption can be enabled")]
     TwoEncryptions,
-    #[error("throughput limit per message group without deduplication in the same scope")]
+    #[error("a throughput limit per message group requires deduplication per message group")]
     ThroughputLimitWithoutScope,
 }
 
 impl AttributeChanges {
-    /// What is wrong with the attributes that the changes would make of the current ones.
+    /// Returns the conflict, if any, that would result from applying these changes to `current`.
     pub fn conflict_with(&self, current: &QueueAttributes) -> Option<AttributeConflict> {
         let mut after = current.clone();
         self.apply_to(&mut after);
@@ -136,15 +141,16 @@ impl AttributeChanges {
             .then_some(AttributeConflict::ThroughputLimitWithoutScope)
     }
 
-    /// Puts the given values in place. FIFO values on a standard queue are the caller's error and
-    /// refused before.
+    /// Applies these changes to `attributes`. The caller must already have rejected any attempt to
+    /// set FIFO attributes on a standard queue.
     pub fn apply_to(&self, attributes: &mut QueueAttributes) {
         fn set<T: Clone>(target: &mut T, value: &Option<T>) {
             if let Some(value) = value {
                 *target = value.clone();
             }
         }
-        // By name, so that a new attribute cannot be forgotten here.
+        // Destructure exhaustively so that adding an attribute without handling it is a compile
+        // error.
         let AttributeChanges {
             delay_seconds,
             maximum_message_bytes,
@@ -189,8 +195,8 @@ impl AttributeChanges {
             kms_data_key_reuse_period_seconds,
         );
         set(&mut new.sqs_managed_sse_enabled, sqs_managed_sse_enabled);
-        // One kind of server-side encryption at a time: a key turns the managed kind off, and it
-        // stays off when the key is removed (recorded from AWS).
+        // Only one type of server-side encryption can be enabled. As on AWS, setting a KMS key
+        // disables SQS-managed encryption, and removing the key does not enable it again.
         if matches!(kms_master_key_id, Some(Some(_))) {
             new.sqs_managed_sse_enabled = false;
         }

@@ -1,16 +1,16 @@
-//! Who asks.
+//! The identity of the client that made a request.
 
 use std::fmt;
 use std::net::IpAddr;
 
-/// Twelve digits.
+/// A twelve-digit AWS account ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AccountId(String);
 
 impl AccountId {
     pub const DEFAULT: &'static str = "000000000000";
 
-    /// `None` unless `text` is twelve digits.
+    /// Parses an account ID. Returns `None` unless `text` consists of exactly twelve digits.
     pub fn parse(text: &str) -> Option<AccountId> {
         let digits = text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit());
         digits.then(|| AccountId(text.to_owned()))
@@ -38,7 +38,7 @@ impl fmt::Display for AccountId {
     }
 }
 
-/// A region's name, as the credential scope of a signature gives it.
+/// The name of a region, as it appears in the credential scope of a request signature.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Region(String);
 
@@ -46,7 +46,8 @@ impl Region {
     pub const DEFAULT: &'static str = "us-east-1";
     const BYTES_MAX: usize = 32;
 
-    /// `None` unless `text` is 1 to 32 lower-case letters, digits and hyphens.
+    /// Parses a region name. Returns `None` unless `text` consists of 1 to 32 lower-case letters,
+    /// digits and hyphens.
     pub fn parse(text: &str) -> Option<Region> {
         let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
         let valid = (1..=Self::BYTES_MAX).contains(&text.len()) && text.bytes().all(allowed);
@@ -57,7 +58,8 @@ impl Region {
         &self.0
     }
 
-    /// What ARNs in this region begin with after `arn:`.
+    /// Returns the AWS partition that contains this region, such as `aws` or `aws-cn`. The
+    /// partition is the second field of an ARN.
     pub fn partition(&self) -> &'static str {
         const OTHERS: [(&str, &str); 4] = [
             ("cn-", "aws-cn"),
@@ -82,31 +84,34 @@ impl fmt::Display for Region {
     }
 }
 
-/// One of the requests that a client makes for a call until one is answered.
+/// One attempt at an SDK call. An SDK retries a call until it receives a response, and it sends
+/// each attempt as a separate request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attempt {
-    /// The same for every attempt of the call; different for other callers, actions and queues.
+    /// A hash that identifies the call. All attempts at one call have the same hash. A different
+    /// caller, action or queue produces a different hash.
     pub call: [u8; 16],
-    /// 1 for the first.
+    /// The attempt number, starting at 1.
     pub number: u32,
 }
 
-/// Who makes a call, carried through every layer so that accounts, policies and network rules have
-/// what they decide on.
+/// The client that made a request. It is passed through every layer because account checks,
+/// policies and network rules all depend on it.
 #[derive(Clone, Debug)]
 pub struct Caller {
-    /// The account whose queues a bare name means.
+    /// The account in which unqualified queue names are resolved.
     pub account: AccountId,
     pub region: Region,
-    /// The ARN-like name of who signed, or `anonymous`.
+    /// The ARN-like name of the principal that signed the request, or `anonymous`.
     pub principal: String,
-    /// Who receivers are told has sent a message: the principal's unique id, or his name in a cluster that
-    /// asks nobody who he is.
+    /// The value that consumers see in a message's `SenderId` attribute. This is the principal's
+    /// unique ID, or the principal's name if authentication is disabled.
     pub sender_id: String,
     pub source_address: IpAddr,
-    /// The id that the answer carries and that logs name.
+    /// The request ID, which appears in the response and in the logs.
     pub request_id: String,
-    /// Of a call that changes queues, if the client numbers its attempts.
+    /// The attempt number and call hash. This is set only for requests that modify queues, and only
+    /// if the client numbers its attempts.
     pub attempt: Option<Attempt>,
 }
 
@@ -114,12 +119,14 @@ impl Caller {
     /// The principal of a request without a signature.
     pub const ANONYMOUS: &'static str = "anonymous";
 
-    /// Returns true if the request has a signature. An open cluster does not verify it.
+    /// Returns `true` if the request has a signature. The signature is verified only if
+    /// authentication is enabled.
     pub fn is_signed(&self) -> bool {
         self.principal != Caller::ANONYMOUS
     }
 
-    /// Returns true for a verified IAM user or role session, which requires authentication.
+    /// Returns `true` if the caller is a verified IAM user or role session. This is possible only
+    /// if authentication is enabled.
     pub fn is_user_or_role(&self) -> bool {
         self.is_signed() && !self.principal.ends_with(":root")
     }

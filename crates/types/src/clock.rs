@@ -1,19 +1,20 @@
-//! Time.
+//! Timestamps and the clock abstraction.
 
 use std::fmt;
 
-/// Milliseconds since the Unix epoch, by the clock that the log carries.
+/// A point in time, in milliseconds since the Unix epoch as measured by the log clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Timestamp(pub u64);
 
 impl Timestamp {
-    /// This time and `milliseconds` more; the end of time where that overflows.
+    /// Adds `milliseconds` to this timestamp, saturating on overflow.
     #[must_use]
     pub const fn plus_ms(self, milliseconds: u64) -> Timestamp {
         Timestamp(self.0.saturating_add(milliseconds))
     }
 
-    /// Milliseconds from `earlier` to this time, 0 if it is not earlier.
+    /// Returns the number of milliseconds from `earlier` to `self`, or 0 if `earlier` is later than
+    /// `self`.
     pub const fn ms_since(self, earlier: Timestamp) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
@@ -29,12 +30,15 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// A seam: where time comes from. Replicated state never sees it; the leader stamps entries.
+/// A source of time that tests and simulations can replace.
+///
+/// State machines never read the clock directly. They use the timestamp that the leader writes into
+/// each entry.
 pub trait Clock: Send + Sync + 'static {
-    /// The wall clock.
+    /// Returns the current wall-clock time.
     fn now(&self) -> Timestamp;
 
-    /// Milliseconds of a clock that never steps, from an arbitrary start. It goes on while the machine
-    /// sleeps.
+    /// Returns the number of milliseconds since an arbitrary starting point. This clock never
+    /// jumps, and it keeps running while the machine is suspended.
     fn monotonic_ms(&self) -> u64;
 }

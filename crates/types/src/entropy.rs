@@ -1,4 +1,7 @@
-/// A seam: where randomness comes from. Replicated state never sees it; ids come in commands.
+/// A source of randomness that tests and simulations can replace.
+///
+/// State machines never use it directly. Any random IDs that they need are included in the
+/// commands.
 pub trait Entropy: Send + Sync + 'static {
     fn fill(&self, bytes: &mut [u8]);
 

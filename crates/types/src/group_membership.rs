@@ -2,13 +2,14 @@ use std::collections::BTreeSet;
 
 use crate::NodeId;
 
-/// Who takes part in a Raft group.
+/// The voters and learners of a Raft group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupMembership {
-    /// While a change is half done, the voters before and after it.
+    /// The nodes that vote. During a joint configuration, this set includes both the old and the
+    /// new voters.
     pub voters: BTreeSet<NodeId>,
-    /// They are sent the log and have no vote.
+    /// The nodes that replicate the log but do not vote.
     pub learners: BTreeSet<NodeId>,
-    /// A change is half done.
+    /// Whether the group is in a joint configuration, partway through a membership change.
     pub is_joint: bool,
 }

@@ -1,14 +1,16 @@
-//! Ids. They are never reused; their types keep them from being mixed up.
+//! Identifier types. IDs are never reused, and each kind has its own type so that they cannot be
+//! confused.
 
 use std::fmt;
 
 use sha2::{Digest, Sha256};
 
-/// One `squorum serve` process with its data directory. Minted into the directory, never reused.
+/// The ID of a node, which is one `squorum serve` process and its data directory. The ID is
+/// generated once, stored in the data directory and never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub u64);
 
-/// One Raft group. 0 is meta, shard `n` is group `n + 1`.
+/// The ID of a Raft group. Group 0 is the metadata group, and shard `n` is group `n + 1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct GroupId(pub u32);
 
@@ -19,7 +21,7 @@ impl GroupId {
         GroupId(shard.0 as u32 + 1)
     }
 
-    /// The shard whose group this is; `None` for meta.
+    /// Returns the shard that this group replicates, or `None` for the metadata group.
     pub const fn shard(self) -> Option<ShardId> {
         match self.0 {
             0 => None,
@@ -28,15 +30,17 @@ impl GroupId {
     }
 }
 
-/// A data group. Their number is fixed when the cluster is founded.
+/// The ID of a shard, which is a Raft group that stores messages. The number of shards is fixed
+/// when the cluster is bootstrapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ShardId(pub u16);
 
-/// A queue, given by meta at creation. A queue created again under its name has another id.
+/// The ID that the metadata group assigns to a queue when it is created. A queue that is deleted
+/// and recreated with the same name gets a new ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QueueId(pub u64);
 
-/// A part of one queue, living in one shard.
+/// The ID of one partition of a queue. Each partition is stored in exactly one shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PartitionId {
     pub queue: QueueId,
@@ -44,17 +48,20 @@ pub struct PartitionId {
 }
 
 impl PartitionId {
-    /// The shard that holds this partition, of `shard_count` shards. The partitions of a queue lie
-    /// on different shards as long as there are enough. Part of the persisted format: never change.
+    /// Returns the shard that stores this partition in a cluster with `shard_count` shards.
+    ///
+    /// The partitions of a queue map to different shards if there are enough shards. The mapping is
+    /// part of the on-disk format and must never change.
     pub fn shard(self, shard_count: u16) -> ShardId {
-        assert!(shard_count > 0, "a cluster has at least one shard");
-        // A multiplicative hash spreads neighbouring queue ids; the index then walks the ring.
+        assert!(shard_count > 0, "a cluster must have at least one shard");
+        // A multiplicative hash spreads consecutive queue IDs across the shards. The partitions of
+        // a queue then occupy consecutive shards, wrapping around at the end.
         let spread = self.queue.0.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
         ShardId(((spread + u64::from(self.index)) % u64::from(shard_count)) as u16)
     }
 
-    /// The partition of a FIFO queue that a message group is pinned to. Part of the persisted
-    /// format: never change.
+    /// Returns the partition of a FIFO queue that stores the given message group. The mapping is
+    /// part of the on-disk format and must never change.
     pub fn of_group(queue: QueueId, partition_count: u16, group_id: &str) -> PartitionId {
         let index = match partition_count {
             0 | 1 => 0,
@@ -68,22 +75,24 @@ impl PartitionId {
     }
 }
 
-/// A message's UUID (version 4), kept on every move between queues.
+/// The ID of a message, which is a version 4 UUID.
+///
+/// A message keeps its ID when it is dead-lettered. From feature level 5, a move task assigns a new ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageId(pub [u8; 16]);
 
 impl MessageId {
-    /// Makes a version 4 UUID of 16 random bytes.
+    /// Creates a version 4 UUID from 16 random bytes.
     pub fn from_random(mut bytes: [u8; 16]) -> MessageId {
         bytes[6] = (bytes[6] & 0x0f) | 0x40;
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         MessageId(bytes)
     }
 
-    /// Returns the id that a moved message gets at this position of a partition.
+    /// Returns the ID for a moved message that is stored at position `seq` of `partition`.
     ///
-    /// Positions are never reused, and the time distinguishes clusters. Replicas compute the id
-    /// independently, so this function must never change.
+    /// The ID is unique because positions are never reused and the arrival time distinguishes
+    /// clusters. Replicas compute the ID independently, so this function must never change.
     pub fn of_moved(partition: PartitionId, seq: u64, arrived_at_ms: u64) -> MessageId {
         use sha2::{Digest, Sha256};
         let digest = Sha256::new()
@@ -108,7 +117,7 @@ impl fmt::Display for MessageId {
     }
 }
 
-/// As people see it everywhere: 16 hexadecimal digits.
+/// Formats the ID as 16 hexadecimal digits, which is the form used in all user-facing output.
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}", self.0)

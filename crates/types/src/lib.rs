@@ -1,9 +1,9 @@
-//! The types that every crate shares: ids, time, limits, queue attributes, the message envelope, receipt
-//! handles, and the traits of [`service`], by which a front end that speaks AWS calls the node that keeps
-//! queues.
+//! Types shared by all crates: IDs, timestamps, limits, queue attributes, message envelopes and
+//! receipt handles. The [`service`] module defines the traits through which the AWS front end calls
+//! the node.
 //!
-//! No IO here, no async runtime, no Raft. Clock and entropy are traits: two of the four seams
-//! through which the system reaches the outside world.
+//! This crate performs no I/O and depends on neither an async runtime nor Raft. [`Clock`] and
+//! [`Entropy`] are two of the four interfaces through which Squorum accesses the outside world.
 
 pub mod accept;
 mod attributes;

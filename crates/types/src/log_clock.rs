@@ -1,12 +1,16 @@
-//! The clock of replicated state: it moves with entries alone, so that all replicas have the same time.
+//! The log clock, which is the time as seen by the state machines. It advances only when an entry
+//! is applied, so all replicas agree on it.
 
 use crate::Timestamp;
 
-/// What an ordinary entry may move the clock by: a wrong stamp must not expire everything at once.
+/// Maximum amount by which an ordinary entry can advance the log clock. The limit prevents one bad
+/// timestamp from expiring every message.
 pub const LOG_CLOCK_STEP_MS_MAX: u64 = 60_000;
 
-/// What the clock shows after an entry with this stamp. It never goes back, and goes forward by at most
-/// [`LOG_CLOCK_STEP_MS_MAX`], except by a leader's first stamp and at the very first entry.
+/// Returns the value of the log clock after applying an entry with the timestamp `stamp`.
+///
+/// The clock never goes backwards. It advances by at most [`LOG_CLOCK_STEP_MS_MAX`], unless the
+/// entry carries a leader's first timestamp or is the first entry in the log.
 pub fn log_clock_after(clock: Timestamp, stamp: Timestamp, is_first_stamp: bool) -> Timestamp {
     let jumps = is_first_stamp || clock == Timestamp(0);
     let bounded = if jumps {

@@ -1,12 +1,12 @@
-//! What a hot path leaves behind for an operator to see.
+//! Counters, gauges and histograms that are cheap enough for hot paths.
 //!
-//! Writing is an atomic addition without an order: a figure says how much, never what happened
-//! before what. Who reads gets plain values and encodes them elsewhere.
+//! Updates are relaxed atomic additions, so the values say nothing about the order of events.
+//! Readers get plain numbers and are responsible for encoding them.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// Counts what has happened since the process began.
+/// A count of events since the process started.
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 
@@ -28,12 +28,12 @@ impl Counter {
     }
 }
 
-/// Counts what is there now.
+/// A count of operations or objects that currently exist.
 #[derive(Debug, Default)]
 pub struct Level(AtomicU64);
 
 impl Level {
-    /// One more, until the guard is dropped.
+    /// Increments the gauge and returns a guard that decrements it when dropped.
     pub fn enter(&self) -> Entered<'_> {
         self.0.fetch_add(1, Ordering::Relaxed);
         Entered(self)
@@ -44,7 +44,7 @@ impl Level {
     }
 }
 
-/// One of what a [`Level`] counts.
+/// A guard that decrements a [`Level`] when dropped.
 #[derive(Debug)]
 pub struct Entered<'a>(&'a Level);
 
@@ -54,8 +54,8 @@ impl Drop for Entered<'_> {
     }
 }
 
-/// Upper bounds of a [`DurationHistogram`]'s buckets, in microseconds: from a sync of a fast disk to
-/// the longest poll. One more bucket takes what is longer.
+/// Upper bounds of the buckets of a [`DurationHistogram`], in microseconds. They range from a sync
+/// on a fast disk to the longest long poll. An additional bucket counts longer durations.
 pub const BUCKET_BOUNDS_MICROS: [u64; 18] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,
     1_000_000, 2_500_000, 5_000_000, 10_000_000, 20_000_000, 30_000_000,
@@ -63,7 +63,7 @@ pub const BUCKET_BOUNDS_MICROS: [u64; 18] = [
 
 const BUCKETS: usize = BUCKET_BOUNDS_MICROS.len() + 1;
 
-/// Counts durations by size.
+/// A histogram of durations with fixed buckets.
 #[derive(Debug, Default)]
 pub struct DurationHistogram {
     buckets: [AtomicU64; BUCKETS],
@@ -78,7 +78,8 @@ impl DurationHistogram {
         self.sum_micros.fetch_add(micros, Ordering::Relaxed);
     }
 
-    /// What was recorded so far. Records that come meanwhile may be in it or not.
+    /// Returns the current counts. Durations that are recorded concurrently may or may not be
+    /// included.
     pub fn read(&self) -> DurationCounts {
         DurationCounts {
             counts: std::array::from_fn(|bucket| self.buckets[bucket].load(Ordering::Relaxed)),
@@ -87,11 +88,12 @@ impl DurationHistogram {
     }
 }
 
-/// A reading of a [`DurationHistogram`].
+/// A snapshot of a [`DurationHistogram`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DurationCounts {
-    /// For each of [`BUCKET_BOUNDS_MICROS`] how many were at most that long and longer than the
-    /// bound before; then how many were longer than all.
+    /// The number of durations in each bucket. The counts are not cumulative: a bucket covers the
+    /// range above the previous bound in [`BUCKET_BOUNDS_MICROS`], up to and including its own
+    /// bound. The last element counts durations that exceed every bound.
     pub counts: [u64; BUCKETS],
     pub sum: Duration,
 }

@@ -1,12 +1,13 @@
-//! A message as it is sent and stored.
+//! The stored form of a message.
 
 use bytes::Bytes;
 
 use crate::MessageId;
 
-/// The first 16 bytes of SHA-256 over a deduplication id, with the message group before it where
-/// the scope is the group. Two ids with one hash would be one message; at 128 bits that does not
-/// happen.
+/// The first 16 bytes of the SHA-256 hash of a deduplication ID.
+///
+/// If deduplication is scoped to the message group, the group ID is hashed first. A collision would
+/// cause a message to be dropped as a duplicate, but with 128 bits the probability is negligible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DeduplicationHash(pub [u8; 16]);
 
@@ -15,7 +16,7 @@ impl DeduplicationHash {
         use sha2::{Digest, Sha256};
         let mut hasher = Sha256::new();
         if let Some(group_id) = group_id {
-            // Ids have no NUL, so the border cannot be moved.
+            // IDs cannot contain NUL, so it separates the two IDs unambiguously.
             hasher.update(group_id.as_bytes());
             hasher.update([0]);
         }
@@ -27,9 +28,11 @@ impl DeduplicationHash {
     }
 }
 
-/// The tenant of a standard queue that a message group's id names there: the first 4 bytes of SHA-256
-/// over the id, and 0 if there is no id. Two tenants with one hash are judged as one. Part of the
-/// persisted format: never change.
+/// Returns the tenant that a message group ID identifies in a standard queue.
+///
+/// The tenant is the first 4 bytes of the SHA-256 hash of the ID, or 0 if the ID is empty. Groups
+/// whose hashes collide are treated as one tenant. The mapping is part of the on-disk format and
+/// must never change.
 pub fn tenant_of(group_id: &str) -> u32 {
     use sha2::{Digest, Sha256};
     if group_id.is_empty() {
@@ -39,28 +42,28 @@ pub fn tenant_of(group_id: &str) -> u32 {
     u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]).max(1)
 }
 
-/// Everything of a message that no operation changes. The state machine never looks into `body` and
-/// `attributes`.
+/// The immutable parts of a message. The state machine treats `body` and `attributes` as opaque.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageEnvelope {
     pub id: MessageId,
-    /// The text as sent; later perhaps a ciphertext under `key_id`.
+    /// The message body. If `key_id` is not empty, the body is encrypted with that key.
     pub body: Bytes,
-    /// MD5 of the body as sent, computed once.
+    /// The MD5 digest of the plaintext body, computed once when the message is sent.
     pub body_md5: [u8; 16],
-    /// The message attributes in the front end's own encoding; empty when there are none.
+    /// The message attributes as encoded by the front end, or empty if there are none.
     pub attributes: Bytes,
-    /// Names the key of an encrypted body; empty for plain text.
+    /// The ID of the key that encrypts the body, or empty if the body is plaintext.
     pub key_id: String,
-    /// `MessageGroupId`: the group of a FIFO queue, the tenant of a standard one; empty if none.
+    /// The `MessageGroupId`, or empty if there is none. It identifies the message group in a FIFO
+    /// queue and the tenant in a standard queue.
     pub group_id: String,
-    /// `MessageDeduplicationId` as shown to receivers; empty if none.
+    /// The `MessageDeduplicationId` that is returned to consumers, or empty if there is none.
     pub deduplication_id: String,
-    /// `AWSTraceHeader`; empty if none.
+    /// The `AWSTraceHeader` attribute, or empty if there is none.
     pub trace_header: String,
-    /// `SenderId`.
+    /// The `SenderId` attribute.
     pub sender_id: String,
-    /// ARN of the queue that a dead letter came from; empty if none.
+    /// The ARN of the queue from which the message was dead-lettered, or empty if it was not.
     pub dead_letter_source: String,
 }
 
@@ -68,7 +71,7 @@ pub struct MessageEnvelope {
 mod tests {
     use super::*;
 
-    /// Messages that wait in standard queues are found by their tenant.
+    /// Stored messages are looked up by tenant, so changing the hash would make them unreachable.
     #[test]
     fn the_tenant_of_a_group_never_changes() {
         assert_eq!(tenant_of(""), 0);

@@ -1,20 +1,20 @@
 use crate::AccountId;
 
-/// What a queue's owner allows others to do with it: one statement of the queue's policy.
+/// A statement in a queue's policy that grants other accounts access to the queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Permission {
-    /// Names the statement; letters, digits, hyphens and underscores.
+    /// The statement ID, which consists of letters, digits, hyphens and underscores.
     pub label: String,
-    /// At least one.
+    /// The accounts that are granted access. The list is never empty.
     pub accounts: Vec<AccountId>,
-    /// AWS's names of actions, or `*`; at least one.
+    /// The names of the allowed SQS actions, or `*` for all actions. The list is never empty.
     pub actions: Vec<String>,
 }
 
-/// Why a queue's policy could not be changed.
+/// An error that occurred while adding or removing a policy statement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PermissionError {
-    #[error("policy has a statement with this label already")]
+    #[error("policy already has a statement with this label")]
     LabelExists,
     #[error("policy has no statement with this label")]
     LabelMissing,
@@ -22,7 +22,7 @@ pub enum PermissionError {
     TooManyStatements { found: usize },
     #[error("policy would be too long")]
     PolicyTooLong,
-    /// Its owner has set something that has no statements.
+    /// The current policy is not a document with a list of statements.
     #[error("policy cannot be extended")]
     PolicyUnreadable,
 }

@@ -6,8 +6,9 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-/// Returns true for characters that control a terminal, end a line, or change the direction of text:
-/// C0 and C1 controls, DEL, the line and paragraph separators, and Unicode's `Bidi_Control` set.
+/// Returns `true` for characters that control a terminal, end a line, or change the direction of
+/// text. These are the C0 and C1 controls, DEL, the line and paragraph separators, and Unicode's
+/// `Bidi_Control` set.
 pub fn needs_escape(character: char) -> bool {
     character.is_control()
         || matches!(
@@ -16,17 +17,17 @@ pub fn needs_escape(character: char) -> bool {
         )
 }
 
-/// Escapes a value, which then stays on one line.
+/// Escapes `text` so that it prints on a single line.
 pub fn line(text: &str) -> Cow<'_, str> {
     escape(text, needs_escape, "\\")
 }
 
-/// Escapes output that has several lines, and keeps its line feeds.
+/// Escapes multi-line output, preserving its line feeds.
 pub fn lines(text: &str) -> Cow<'_, str> {
     escape(text, needs_escape_within_line, "\\")
 }
 
-/// Like [`lines`], for a Prometheus scrape, whose labels need each backslash doubled.
+/// Like [`lines`], but doubles the backslash of each escape, as Prometheus labels require.
 pub fn metrics(text: &str) -> Cow<'_, str> {
     escape(text, needs_escape_within_line, "\\\\")
 }
@@ -41,7 +42,7 @@ fn escape<'a>(text: &'a str, is_escaped: impl Fn(char) -> bool, prefix: &str) ->
     }
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
-        // Writing to a string does not fail.
+        // Writing to a `String` cannot fail.
         let _ = match character {
             _ if !is_escaped(character) => escaped.write_char(character),
             '\n' => write!(escaped, "{prefix}n"),

@@ -4,8 +4,8 @@ use std::fmt;
 
 use crate::limits::QUEUE_NAME_BYTES_MAX;
 
-/// A valid queue name: 1 to 80 letters, digits, hyphens and underscores, with `.fifo` at the end
-/// (and counted) for a FIFO queue.
+/// A valid queue name, which consists of 1 to 80 letters, digits, hyphens and underscores. The name
+/// of a FIFO queue ends in `.fifo`, and the suffix counts towards the limit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QueueName(String);
 

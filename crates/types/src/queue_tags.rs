@@ -1,4 +1,4 @@
 use std::collections::BTreeMap;
 
-/// A queue's tags by their keys. They mean nothing to the service.
+/// A queue's tags, as a map from key to value. Tags do not affect how the queue behaves.
 pub type QueueTags = BTreeMap<String, String>;

@@ -1,4 +1,5 @@
-//! Receipt handles: opaque to clients, they name the delivery and the partition that it came from.
+//! Receipt handles. A handle identifies one delivery of a message and the partition that stores the
+//! message. Clients treat handles as opaque strings.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -6,18 +7,18 @@ use sha2::{Digest, Sha256};
 
 use crate::{PartitionId, QueueId};
 
-/// One delivery of one message.
+/// A decoded receipt handle, which identifies one delivery of one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReceiptHandle {
     pub partition: PartitionId,
     /// The message's position in its partition.
     pub seq: u64,
-    /// Counts the deliveries of a shard and never repeats. Not the receive count: a receive that
-    /// was undone must not make an old handle valid again.
+    /// A per-shard counter of deliveries that never repeats. The receive count cannot serve this
+    /// purpose, because undoing a receive would make an old handle valid again.
     pub delivery_number: u64,
 }
 
-/// The cluster's secret under which handles are made, so that nobody guesses one.
+/// The cluster-wide secret that authenticates receipt handles, so that clients cannot forge them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ReceiptHandleKey(pub [u8; 32]);
 
@@ -28,7 +29,7 @@ impl std::fmt::Debug for ReceiptHandleKey {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a receipt handle of this cluster")]
+#[error("the receipt handle was not issued by this cluster")]
 pub struct ReceiptHandleError;
 
 const VERSION: u8 = 1;
@@ -36,7 +37,7 @@ const FIELDS_BYTES: usize = 1 + 8 + 2 + 8 + 8;
 const CHECK_BYTES: usize = 12;
 
 impl ReceiptHandle {
-    /// Text of 52 characters.
+    /// Encodes the handle as a string of 52 characters.
     pub fn encode(&self, key: &ReceiptHandleKey) -> String {
         let mut bytes = [0; FIELDS_BYTES + CHECK_BYTES];
         bytes[0] = VERSION;
@@ -73,8 +74,8 @@ impl ReceiptHandle {
     }
 }
 
-/// Truncated SHA-256 of key and fields. Both have fixed lengths, so a length extension is no
-/// attack.
+/// Returns the truncated SHA-256 hash of the key and the fields. Both have a fixed length, so
+/// length extension attacks do not apply.
 fn check(key: &ReceiptHandleKey, fields: &[u8]) -> [u8; CHECK_BYTES] {
     let digest = Sha256::new()
         .chain_update(key.0)

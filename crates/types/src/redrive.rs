@@ -1,11 +1,11 @@
-//! Dead-letter queues: which queue a message goes to that was received too often, and which queues
-//! may send theirs.
+//! Redrive policies, which select a queue's dead-letter queue, and redrive allow policies, which
+//! restrict the queues that can use a dead-letter queue.
 
 use std::fmt;
 
 use crate::{AccountId, QueueAttributes, QueueName, Region};
 
-/// A queue's Amazon resource name.
+/// The Amazon Resource Name (ARN) of a queue.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QueueArn {
     pub region: Region,
@@ -14,8 +14,8 @@ pub struct QueueArn {
 }
 
 impl QueueArn {
-    /// `None` unless it is `arn:partition:sqs:region:account:name` with valid parts, the partition that
-    /// of the region.
+    /// Parses an ARN of the form `arn:partition:sqs:region:account:name`. Returns `None` if any
+    /// part is invalid or if the region does not belong to the partition.
     pub fn parse(text: &str) -> Option<QueueArn> {
         let (partition, rest) = text.strip_prefix("arn:")?.split_once(":sqs:")?;
         let mut parts = rest.splitn(3, ':');
@@ -36,20 +36,21 @@ impl fmt::Display for QueueArn {
     }
 }
 
-/// Where messages of a queue go that were received too often.
+/// A policy that moves a message to a dead-letter queue after it has been received too many times.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RedrivePolicy {
-    /// As it was set: refusals repeat it.
+    /// The policy exactly as the client supplied it. Error messages quote this text.
     pub text: String,
     pub target: QueueArn,
-    /// A message is handed out so often before it is moved instead; at least 1.
+    /// Number of times a message can be received before it moves to the dead-letter queue. The
+    /// minimum is 1.
     pub receives_max: u32,
 }
 
-/// Which queues may name a queue as their dead-letter queue.
+/// A policy that specifies which source queues can use a queue as their dead-letter queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RedriveAllowPolicy {
-    /// As it was set: it is echoed so.
+    /// The policy exactly as the client supplied it. `GetQueueAttributes` returns this text.
     pub text: String,
     pub permission: RedrivePermission,
 }
@@ -72,25 +73,25 @@ impl RedriveAllowPolicy {
 }
 
 impl QueueAttributes {
-    /// Whether `source` may use this queue as its dead-letter queue.
+    /// Returns `true` if `source` may use this queue as its dead-letter queue.
     pub fn allows_redrive_from(&self, source: &QueueArn) -> bool {
         let policy = self.redrive_allow_policy.as_ref();
         policy.is_none_or(|policy| policy.allows(source))
     }
 }
 
-/// Why a queue cannot be another's dead-letter queue.
+/// The reason that a queue cannot be used as the dead-letter queue of another queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RedriveError {
     #[error("dead-letter target is in another region")]
     OtherRegion,
-    #[error("dead-letter target is another account's")]
+    #[error("dead-letter target belongs to another account")]
     OtherAccount,
     #[error("dead-letter target does not exist")]
     TargetMissing,
-    #[error("dead-letter target is another kind of queue")]
+    #[error("dead-letter target is a different type of queue")]
     OtherKind,
-    #[error("dead-letter target does not allow it")]
+    #[error("dead-letter target does not allow this source queue")]
     NotAllowed,
 }
 

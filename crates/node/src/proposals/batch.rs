@@ -1,4 +1,4 @@
-//! What goes from a gateway to a shard's leader, and what comes back.
+//! The batches that a gateway sends to a shard's leader, and the leader's responses.
 
 use squorum_proto::gateway::SubmitRequest;
 use squorum_types::NodeId;
@@ -6,19 +6,21 @@ use thiserror::Error;
 
 use super::outcome::CommandResult;
 
-/// Commands of one gateway's session, in the same form for a leader on this node and on another.
+/// A batch of commands from one gateway session. Local and remote leaders receive the same type.
 pub(crate) type Batch = SubmitRequest;
 
-/// What became of one command.
+/// The leader's response to one command.
 #[derive(Debug)]
 pub(crate) enum Submitted {
     Applied(CommandResult),
-    /// A receive that was applied, whose messages did not fit into the answer. Asked again under its
-    /// number, it brings them.
+    /// The receive was applied, but its messages did not fit in the response. The gateway can fetch
+    /// them by resubmitting the command with the same sequence number.
     LeftOut,
-    /// A fresh receive that was not proposed.
+    /// The leader did not propose this new receive, because the partition has no messages
+    /// available.
     NothingThere {
-        /// A replica that has applied the shard's log up to here sees that there is nothing.
+        /// A log index at which the partition had no messages available. A replica that has applied
+        /// the log up to this index will see the same state.
         log_index: u64,
     },
 }
@@ -29,18 +31,19 @@ impl Submitted {
     }
 }
 
-/// In the order of the batch's commands.
+/// The responses to a batch, in the same order as its commands.
 pub(crate) type SubmittedBatch = Result<Vec<Submitted>, SubmitError>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(crate) enum SubmitError {
-    /// Nothing was proposed.
-    #[error("the node does not lead the shard")]
+    /// The node is not the leader, so nothing was proposed.
+    #[error("the node is not the leader")]
     NotLeader { leader: Option<NodeId> },
-    /// The commands may have been applied, or may yet be.
+    /// The commands may have been applied already, or may still be applied later.
     #[error("the outcome is unknown")]
     OutcomeUnknown,
-    /// Nothing was proposed, nor will it be by this node.
-    #[error("the group has stopped")]
+    /// The Raft group has stopped on this node. Nothing was proposed, and retrying on this node
+    /// will not help.
+    #[error("the Raft group has stopped")]
     Stopped,
 }

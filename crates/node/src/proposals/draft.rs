@@ -1,4 +1,4 @@
-//! The entry that a proposer is gathering, and when it may go under way.
+//! Collects batches into a log entry and decides when the entry should be proposed.
 
 use squorum_cluster::Stamp;
 use squorum_consensus::EntryBuffer;
@@ -8,23 +8,26 @@ use super::batch::{Batch, Submitted, SubmittedBatch};
 use super::entry::{self, ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::replicas::ReceivePermit;
 
-/// Entries under way at once. Two keep the disk and the apply thread busy together.
+/// Maximum number of entries in flight. Two are enough to keep both the disk and the apply thread
+/// busy.
 const ENTRIES_IN_FLIGHT_MAX: usize = 2;
-/// An entry with this many commands goes under way beside another one: more commands would hardly lower
-/// the cost of each.
+/// Number of commands at which an entry is proposed without waiting for the previous entry. Adding
+/// more commands would barely reduce the cost per command.
 const LARGE_COMMANDS: usize = 64;
 const LARGE_BYTES: usize = 64 * 1024;
 
-/// A batch that was admitted to an entry.
+/// A batch that has been added to an entry and is waiting for its outcomes.
 pub(crate) struct Admitted {
-    /// One for each command; `Some` for those that are answered without being proposed.
+    /// One slot per command. A slot is `Some` if the leader responded to the command without
+    /// proposing it.
     pub(crate) answers: Vec<Option<Submitted>>,
     pub(crate) reply: oneshot::Sender<SubmittedBatch>,
-    /// Rights to the messages that its receives are for; given up when the entry is applied.
+    /// The permits for the receives in this batch. They are released once the entry has been
+    /// applied.
     pub(crate) _claims: Vec<ReceivePermit>,
 }
 
-/// Whether a batch takes much of an entry's room.
+/// Returns `true` if the batch would use a significant part of an entry's size limit.
 pub(crate) fn is_large(batch: &Batch) -> bool {
     bytes(batch) >= LARGE_BYTES
 }
@@ -42,7 +45,7 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Whether another batch may join.
+    /// Returns `true` if the entry is below both its command limit and its size limit.
     pub(crate) fn has_room(&self) -> bool {
         self.has_room_for_commands() && self.bytes < ENTRY_BYTES_MAX
     }
@@ -54,7 +57,8 @@ impl Draft {
         self.admitted.push(admitted);
     }
 
-    /// Whether a small batch may join, however many bytes there are.
+    /// Returns `true` if the entry is below its command limit. Small batches can be added even when
+    /// the size limit has been reached.
     pub(crate) fn has_room_for_commands(&self) -> bool {
         self.commands < ENTRY_COMMANDS_MAX
     }
@@ -67,7 +71,8 @@ impl Draft {
         self.commands
     }
 
-    /// Whether it is better proposed now than after an entry that is under way.
+    /// Returns `true` if the entry should be proposed now, given that `pending` entries are already
+    /// in flight.
     pub(crate) fn may_go_beside(&self, pending: usize) -> bool {
         let is_large = self.commands >= LARGE_COMMANDS || self.bytes >= LARGE_BYTES;
         match pending {
@@ -76,7 +81,8 @@ impl Draft {
         }
     }
 
-    /// The entry's bytes, stamped with the time, and who waits for its outcomes.
+    /// Encodes the entry with the given timestamp. Also returns the batches that are waiting for
+    /// its outcomes.
     pub(crate) fn encode(self, stamp: Stamp, first_stamp: bool) -> (EntryBuffer, Vec<Admitted>) {
         (
             entry::encode(&self.batches, stamp, first_stamp),

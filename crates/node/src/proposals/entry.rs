@@ -1,7 +1,7 @@
-//! Writes an entry's bytes.
+//! Encodes log entries.
 //!
-//! The commands come encoded, each in a buffer of its own, from this node's gateway or from another
-//! one, and are copied into the buffer that goes to the log.
+//! Commands arrive from local or remote gateways already encoded, each in its own buffer. They are
+//! copied directly into the buffer that is written to the log.
 
 use bytes::BufMut;
 use prost::Message;
@@ -12,7 +12,8 @@ use squorum_proto::queue::{Entry, SessionBatch};
 
 use super::batch::Batch;
 
-/// Bytes of an entry's commands, about. A single larger batch goes alone.
+/// Approximate limit on the total size of the commands in an entry. A batch that exceeds the limit
+/// gets an entry of its own.
 pub(crate) const ENTRY_BYTES_MAX: usize = 1024 * 1024;
 pub(crate) const ENTRY_COMMANDS_MAX: usize = 1024;
 /// Field numbers in `queue.proto`.
@@ -38,7 +39,7 @@ pub(super) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> Entr
     let total = entry_head.encoded_len() + fields.sum::<usize>();
 
     let mut buffer = EntryBuffer::with_capacity(total);
-    let room = "the buffer grows";
+    let room = "encoding into a growable buffer cannot fail";
     entry_head.encode(&mut *buffer).expect(room);
     for ((head, length), batch) in heads.iter().zip(lengths).zip(batches) {
         encode_key(ENTRY_BATCHES, WireType::LengthDelimited, &mut *buffer);
@@ -53,7 +54,7 @@ pub(super) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> Entr
     buffer
 }
 
-/// Everything of a batch but its commands.
+/// Returns a copy of the batch without its commands.
 fn batch_head(batch: &Batch) -> SessionBatch {
     SessionBatch {
         session: batch.session,
@@ -63,7 +64,7 @@ fn batch_head(batch: &Batch) -> SessionBatch {
     }
 }
 
-/// Bytes of a field that holds `length` bytes.
+/// Returns the encoded size of a length-delimited field with a payload of `length` bytes.
 fn delimited_len(field: u32, length: usize) -> usize {
     key_len(field) + encoded_len_varint(length as u64) + length
 }

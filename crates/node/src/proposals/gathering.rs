@@ -1,33 +1,35 @@
-//! When a session or a proposer waits for more commands before it sends what it has.
+//! Decides how long a session or proposer lingers for more commands before it submits a batch.
 //!
-//! Clients that were answered together soon call again, but not at the same moment. The first of them
-//! alone would make a small batch, and the others would wait until that is applied. Waiting for them pays
-//! only if it takes less than that. So the limit is a part of the last round's time, and suits every
-//! machine and disk.
+//! Clients that receive their responses together tend to send their next requests at nearly the
+//! same time. Without lingering, the first request would form a tiny batch, and the rest would have
+//! to wait until that batch was applied. Lingering is worthwhile only if it is shorter than that
+//! wait. The limit is therefore a fraction of the previous round trip, which adapts it to the speed
+//! of the machine and its disk.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Nobody waits for longer, however long a round took.
+/// Maximum time to linger, regardless of how long the previous round trip took.
 const WAIT_MAX: Duration = Duration::from_millis(20);
-/// With fewer commands about, nobody waits: there is little to gather.
+/// Minimum number of outstanding commands at which lingering is worthwhile.
 const COMMANDS_MIN: usize = 4;
-/// Nobody waits for more commands: they would hardly lower the cost of each.
+/// Maximum number of commands to wait for. A larger batch would barely reduce the cost per command.
 const COMMANDS_MAX: usize = 64;
-/// After so many waits in vain, clients are taken to keep a pace of their own,
+/// Number of consecutive linger timeouts after which clients are assumed to send at a fixed rate,
+/// independently of responses.
 const MISSES_MAX: usize = 3;
-/// and so many rounds pass between two waits.
+/// Number of rounds to skip lingering once `MISSES_MAX` has been reached.
 const RESTS: usize = 16;
 
 #[derive(Debug)]
 pub(super) struct Gathering {
-    /// A wait takes at most the last round's time divided by this.
+    /// The linger time is limited to the previous round-trip time divided by this value.
     divisor: u32,
-    /// How many commands are waited for, if any.
+    /// Number of commands to wait for, or `None` when not lingering.
     awaited: Option<usize>,
     until: Instant,
-    /// Waits in vain since the last one that was not.
+    /// Number of consecutive times that lingering has timed out.
     misses: usize,
     rests_left: usize,
 }
@@ -37,7 +39,8 @@ impl Gathering {
         Gathering::new(1)
     }
 
-    /// Waits less than a session does: the whole shard stands still meanwhile.
+    /// Creates the linger state for a proposer. A proposer lingers for less time than a session,
+    /// because it delays the whole shard.
     pub(super) fn of_proposer() -> Gathering {
         Gathering::new(2)
     }
@@ -52,17 +55,19 @@ impl Gathering {
         }
     }
 
-    /// A round that `began` then has `answered` so many commands now, and so many others are `waiting`.
+    /// Records the completion of a round trip that started at `began`. `answered` is the number of
+    /// commands that completed, and `waiting` is the number that are still queued.
     pub(super) fn answered(&mut self, answered: usize, waiting: usize, began: Instant) {
         let (commands, now) = (answered + waiting, Instant::now());
         let waits = self.rests_left == 0 && commands >= COMMANDS_MIN;
-        // The slowest tenth is not waited for.
+        // Do not wait for the slowest 10% of clients.
         self.awaited = waits.then_some((commands * 9 / 10).min(COMMANDS_MAX));
         self.until = now + ((now - began) / self.divisor).min(WAIT_MAX);
         self.rests_left = self.rests_left.saturating_sub(1);
     }
 
-    /// How many commands it takes to end the wait. `None`: it is over, and those `waiting` go.
+    /// Returns the number of commands to wait for, or `None` if the `waiting` commands should be
+    /// submitted now.
     pub(super) fn awaited(&mut self, waiting: usize) -> Option<usize> {
         if waiting >= self.awaited? {
             (self.awaited, self.misses) = (None, 0);
@@ -84,7 +89,8 @@ mod tests {
 
     const ROUND: Duration = Duration::from_millis(4);
 
-    /// How long the wait is after a round that `took` so long, when nobody calls again.
+    /// Simulates a round trip that lasts for `took`, and returns the linger time when no further
+    /// requests arrive.
     async fn wait_after(gathering: &mut Gathering, commands: usize, took: Duration) -> Duration {
         let began = Instant::now();
         tokio::time::advance(took).await;

@@ -2,7 +2,8 @@ use squorum_cluster::FeatureLevels;
 
 use super::{MetaHandle, ShardHandle};
 
-/// Feature levels of the groups here, beside the highest that this program has.
+/// Returns the feature levels of the local replicas. `known` is the highest level that this binary
+/// supports.
 pub(crate) fn feature_levels<S>(
     known: u32,
     meta: &MetaHandle<S>,

@@ -1,8 +1,8 @@
-//! How commands come to the log: from a gateway to whoever leads, and back with what became of them.
+//! Sends commands from a gateway to the leader of a Raft group and returns their outcomes.
 //!
 //! ```text
-//!  ShardHandle::session ──► route ──► proposer, if this node leads ──► entry ──► group
-//!  MetaHandle ────────────────┴─────► LeaderClient, if another one does
+//!  ShardHandle::session ──► route ──► proposer (local leader) ──► entry ──► group
+//!  MetaHandle ────────────────┴─────► LeaderClient (remote leader)
 //! ```
 
 mod batch;
@@ -34,5 +34,5 @@ pub(crate) use self::session::SessionHandle;
 pub(crate) use self::shard::ShardHandle;
 pub(crate) use self::work::WorkDriver;
 
-/// How long an operation is held while nobody leads.
+/// Maximum time that an operation is retried while no leader is available.
 pub(crate) const HOLD: Duration = Duration::from_secs(5);

@@ -1,4 +1,4 @@
-//! What becomes of an operation, and what that means to a client.
+//! The results of shard operations and their conversion to client-facing errors.
 
 use squorum_proto::queue::RejectionReason;
 use squorum_proto::queue::outcome::Kind;
@@ -9,15 +9,17 @@ use thiserror::Error;
 use super::request::OpenReceive;
 use crate::error::{internal, unavailable};
 
-/// An outcome with what belongs to it.
+/// The outcome of a command, together with any messages that it returned.
 #[derive(Debug)]
 pub(crate) struct CommandResult {
-    /// A session answers a refusal as an [`OperationError`].
+    /// The outcome. The session converts rejections into an [`OperationError`] before returning the
+    /// result.
     pub(crate) kind: Kind,
     pub(crate) messages: Vec<StoredMessage>,
-    /// It has sent messages to other shards.
+    /// Whether the command transferred messages to other shards.
     pub(crate) moved: bool,
-    /// Gives the messages back when dropped. The session adds it to the outcome of a receive.
+    /// A guard that returns the messages to the queue when dropped. The session sets this field for
+    /// receives.
     pub(crate) receive: Option<OpenReceive>,
 }
 
@@ -30,20 +32,21 @@ impl CommandResult {
     }
 }
 
-/// Why an operation has no outcome to work with.
+/// The reason that a shard operation did not produce a result.
 #[derive(Debug, Error)]
 pub(crate) enum OperationError {
-    #[error("shard refused: {0:?}")]
+    #[error("the shard rejected the operation: {}", .0.as_str_name())]
     Rejected(RejectionReason),
-    /// A fresh receive was not proposed. A replica that has applied the log up to `log_index` sees why.
-    #[error("partition has nothing to receive")]
+    /// The leader did not propose a new receive, because the partition had no messages available at
+    /// `log_index`.
+    #[error("the partition has no messages available")]
     NothingThere { log_index: u64 },
-    /// The operation may have been applied, or may yet be.
+    /// The operation failed, but it may have been applied already or may still be applied later.
     #[error(transparent)]
     Failed(#[from] ServiceError),
 }
 
-/// For callers who have no cure.
+/// The default conversion, for callers that cannot recover from the error.
 impl From<OperationError> for ServiceError {
     fn from(error: OperationError) -> ServiceError {
         let rejection = match error {
@@ -53,21 +56,22 @@ impl From<OperationError> for ServiceError {
         };
         match rejection {
             RejectionReason::VersionUnknown | RejectionReason::VersionOld => {
-                unavailable("shard has another version of the queue")
+                unavailable("the shard has a different version of the queue's settings")
             }
             RejectionReason::WindowFull | RejectionReason::OutboxFull => ServiceError::Throttled,
             RejectionReason::QueueDropped => ServiceError::QueueDoesNotExist,
             RejectionReason::OverLimit => ServiceError::OverLimit,
             RejectionReason::AttemptNotRetryable => ServiceError::AttemptNotRetryable,
-            RejectionReason::Session => unavailable("outcome is unknown"),
+            RejectionReason::Session => unavailable("the outcome of the request is unknown"),
             RejectionReason::Malformed | RejectionReason::Unspecified => {
-                internal("shard does not understand the operation")
+                internal("the shard rejected the operation as malformed")
             }
         }
     }
 }
 
-/// An outcome of another kind than the operation has.
+/// Returns the error for an outcome whose type does not match the operation.
 pub(crate) fn unexpected(kind: &Kind) -> ServiceError {
-    internal(&format!("shard answered {kind:?}"))
+    tracing::debug!(?kind, "unexpected outcome from a shard");
+    internal("the shard returned an outcome that does not match the operation")
 }

@@ -1,18 +1,20 @@
-//! How much a gateway sends to a shard at the moment.
+//! Tracks the volume of sends that a gateway has pending on a shard.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// With so much under way a gateway fills entries by itself, and gains nothing by sharing them.
+/// Number of pending bytes at which one gateway fills entries on its own. Beyond this point there
+/// is no benefit in sharing entries with other gateways.
 const FULL_BYTES: usize = 1024 * 1024;
-/// What a message costs besides its bytes.
+/// Fixed overhead that is counted for each message in addition to its size.
 const MESSAGE_BYTES: usize = 1024;
 
-/// Bytes of the messages that this gateway has sent to a shard and has no answer for. Cheap to clone.
+/// The total size of the messages that this gateway has sent to a shard and that are still awaiting
+/// a response. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PendingSends(Arc<AtomicUsize>);
 
-/// A part of what is under way, until it is dropped.
+/// A guard that counts one send as pending until it is dropped.
 #[derive(Debug)]
 pub(crate) struct PendingSend<'a> {
     all: &'a AtomicUsize,

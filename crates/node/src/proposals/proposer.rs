@@ -1,9 +1,9 @@
-//! The leader's side: makes entries of the batches of all gateways.
+//! Combines the batches from all gateways into log entries. This runs on the leader of a shard.
 //!
-//! Whatever arrived while the entry before was under way goes into the next one: entries grow with
-//! the load by themselves, and an idle shard's operation waits for nothing. What an entry costs, three
-//! nodes' syncs and what wakes for them, hardly depends on its size. So a second one is under way only
-//! if it is large.
+//! Batches that arrive while one entry is in flight are collected into the next entry. Entries
+//! therefore grow with the load, and an operation on an idle shard is proposed immediately. The
+//! cost of an entry is dominated by disk syncs and thread wakeups on three nodes and barely depends
+//! on its size. For that reason, a second entry is proposed concurrently only if it is large.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,19 +26,23 @@ use super::outcome::CommandResult;
 use crate::metrics::NodeMetrics;
 use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
 
-/// Batches that wait, at most; who comes then waits for room.
+/// Maximum number of queued batches. Senders wait when the queue is full.
 const BATCHES_MAX: usize = 256;
 
-/// After such a silence the next entry's stamp may jump, as a new leader's may: a shard's clock moves
-/// with its entries alone, and in one entry by twice as much at most. If it were left behind, a
-/// message sent after a quiet hour would count as an hour old, and what is due then would be late.
+/// Idle time after which the next entry is allowed to advance the log clock without a bound, as a
+/// new leader's first entry is.
+///
+/// A shard's clock advances only with its entries, and an ordinary entry advances it by at most
+/// twice this value. If the clock could not catch up, a message sent after an idle hour would
+/// appear to be an hour old, and timers would fire late.
 const SILENCE_MS: u64 = 30_000;
 
-/// The answer to publishes waits so long for their parcels. The gateway's next ones wait with it, also those
-/// for shards that have a leader.
+/// Maximum time that the response to a publish waits for its fan-out batches to be delivered. The
+/// wait also delays the gateway's subsequent publishes, including those whose target shards have a
+/// leader.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Where batches for a shard go on the node that leads it.
+/// A handle for submitting batches to a shard's proposer on the leader.
 #[derive(Clone, Debug)]
 pub(crate) struct ProposerHandle {
     submissions: mpsc::Sender<Submission>,
@@ -52,20 +56,21 @@ struct Submission {
 }
 
 impl ProposerHandle {
-    /// Proposes the batch's commands if this node leads. Dropping the future does not take them
-    /// back.
+    /// Proposes the commands in `batch`. Fails if this node is not the leader. Dropping the future
+    /// does not cancel the commands.
     pub(crate) async fn submit(&self, batch: Batch) -> SubmittedBatch {
         let (reply, answer) = oneshot::channel();
         let submission = Submission { batch, reply };
         let handed_over = self.submissions.send(submission).await;
         handed_over.map_err(|_| SubmitError::Stopped)?;
-        // A proposer that ends may have proposed it.
+        // If the proposer stopped without responding, it may already have proposed the batch.
         let mut answers = answer.await.unwrap_or(Err(SubmitError::OutcomeUnknown))?;
         let _ = timeout(ARRIVAL_TIMEOUT, self.await_fan_out_batches(&mut answers)).await;
         Ok(answers)
     }
 
-    /// Takes transfers out of the answers as they arrive: this node hears of that first.
+    /// Waits for the transfers of each publish to reach their targets, and removes them from the
+    /// response. The leader does this because it learns of their arrival before any other node.
     async fn await_fan_out_batches(&self, answers: &mut [Submitted]) {
         for answer in answers {
             if let Submitted::Applied(applied) = answer
@@ -78,20 +83,21 @@ impl ProposerHandle {
     }
 }
 
-/// One shard's proposer. Runs until its handles or the shutdown are gone.
+/// The task that proposes entries for one shard. It runs until shutdown or until all of its handles
+/// are dropped.
 pub(crate) struct Proposer {
     group: Group<Outcomes>,
     readiness: ReadinessIndex,
     log_clock: LogClock,
     metrics: Arc<NodeMetrics>,
     submissions: mpsc::Receiver<Submission>,
-    /// Large batches for which the draft has no room.
+    /// Large batches that did not fit in the entry being built.
     bulk: VecDeque<Submission>,
-    /// Time and term of our last entry that was applied.
+    /// The term and timestamp of the last applied entry from this proposer.
     last: TermTime,
 }
 
-/// When an entry was stamped, and in which term.
+/// The Raft term and timestamp of an entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct TermTime {
     term: u64,
@@ -99,13 +105,13 @@ struct TermTime {
 }
 
 impl TermTime {
-    /// Whether the shard's clock may jump from this time to the next one.
+    /// Returns `true` if the log clock may advance from `self` to `next` without the usual bound.
     fn may_jump_to(self, next: TermTime) -> bool {
         self.term != next.term || next.at.ms_since(self.at) >= SILENCE_MS
     }
 }
 
-/// An entry under way.
+/// An entry that has been proposed but not yet applied.
 struct PendingEntry {
     admitted: Vec<Admitted>,
     at: TermTime,
@@ -189,7 +195,8 @@ impl Proposer {
         draft.has_room_for_commands() && self.bulk.len() < BATCHES_MAX
     }
 
-    /// Puts a batch into the draft. A large one that does not fit waits, and smaller ones pass it.
+    /// Adds a batch to the entry being built. A large batch that does not fit is queued, and
+    /// smaller batches can overtake it.
     fn take(&mut self, submission: Submission, draft: &mut Draft) {
         if draft.has_room() || !is_large(&submission.batch) {
             self.admit(submission, draft);
@@ -198,7 +205,7 @@ impl Proposer {
         }
     }
 
-    /// Hands the entry to the group now.
+    /// Proposes the entry immediately, without waiting for the returned future to be polled.
     fn propose(
         &self,
         draft: Draft,
@@ -219,11 +226,13 @@ impl Proposer {
         async move { (proposed, outcomes.await) }
     }
 
-    /// Puts a batch into the draft, or answers it at once.
+    /// Adds a batch to the entry being built, or responds immediately if there is nothing to
+    /// propose.
     fn admit(&self, submission: Submission, draft: &mut Draft) {
         let Submission { mut batch, reply } = submission;
         let fresh_receives = std::mem::take(&mut batch.fresh_receives);
-        // Only a leader's board, of its own term, says for certain that there is nothing.
+        // The readiness index can prove that a partition is empty only on a leader that is up to
+        // date in its current term.
         if !fresh_receives.is_empty() && !self.group.can_serve_locally() {
             let leader = self.group.leadership().leader;
             let leader = leader.filter(|leader| *leader != self.group.node());
@@ -236,7 +245,7 @@ impl Proposer {
         let now = self.log_clock.now();
         for fresh in fresh_receives {
             let partition = fresh.partition.as_ref().map(PartitionId::try_from);
-            // The shard refuses a receive that names no partition.
+            // Leave it to the shard to reject a receive without a valid partition.
             let Some(Ok(partition)) = partition else {
                 continue;
             };
@@ -270,7 +279,7 @@ impl Proposer {
         let outcomes = match result {
             Ok(outcomes) => outcomes,
             Err(error) => {
-                tracing::debug!(group = %self.group.id(), %error, "entry was not applied here");
+                tracing::debug!(group = %self.group.id(), %error, "entry was not applied on this node");
                 let error = submit_error(&error);
                 for admitted in entry.admitted {
                     let _ = admitted.reply.send(Err(error));
@@ -286,8 +295,9 @@ impl Proposer {
                 .into_iter()
                 .map(|answer| answer.or_else(|| outcomes.next().map(applied)))
                 .collect::<Option<Vec<_>>>();
-            let answers = answers.expect("every command of an entry has an outcome");
-            // If nobody waits any more, the gateway asks again or gives the commands up.
+            let answers = answers.expect("every command in an entry should have an outcome");
+            // If the receiver has been dropped, the gateway will either resubmit the commands or
+            // abandon them.
             let _ = reply.send(Ok(answers));
         }
     }
@@ -305,18 +315,20 @@ fn applied(outcome: CommandOutcome) -> Submitted {
         return Submitted::LeftOut;
     }
     Submitted::Applied(CommandResult {
-        kind: outcome.kind.expect("a shard gives every outcome a kind"),
+        kind: outcome
+            .kind
+            .expect("the shard should set the kind of every outcome"),
         messages,
         moved,
         receive: None,
     })
 }
 
-/// What a failed proposal means to whoever asked for it.
+/// Converts a Raft proposal error into the error returned to the gateway.
 pub(crate) fn submit_error(error: &ProposeError) -> SubmitError {
     match error {
         ProposeError::NotLeader { leader } => SubmitError::NotLeader { leader: *leader },
-        // Not proposed either; there is room again soon.
+        // Nothing was proposed and the overload is temporary, so the gateway can safely retry.
         ProposeError::Overloaded => SubmitError::NotLeader { leader: None },
         ProposeError::OutcomeUnknown { .. } => SubmitError::OutcomeUnknown,
         ProposeError::Stopped | ProposeError::TooLarge { .. } => SubmitError::Stopped,

@@ -1,4 +1,4 @@
-//! One operation on its way through the session.
+//! The requests that are queued in a session, and the guards that undo receives.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use super::numbers::{Numbers, OpenNumber};
 use super::outcome::{CommandResult, OperationError};
 
-/// An operation and who waits for its outcome.
+/// An operation and the channel on which its outcome is returned.
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) operation: Operation,
@@ -20,32 +20,34 @@ pub(crate) struct Request {
     pub(crate) terms: Terms,
 }
 
-/// What goes with an operation without coming to the log.
+/// Data that accompanies an operation but is not written to the log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Terms {
-    /// Its share of what may be on the way; kept as long as the request, even if nobody waits.
-    #[expect(dead_code, reason = "held for its permits")]
+    /// The operation's share of the gateway's capacity. The permit is held for as long as the
+    /// request exists, even if the caller has stopped waiting.
+    #[expect(dead_code, reason = "held only to keep its permits")]
     pub(crate) admission: Option<Admission>,
-    /// A receive that the leader shall propose only if this partition has something for it.
+    /// If set, the leader proposes this receive only if the given partition has messages available.
     pub(crate) fresh: Option<PartitionId>,
 }
 
-/// Held by all parts of one call.
+/// A capacity permit that is shared by all operations of one client request.
 pub(crate) type Admission = Arc<OwnedSemaphorePermit>;
 
 pub(crate) type Reply = Result<CommandResult, OperationError>;
 
-/// A receive whose messages have not reached their client yet. Dropped without
-/// [`confirm`](Self::confirm), it undoes the receive.
+/// A receive whose messages have not reached the client yet. Dropping it without calling
+/// [`confirm`](Self::confirm) undoes the receive.
 #[derive(Debug)]
 pub(crate) struct OpenReceive {
     pub(crate) number: Option<OpenNumber>,
-    /// Not bounded, because a destructor cannot wait; there are no more releases on their way than
-    /// receives that were admitted.
+    /// The channel for releases. It is unbounded because a destructor cannot wait. Its length is
+    /// still limited by the number of admitted receives.
     pub(crate) releases: mpsc::UnboundedSender<PendingRelease>,
 }
 
-/// A release on its way; keeps the receive's number open until it is done.
+/// A request to undo a receive. It keeps the sequence number of the receive open until the release
+/// completes.
 #[derive(Debug)]
 pub(crate) struct PendingRelease {
     pub(crate) number: OpenNumber,
@@ -54,7 +56,8 @@ pub(crate) struct PendingRelease {
 impl OpenReceive {
     fn release(&mut self) {
         if let Some(number) = self.number.take() {
-            // Fails only when the node ends: then the visibility timeout runs.
+            // Sending fails only during shutdown. In that case the messages reappear when their
+            // visibility timeout expires.
             let _ = self.releases.send(PendingRelease { number });
         }
     }
@@ -83,7 +86,7 @@ impl PendingRelease {
         })
     }
 
-    /// Whether the receive belongs to this session.
+    /// Returns `true` if the receive belongs to the session that owns `numbers`.
     pub(crate) fn is_of(&self, numbers: &Arc<Mutex<Numbers>>) -> bool {
         Arc::ptr_eq(&self.number.numbers, numbers)
     }

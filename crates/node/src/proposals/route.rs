@@ -1,4 +1,4 @@
-//! The way from this gateway to whoever leads a shard.
+//! Routes batches from this gateway to the current leader of a shard.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::metrics::NodeMetrics;
 use crate::proposals::LeaderClient;
 use crate::replicas::Outcomes;
 
-/// Between two tries when there is no event to wait for.
+/// Delay between retries when there is no event to wait for.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
 
-/// Cheap to clone.
+/// Submits batches to the leader of one shard, whether it is local or remote. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Route {
     pub(super) shard: ShardId,
@@ -29,12 +29,13 @@ pub(crate) struct Route {
     pub(super) metrics: Arc<NodeMetrics>,
 }
 
-/// Why a batch was not brought through. Its commands may have been applied, or may yet be.
+/// The reason that a batch was abandoned. Its commands may have been applied already, or may still
+/// be applied later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum GaveUp {
-    /// Nobody led the shard, or could be reached, for as long as a request is held.
+    /// The shard had no reachable leader before the deadline.
     NoLeader,
-    /// This node reaches no majority, so it will not find a leader soon.
+    /// This node cannot reach a majority, so it is unlikely to find a leader soon.
     CutOff,
     Stopped,
 }
@@ -43,7 +44,7 @@ impl GaveUp {
     pub(crate) fn reason(self) -> &'static str {
         match self {
             GaveUp::NoLeader => "no leader could be reached",
-            GaveUp::CutOff => "this node reaches no majority of the cluster",
+            GaveUp::CutOff => "this node cannot reach a majority of the cluster",
             GaveUp::Stopped => "node is stopping",
         }
     }
@@ -58,8 +59,9 @@ impl Route {
         self.group.id()
     }
 
-    /// Submits a batch to the leader, again and again until it was applied or the deadline is over.
-    /// True in the answer if no try before the last could have been applied.
+    /// Submits a batch to the leader, retrying until it is applied or the deadline passes.
+    ///
+    /// The returned flag is `true` if none of the earlier attempts could have been applied.
     pub(crate) async fn submit(
         &self,
         mut batch: Batch,
@@ -74,7 +76,8 @@ impl Route {
             };
             if error == SubmitError::OutcomeUnknown {
                 may_be_applied = true;
-                // They may have messages already: the leader must answer them from the log.
+                // The receives may already have been applied. The leader must propose them again so
+                // that it returns their recorded outcomes.
                 batch.fresh_receives.clear();
             }
             if self.view.is_cut_off() {
@@ -82,11 +85,11 @@ impl Route {
                 return Err(GaveUp::CutOff);
             }
             if Instant::now() + RETRY_PAUSE >= deadline {
-                tracing::warn!(group = %self.group.id(), %error, "commands are given up");
+                tracing::warn!(group = %self.group.id(), %error, "could not submit commands to the shard leader before the timeout");
                 self.metrics.batches_given_up.increment();
                 return Err(GaveUp::NoLeader);
             }
-            tracing::debug!(group = %self.group.id(), %error, "commands are submitted again");
+            tracing::debug!(group = %self.group.id(), %error, "resubmitting commands");
             let resubmitted = match error {
                 SubmitError::OutcomeUnknown => &self.metrics.batches_resubmitted_unknown,
                 _ => &self.metrics.batches_resubmitted_not_leader,
@@ -120,7 +123,7 @@ impl Route {
 
     async fn wait_for_leader(&self, watch: &mut watch::Receiver<Leadership>, deadline: Instant) {
         let found = watch.wait_for(|leadership| leadership.leader.is_some());
-        // Either way it is submitted again: the answer tells.
+        // The caller retries however this wait ends, so the result can be ignored.
         tokio::select! {
             _ = tokio::time::timeout_at(deadline, found) => {}
             () = self.view.cut_off() => {}
@@ -128,14 +131,15 @@ impl Route {
     }
 }
 
-/// Returns when a higher term has begun: an answer from the old leader may never come.
+/// Waits until a term higher than `term` begins. After that, a response from the old leader may
+/// never arrive.
 async fn deposed(watch: &mut watch::Receiver<Leadership>, term: u64) {
     if watch
         .wait_for(|leadership| leadership.term > term)
         .await
         .is_err()
     {
-        // The group has ended; the deadline ends the rest.
+        // The group has stopped. The caller's deadline will end the wait.
         std::future::pending().await
     }
 }

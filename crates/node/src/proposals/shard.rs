@@ -1,4 +1,4 @@
-//! One shard on this node, for whoever proposes operations or looks at what it holds.
+//! This node's interface to one shard.
 
 use std::sync::Arc;
 
@@ -17,29 +17,33 @@ use super::route::Route;
 use super::session::{GatewaySession, SessionHandle};
 use crate::replicas::{Arrivals, Digests, GroupParts, Outcomes, ReadinessIndex, ShardState};
 
-/// A shard's handle. Cheap to clone.
+/// A handle for proposing operations to a shard and inspecting its local replica. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct ShardHandle {
     pub(crate) group: Group<Outcomes>,
     pub(crate) readiness: ReadinessIndex,
     pub(crate) log_clock: LogClock,
     pub(crate) digests: Digests,
-    /// Messages that wait for other shards, as this replica has it.
+    /// Number of messages in the local replica's outbox that are waiting for transfer to other
+    /// shards.
     pub(crate) transfers: watch::Receiver<u64>,
     pub(crate) arrivals: Arrivals,
-    /// The feature level that this replica has: what it allows may be proposed, by whoever leads.
+    /// The feature level of the local replica. It is safe to propose any command that this level
+    /// enables, regardless of which node is the leader.
     pub(crate) feature_level: watch::Receiver<u32>,
-    /// For other nodes' gateways, if this node leads.
+    /// The proposer, which accepts batches from other nodes' gateways while this node is the
+    /// leader.
     pub(crate) proposer: ProposerHandle,
-    /// For this node's gateway, whoever leads.
+    /// The session through which this node's gateway reaches the current leader.
     pub(crate) session: SessionHandle,
-    /// The same for publishes. Their answers wait for other shards, and nothing else shall wait with them.
+    /// A separate session for publishes. Their responses wait for other shards and must not delay
+    /// other operations.
     pub(crate) publish_session: SessionHandle,
     pub(crate) sends: PendingSends,
 }
 
 impl ShardHandle {
-    /// Starts the shard; its tasks run until `shutdown`.
+    /// Starts the shard and spawns its tasks, which run until `shutdown` is signalled.
     pub(crate) async fn start<S: Store>(
         parts: &GroupParts<S>,
         leaders: &LeaderClient,

@@ -1,7 +1,9 @@
-//! What meta has decided about a queue comes to its end at the shards: settings, purges, drops.
+//! Propagates queue changes from the metadata group to the shards. The changes are new settings,
+//! purges and deletions.
 //!
-//! A work item is meta's state. Whoever asked for it waits while it is driven; should that end half-way, the
-//! [controller](crate::workers) finds the item and goes on. Everything proposed here may be repeated.
+//! The metadata group stores each change as a work item. The request that caused the change drives
+//! the item to completion. If that request is interrupted, the [controller](crate::workers) finds
+//! the item and finishes it. Every command proposed by this module is idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,10 +20,11 @@ use squorum_types::{QueueId, ShardId};
 use super::{MetaHandle, OperationError, ShardHandle};
 use crate::error::unavailable;
 
-/// Items that are being driven.
+/// The set of work items that tasks on this node are currently driving.
 type Driven = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
 
-/// An item that is being driven, until this is dropped: a caller that goes ends it half-way.
+/// A guard that marks a work item as being driven. It removes the mark when dropped, even if the
+/// request is cancelled partway through.
 struct Driving {
     driven: Driven,
     item: (QueueId, WorkKind),
@@ -43,7 +46,7 @@ impl Drop for Driving {
     }
 }
 
-/// Cheap to clone.
+/// Drives work items to completion. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct WorkDriver<S> {
     meta: MetaHandle<S>,
@@ -60,12 +63,12 @@ impl<S: Store> WorkDriver<S> {
         }
     }
 
-    /// Whether somebody drives the item already.
+    /// Returns `true` if a task on this node is already driving `item`.
     pub(crate) fn is_driven(&self, item: &WorkItem) -> bool {
         self.driven.lock().contains(&(item.queue, item.kind))
     }
 
-    /// Brings one kind of work on a queue to its end.
+    /// Completes all outstanding work of the given kind for a queue.
     pub(crate) async fn drive(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
         let _driving = Driving::begin(&self.driven, (queue, kind));
         self.drive_items(queue, kind).await
@@ -89,10 +92,10 @@ impl<S: Store> WorkDriver<S> {
 
     async fn tell(&self, item: &WorkItem, shard: ShardId) -> Result<(), ServiceError> {
         let handle = self.shards.get(usize::from(shard.0));
-        let handle = handle.ok_or(unavailable("shard is not known"))?;
+        let handle = handle.ok_or(unavailable("the shard does not exist"))?;
         let operation = match item.kind {
             WorkKind::Configure => {
-                // Gone meanwhile: the drop covers it.
+                // If the queue has been deleted since, its drop item supersedes this one.
                 let Some(info) = self.meta.queue(item.queue)? else {
                     return Ok(());
                 };

@@ -1,4 +1,4 @@
-//! Which of a shard's transfers have reached their targets.
+//! Tracks which of a shard's outgoing transfers have reached their target shards.
 
 use std::collections::BTreeMap;
 
@@ -6,14 +6,17 @@ use squorum_proto::queue::TransferReference;
 use squorum_types::ShardId;
 use tokio::sync::watch;
 
-/// A leader hears of arrivals from its pump; the others by the truncation that follows. Cheap to clone.
+/// A watermark of delivered transfers for each target shard. Cheap to clone.
+///
+/// On the leader, the outbox relay advances the watermarks. On followers, they advance when the
+/// subsequent outbox truncation is applied.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Arrivals {
     below: watch::Sender<BTreeMap<u32, u64>>,
 }
 
 impl Arrivals {
-    /// The target has answered for all transfers below this number.
+    /// Records that `target` has acknowledged all transfers below `number`.
     pub(crate) fn note(&self, target: ShardId, number: u64) {
         self.below.send_if_modified(|below| {
             let known = below.entry(target.0.into()).or_default();
@@ -21,14 +24,15 @@ impl Arrivals {
         });
     }
 
-    /// Returns when all of these have arrived, which may be never.
+    /// Waits until all of the given transfers have arrived. This may never happen, so callers need
+    /// a timeout.
     pub(crate) async fn of(&self, transfers: &[TransferReference]) {
         let have_arrived = |below: &BTreeMap<u32, u64>| {
             transfers
                 .iter()
                 .all(|it| below.get(&it.target_shard) > Some(&it.number))
         };
-        // Its sender is here.
+        // This cannot fail, because `self` owns the sender.
         let _ = self.below.subscribe().wait_for(have_arrived).await;
     }
 }

@@ -1,7 +1,7 @@
-//! Digests of a shard's state, for comparison between replicas.
+//! Digests of a shard's state, which are used to detect divergence between replicas.
 //!
-//! Replicas that applied the same entries have the same digest. Those at fixed indexes can be compared
-//! while entries go on.
+//! Replicas that have applied the same entries have the same digest. Digests are retained at fixed
+//! log indexes so that replicas can be compared while new entries are being applied.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_cluster::DigestAt;
 
-/// Digests are kept of every index that is a multiple of this.
+/// A digest is retained at every log index that is a multiple of this value.
 const INTERVAL: u64 = 1024;
 const KEPT_MAX: usize = 16;
 
-/// Cheap to clone.
+/// The recent digests of one shard replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Digests {
-    // Held for a few instructions.
+    // The lock is only ever held for a few instructions.
     inner: Arc<Mutex<Inner>>,
 }
 
@@ -27,7 +27,8 @@ struct Inner {
 }
 
 impl Digests {
-    /// Takes the digest after every entry, in order, before readers can see the entry.
+    /// Records the digest after an entry is applied. Call this for every entry, in order, before
+    /// the entry becomes visible to readers.
     pub(crate) fn applied(&self, at: DigestAt) {
         if at.index.is_multiple_of(INTERVAL) {
             let mut inner = self.inner.lock();
@@ -38,7 +39,7 @@ impl Digests {
         }
     }
 
-    /// Takes the digest after the last entry that readers can see.
+    /// Records the digest of the last entry that is visible to readers.
     pub(crate) fn committed(&self, at: DigestAt) {
         self.inner.lock().latest = Some(at);
     }
@@ -47,7 +48,7 @@ impl Digests {
         self.inner.lock().latest
     }
 
-    /// Digests at the latest fixed indexes, in order.
+    /// Returns the digests at the most recent fixed indexes, oldest first.
     pub(crate) fn fixed(&self) -> Vec<DigestAt> {
         self.inner.lock().fixed.iter().copied().collect()
     }

@@ -1,4 +1,4 @@
-//! Queues by name, as this node's replica of meta has them.
+//! A cache for looking up queues by name in the local metadata replica.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,25 +7,26 @@ use parking_lot::Mutex;
 use squorum_meta::QueueKey;
 use squorum_types::service::QueueInfo;
 
-/// Queues in memory, at most.
+/// Maximum number of cached queues.
 const CACHED_MAX: usize = 16 * 1024;
 
-/// A cache in front of the replica's rows. What meta changes is forgotten before the change is
-/// acknowledged, so it is never behind the replica. Cheap to clone.
+/// A cache of queues by name. An entry is invalidated before a change to its queue is acknowledged,
+/// so the cache is never staler than the replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Directory {
-    // Held for a lookup or an insertion.
+    // The lock is held only for a single lookup or insertion.
     inner: Arc<Mutex<Inner>>,
 }
 
 #[derive(Debug, Default)]
 struct Inner {
     queues: BTreeMap<QueueKey, Arc<QueueInfo>>,
-    /// Rises with everything that is forgotten.
+    /// A counter that is incremented by every invalidation.
     changes: u64,
 }
 
-/// Proof that a lookup missed the cache, to be shown when the lookup brings its result.
+/// A token returned by a cache miss. Pass it to [`Directory::insert`] along with the value read
+/// from the store.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Missing {
     changes: u64,
@@ -39,7 +40,8 @@ impl Directory {
         })
     }
 
-    /// Keeps what was read after `missing`, unless something was forgotten since: it may be old.
+    /// Caches a value that was read after a cache miss. Does nothing if there has been an
+    /// invalidation since the miss, because the value may be stale.
     pub(crate) fn insert(&self, key: QueueKey, info: &Arc<QueueInfo>, missing: Missing) {
         let mut inner = self.inner.lock();
         if inner.changes != missing.changes {

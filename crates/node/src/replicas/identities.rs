@@ -1,4 +1,4 @@
-//! Holders of access keys, as this node's replica of meta has them.
+//! A cache for looking up credentials in the local metadata replica.
 
 use std::collections::{BTreeMap, HashMap};
 use std::mem;
@@ -8,11 +8,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use squorum_identities::{AccessState, Credential, KeyUsed};
 
-/// Credentials in memory, at most: each with the policies of its holder.
+/// Maximum number of cached credentials. Each one includes the policies of its principal.
 const CACHED_MAX: usize = 4096;
 
-/// A cache in front of the replica's rows. What meta changes is forgotten before the change is
-/// acknowledged, so it is never behind the replica. Cheap to clone.
+/// A cache of credentials by access key ID. The cache is invalidated before a change to any
+/// identity is acknowledged, so it is never staler than the replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct IdentityCache {
     shared: Arc<Shared>,
@@ -20,24 +20,25 @@ pub(crate) struct IdentityCache {
 
 #[derive(Debug, Default)]
 struct Shared {
-    // Held for a lookup or an insertion.
+    // The lock is held only for a single lookup or insertion.
     known: Mutex<Known>,
-    /// Of the replica's last change; rises with every change.
+    /// The revision of the last identity change that the replica applied. It increases with every
+    /// change.
     revision: AtomicU64,
 }
 
 #[derive(Debug, Default)]
 struct Known {
-    /// By access key id.
+    /// Cached credentials, keyed by access key ID.
     credentials: HashMap<String, Cached>,
     access: Option<AccessState>,
-    /// Uses of keys that were forgotten since they were last taken.
+    /// The last uses of keys that have been evicted since the previous call to `take_uses`.
     uses: BTreeMap<String, KeyUsed>,
 }
 
 #[derive(Debug)]
 struct Cached {
-    /// Of a session; else empty.
+    /// The session token, or empty for a long-term access key.
     token: String,
     credential: Arc<Credential>,
 }
@@ -53,7 +54,8 @@ impl IdentityCache {
         (cached.token == token).then(|| Arc::clone(&cached.credential))
     }
 
-    /// Keeps what was read at a revision, unless something has changed since.
+    /// Caches a credential that was read at `revision`, unless the identities have changed since
+    /// then.
     pub(crate) fn insert(&self, token: &str, credential: &Arc<Credential>, revision: u64) {
         let mut known = self.shared.known.lock();
         if self.revision() != revision {
@@ -74,7 +76,8 @@ impl IdentityCache {
         self.shared.known.lock().access
     }
 
-    /// The same for how callers are taken.
+    /// Caches the authentication state that was read at `revision`, unless the identities have
+    /// changed since then.
     pub(crate) fn set_access(&self, access: AccessState, revision: u64) {
         let mut known = self.shared.known.lock();
         if self.revision() == revision {
@@ -82,7 +85,7 @@ impl IdentityCache {
         }
     }
 
-    /// Meta has changed something.
+    /// Invalidates the cache because the identities have changed to `revision`.
     pub(crate) fn forget(&self, revision: u64) {
         let mut known = self.shared.known.lock();
         self.shared.revision.store(revision, Ordering::Release);
@@ -90,7 +93,7 @@ impl IdentityCache {
         known.forget();
     }
 
-    /// When access keys were used last, of those that were used since this was called before.
+    /// Returns the last use of each access key that has been used since the previous call.
     pub(crate) fn take_uses(&self) -> BTreeMap<String, KeyUsed> {
         let mut known = self.shared.known.lock();
         known.note_uses();
@@ -106,7 +109,7 @@ impl Known {
 
     fn note_uses(&mut self) {
         for Cached { credential, .. } in self.credentials.values() {
-            // Sessions have no use that anybody could ask for.
+            // Skip temporary credentials, because no API reports when they were last used.
             let used = credential
                 .last_use()
                 .filter(|_| credential.expires_at.is_none());

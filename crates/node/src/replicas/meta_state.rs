@@ -1,4 +1,4 @@
-//! Meta as the consensus layer runs it.
+//! Connects the metadata state machine to the consensus layer.
 
 use std::sync::Arc;
 
@@ -18,14 +18,15 @@ use super::directory::Directory;
 use super::identities::IdentityCache;
 use super::recent_outcomes::RecentOutcomes;
 
-/// What an entry of the control group did. Every entry holds one command.
+/// The index and outcome of an applied metadata entry. Each entry contains exactly one command.
 #[derive(Clone, Debug)]
 pub(crate) struct AppliedCommand {
     pub(crate) index: u64,
     pub(crate) outcome: Outcome,
 }
 
-/// Applies entries to [`Meta`], and tells directory, controller and mover what they did.
+/// Applies entries to [`Meta`] and notifies the caches, the controller and the mover of the
+/// changes.
 #[derive(Debug)]
 pub(crate) struct MetaState {
     meta: Meta,
@@ -41,16 +42,16 @@ pub(crate) struct MetaState {
     has_new_work: bool,
     moves_changed: bool,
     new_membership: Option<ClusterMembership>,
-    /// The revision.
+    /// The new identity revision, if identities have changed since the last commit.
     new_identities: Option<u64>,
 }
 
-/// What wakes those who look after meta's tasks. Cheap to clone.
+/// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct News {
-    /// For the controller.
+    /// Wakes the controller when there are new work items.
     pub(crate) work: Arc<Notify>,
-    /// For the mover.
+    /// Wakes the mover when move tasks change.
     pub(crate) moves: Arc<Notify>,
 }
 
@@ -101,7 +102,7 @@ impl MetaState {
     }
 }
 
-/// The feature level that all replicas follow; 1 before the cluster is founded.
+/// Returns the cluster's feature level, or 1 if the cluster has not been bootstrapped yet.
 fn feature_level(meta: &Meta) -> u32 {
     meta.cluster()
         .map_or(1, |cluster| cluster.feature_level.minimum)
@@ -117,8 +118,9 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         _wants_outcome: bool,
         txn: &mut Overlay<'_, S>,
     ) -> Result<AppliedCommand, StoreError> {
-        let entry = Entry::decode(entry.clone())
-            .map_err(|error| StoreError::Corruption(format!("log entry: {error}")))?;
+        let entry = Entry::decode(entry.clone()).map_err(|error| {
+            StoreError::Corruption(format!("could not decode log entry {index}: {error}"))
+        })?;
         let MetaApplyResult {
             mut outcomes,
             changed_queues,
@@ -138,8 +140,11 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             self.new_identities = Some(read::identity_revision(txn)?);
         }
         let outcome = outcomes.pop().filter(|_| outcomes.is_empty());
-        let outcome = outcome
-            .ok_or_else(|| StoreError::Corruption(format!("log entry {index}: not one command")))?;
+        let outcome = outcome.ok_or_else(|| {
+            StoreError::Corruption(format!(
+                "log entry {index} does not contain exactly one command"
+            ))
+        })?;
         let applied = AppliedCommand { index, outcome };
         self.applied.push(applied.clone());
         Ok(applied)
@@ -178,7 +183,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
     }
 }
 
-/// Every error of meta ends the node, as store errors do.
+/// Converts a metadata error into a store error. Both are fatal to the node.
 fn to_store_error(error: MetaError) -> StoreError {
     match error {
         MetaError::Store(error) => error,

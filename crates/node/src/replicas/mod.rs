@@ -1,11 +1,12 @@
-//! The groups of a node as the consensus layer runs them, and what their entries change here.
+//! Connects the state machines to the consensus layer and maintains the in-memory state derived
+//! from applied entries.
 //!
 //! ```text
-//!  entries ──► ShardState ──► Board: what partitions hold, who waits for it
-//!              │              Digests: whether replicas are equal
+//!  entries ──► ShardState ──► ReadinessIndex: message counts and waiting long polls
+//!              │              Digests: state digests for comparing replicas
 //!          ──► MetaState  ──► Directory: queues by name
-//!                             IdentityCache: holders of access keys
-//!                             RecentOutcomes: of the latest commands
+//!                             IdentityCache: credentials by access key ID
+//!                             RecentOutcomes: outcomes of the latest commands
 //! ```
 
 mod arrivals;

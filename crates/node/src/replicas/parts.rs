@@ -1,4 +1,4 @@
-//! What all groups of a node share.
+//! The resources that all Raft groups on a node share.
 
 use std::path::PathBuf;
 use std::sync::Arc;

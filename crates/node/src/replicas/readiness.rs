@@ -1,13 +1,13 @@
-//! What this node's replica of a shard knows of its partitions, whoever leads, and which polls wait here
-//! for their messages.
+//! The readiness index, which tracks the message counts of a shard's partitions and the long polls
+//! that are waiting on them. Every replica maintains one, whether or not it is the leader.
 //!
-//! Invariants:
+//! The index maintains these invariants:
 //!
-//! 1. A waiter is woken with a [`ReceivePermit`], and there are never more claims on a partition than
-//!    messages (or message groups) that it could give.
-//! 2. A claim that ends, used or not, passes the wake-up on. So none is lost with a waiter that
-//!    has gone.
-//! 3. Waiters of a partition are woken in the order in which they came.
+//! 1. A waiter is woken with a [`ReceivePermit`]. A partition never has more permits than
+//!    deliverable messages (or message groups).
+//! 2. Dropping a permit, whether or not it was used, wakes the next waiter. A wakeup is therefore
+//!    never lost when a waiter is cancelled.
+//! 3. The waiters on a partition are woken in FIFO order.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
@@ -18,7 +18,7 @@ use squorum_queue::PartitionStatus;
 use squorum_types::{PartitionId, QueueId, Timestamp};
 use tokio::sync::{Notify, mpsc};
 
-/// The partitions of one shard. Cheap to clone.
+/// The readiness index of one shard. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ReadinessIndex {
     shared: Arc<Shared>,
@@ -26,9 +26,11 @@ pub(crate) struct ReadinessIndex {
 
 #[derive(Debug, Default)]
 struct Shared {
-    // Held for short, bounded work; never across an await, and no claim is dropped under it.
+    // The lock is held only for short, bounded work and never across an await. A permit must not be
+    // dropped while the lock is held.
     inner: Mutex<Inner>,
-    /// Something may be due earlier. A later time wakes nobody: under load nearly every entry brings one.
+    /// Notified when the next timer becomes due sooner than before. Later due times do not
+    /// notify, because under load nearly every entry adds one.
     due_changed: Notify,
 }
 
@@ -39,16 +41,16 @@ struct Inner {
     background_work: bool,
 }
 
-/// What the partitions of a board hold together.
+/// Message counts summed over a set of partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadinessTotals {
     pub(crate) visible: u64,
     pub(crate) in_flight: u64,
     pub(crate) delayed: u64,
-    /// Partitions that hold messages.
+    /// Number of partitions that contain messages.
     pub(crate) partitions: u64,
     pub(crate) oldest_sent_at: Option<Timestamp>,
-    /// Noisy tenants, each counted once for each partition that passes it over.
+    /// Number of noisy tenants. A tenant is counted once for each partition that deprioritizes it.
     pub(crate) noisy_tenants: u64,
 }
 
@@ -65,7 +67,7 @@ impl ReadinessTotals {
     }
 }
 
-/// Partitions that are looked at in one go.
+/// Maximum number of partitions to visit while holding the lock.
 const WALK_STEP: usize = 1024;
 
 #[derive(Debug, Default)]
@@ -75,10 +77,11 @@ struct Slot {
     claims: u64,
 }
 
-/// The right to ask a partition for messages.
+/// A permit to propose a receive on a partition.
 #[derive(Debug)]
 pub(crate) struct ReceivePermit {
-    /// `None` if there is no board to tell of the end.
+    /// The index to notify when the permit is dropped, or `None` if the permit has already been
+    /// returned.
     readiness: Option<ReadinessIndex>,
     pub(crate) partition: PartitionId,
 }
@@ -92,7 +95,8 @@ impl Drop for ReceivePermit {
 }
 
 impl ReadinessIndex {
-    /// Takes in what an entry did, and wakes waiters.
+    /// Updates the status of the partitions that applied entries have changed, and wakes their
+    /// waiters.
     pub(crate) fn update(
         &self,
         statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
@@ -110,7 +114,8 @@ impl ReadinessIndex {
         }
     }
 
-    /// Takes in what a snapshot brought: the partitions that hold messages. All others hold none now.
+    /// Replaces the contents of the index after a snapshot has been installed. Partitions that are
+    /// not in `statuses` become empty.
     pub(crate) fn replace(
         &self,
         statuses: Vec<(PartitionId, PartitionStatus)>,
@@ -124,7 +129,7 @@ impl ReadinessIndex {
         let filled = statuses
             .into_iter()
             .map(|(partition, status)| (partition, Some(status)));
-        // A partition that is in both ends as the snapshot has it.
+        // The order matters: if a partition is in both lists, its status from the snapshot wins.
         self.update(emptied.chain(filled).collect(), background_work);
     }
 
@@ -137,8 +142,9 @@ impl ReadinessIndex {
             .unwrap_or_default()
     }
 
-    /// Claims messages of a partition if there are any that nobody has claimed, or if some are due by
-    /// `now`. Those who wait go first.
+    /// Tries to acquire a permit without waiting. Succeeds if the partition has deliverable
+    /// messages that are not covered by other permits, or if messages are due by `now`. Queued
+    /// waiters have priority.
     pub(crate) fn claim(&self, partition: PartitionId, now: Timestamp) -> Option<ReceivePermit> {
         let mut inner = self.shared.inner.lock();
         let slot = inner.partitions.get_mut(&partition)?;
@@ -154,7 +160,7 @@ impl ReadinessIndex {
         None
     }
 
-    /// Lets `waiter` have a claim when there is something for it.
+    /// Registers `waiter` to receive a permit when the partition has a message for it.
     pub(crate) fn wait(&self, partition: PartitionId, waiter: mpsc::Sender<ReceivePermit>) {
         let mut inner = self.shared.inner.lock();
         inner
@@ -166,7 +172,7 @@ impl ReadinessIndex {
         self.wake(&mut inner, partition);
     }
 
-    /// Forgets waiters of a partition whose receivers are gone.
+    /// Removes the waiters on a partition whose receivers have been dropped.
     pub(crate) fn forget_waiters(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
@@ -198,8 +204,8 @@ impl ReadinessIndex {
                 partition,
             };
             if let Err(rejected) = waiter.try_send(claim) {
-                // The waiter has gone or has a claim on another partition. Dropping the claim
-                // would lock the board again, so it is undone by hand.
+                // The waiter was cancelled or already holds a permit for another partition. Return
+                // the permit manually, because its destructor would deadlock on the index lock.
                 let (mpsc::error::TrySendError::Full(mut claim)
                 | mpsc::error::TrySendError::Closed(mut claim)) = rejected;
                 claim.readiness = None;
@@ -208,7 +214,8 @@ impl ReadinessIndex {
         }
     }
 
-    /// The partitions with something due by `now`, at most `count`, and when the next is due.
+    /// Returns up to `count` partitions that have a timer due by `now`, and the next due time after
+    /// `now`.
     pub(crate) fn due(
         &self,
         now: Timestamp,
@@ -225,21 +232,21 @@ impl ReadinessIndex {
         (due, next)
     }
 
-    /// What all partitions hold together.
+    /// Returns the message counts summed over all partitions.
     pub(crate) fn totals(&self) -> ReadinessTotals {
         let mut totals = ReadinessTotals::default();
         self.walk(|_, status| totals.add(status));
         totals
     }
 
-    /// What each queue's partitions here hold together.
+    /// Returns the message counts of each queue, summed over its partitions in this shard.
     pub(crate) fn queues(&self) -> BTreeMap<QueueId, ReadinessTotals> {
         let mut queues: BTreeMap<_, ReadinessTotals> = BTreeMap::new();
         self.walk(|partition, status| queues.entry(partition.queue).or_default().add(status));
         queues
     }
 
-    /// The partitions with the most messages, at most `count`.
+    /// Returns up to `count` partitions with the most messages.
     pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
         let mut largest = BTreeSet::new();
         self.walk(|partition, status| {
@@ -252,8 +259,8 @@ impl ReadinessIndex {
         largest.into_iter().map(|(_, it)| it).collect()
     }
 
-    /// Looks at every partition in order. The board is given back to others after every [`WALK_STEP`]
-    /// partitions, so partitions may change meanwhile.
+    /// Visits every partition in order. The lock is released after every [`WALK_STEP`] partitions,
+    /// so the result is not a consistent snapshot.
     fn walk(&self, mut look: impl FnMut(PartitionId, &PartitionStatus)) {
         let mut after = Bound::Unbounded;
         loop {
@@ -275,7 +282,7 @@ impl ReadinessIndex {
         self.shared.inner.lock().background_work
     }
 
-    /// Returns when something may be due earlier than at the last call.
+    /// Waits until a timer may be due earlier than it was at the previous call.
     pub(crate) async fn due_changed(&self) {
         self.shared.due_changed.notified().await;
     }
@@ -300,7 +307,7 @@ impl Inner {
         self.tidy(partition);
     }
 
-    /// An empty partition that nobody waits for takes no memory.
+    /// Removes the partition from the index if it has no messages, permits or waiters.
     fn tidy(&mut self, partition: PartitionId) {
         let idle = |slot: &Slot| {
             slot.status == PartitionStatus::default() && slot.claims == 0 && slot.waiters.is_empty()
@@ -360,7 +367,7 @@ mod tests {
         let mut third = waiter(&readiness);
         drop(first);
         visible(&readiness, 1);
-        // The second one has the claim and goes without using it.
+        // The second waiter holds the permit and is cancelled without using it.
         drop(second);
         assert!(third.try_recv().is_ok());
     }
@@ -432,7 +439,7 @@ mod tests {
             };
             readiness.update(vec![(partition, Some(status))], false);
         }
-        // Somebody waits for messages of a partition that has none.
+        // A partition that has a waiter but no messages must not be counted.
         let _waiter = waiter(&readiness);
         visible(&readiness, 0);
         let expected = ReadinessTotals {

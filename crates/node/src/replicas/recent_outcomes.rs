@@ -1,8 +1,9 @@
-//! Outcomes of the control group's latest entries, as this replica computed them.
+//! The outcomes of the most recent metadata entries, as computed by the local replica.
 //!
-//! A gateway that proposed a command to a leader elsewhere learns the entry's index, waits until its
-//! own replica has applied it, and finds the outcome here: so outcomes need no form on the wire, and
-//! whoever is answered can read what it wrote.
+//! When a gateway proposes a command to a remote leader, the leader returns only the index of the
+//! entry. The gateway waits until its own replica has applied that entry and then looks up the
+//! outcome in this buffer. As a result, outcomes need no wire format, and clients always read their
+//! own writes.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,10 +14,11 @@ use tokio::sync::Notify;
 
 use super::meta_state::AppliedCommand;
 
-/// Outcomes kept, at most. One that is gone is asked for again: commands can be repeated.
+/// Maximum number of outcomes to retain. If an outcome has been evicted, the gateway proposes the
+/// command again, which is safe because duplicates are detected.
 const KEPT_MAX: usize = 1024;
 
-/// Cheap to clone.
+/// A bounded buffer of outcomes, ordered by log index. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RecentOutcomes {
     shared: Arc<Shared>,
@@ -24,13 +26,13 @@ pub(crate) struct RecentOutcomes {
 
 #[derive(Debug, Default)]
 struct Shared {
-    // Held for a lookup or a few insertions.
+    // The lock is held only for a lookup or a few insertions.
     outcomes: Mutex<VecDeque<AppliedCommand>>,
     changed: Notify,
 }
 
 impl RecentOutcomes {
-    /// In the order of their indexes.
+    /// Appends outcomes, which must be in log order, and wakes all waiters.
     pub(crate) fn publish(&self, applied: impl Iterator<Item = AppliedCommand>) {
         let mut outcomes = self.shared.outcomes.lock();
         outcomes.extend(applied);
@@ -40,7 +42,8 @@ impl RecentOutcomes {
         self.shared.changed.notify_waiters();
     }
 
-    /// The state was replaced: what it did on the way is not known.
+    /// Discards all outcomes. Call this after installing a snapshot, because the outcomes of the
+    /// entries that it covers are unknown.
     pub(crate) fn clear(&self) {
         self.shared.outcomes.lock().clear();
         self.shared.changed.notify_waiters();
@@ -52,7 +55,7 @@ impl RecentOutcomes {
         Some(outcomes[at.ok()?].outcome.clone())
     }
 
-    /// Returns when something was applied after this was called.
+    /// Returns a future that completes when an entry is applied after this call.
     pub(crate) fn changed(&self) -> impl Future<Output = ()> + Send + '_ {
         self.shared.changed.notified()
     }

@@ -1,4 +1,4 @@
-//! A shard as the consensus layer runs it.
+//! Connects the shard state machine to the consensus layer.
 
 use std::sync::Arc;
 
@@ -21,10 +21,10 @@ use super::readiness::ReadinessIndex;
 use crate::metrics::NodeMetrics;
 use crate::quotas::{AccountQuotas, Meter};
 
-/// Outcomes of an entry's commands, in their order.
+/// The outcomes of the commands in an entry, in the same order as the commands.
 pub(crate) type Outcomes = Vec<CommandOutcome>;
 
-/// Applies entries to a [`Shard`] and tells the board what they did.
+/// Applies entries to a [`Shard`] and updates the readiness index with the results.
 #[derive(Debug)]
 pub(crate) struct ShardState {
     id: ShardId,
@@ -34,13 +34,13 @@ pub(crate) struct ShardState {
     digests: Digests,
     log_clock: LogClock,
     metrics: Arc<NodeMetrics>,
-    /// `None` unless stored bytes are limited.
+    /// Tracks the size of stored messages. This is `None` unless a storage quota is configured.
     meter: Option<Meter>,
-    /// Messages in the outbox.
+    /// Number of messages in the outbox.
     transfers: watch::Sender<u64>,
     arrivals: Arrivals,
     feature_level: watch::Sender<u32>,
-    /// Of the entries since the last commit.
+    /// The partition status changes from entries applied since the last commit.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
 }
 
@@ -72,7 +72,7 @@ impl ShardState {
         })
     }
 
-    /// Measures the shard's messages if a quota needs their size.
+    /// Starts tracking the size of the shard's messages if a storage quota is configured.
     pub(crate) fn metered<S: Store>(
         mut self,
         store: &S,
@@ -137,9 +137,11 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         wants_outcome: bool,
         txn: &mut Overlay<'_, S>,
     ) -> Result<Outcomes, StoreError> {
-        // An entry that this program cannot read must not be skipped: the replicas would differ.
-        let entry = Entry::decode(entry.clone())
-            .map_err(|error| StoreError::Corruption(format!("log entry: {error}")))?;
+        // An entry that cannot be decoded is a fatal error, because skipping it would make the
+        // replicas diverge.
+        let entry = Entry::decode(entry.clone()).map_err(|error| {
+            StoreError::Corruption(format!("could not decode log entry {index}: {error}"))
+        })?;
         let wall_ahead_ms = self.shard.wall_ahead_ms();
         let ShardApplyResult {
             outcomes,
@@ -148,7 +150,8 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             ..
         } = self.shard.apply(txn, &entry, wants_outcome)?;
         if self.shard.wall_ahead_ms() != wall_ahead_ms {
-            // What waits for the wall clock is due at another time.
+            // Scheduled messages follow the wall clock, so their due times change when its offset
+            // changes.
             let waiting = read_scheduled_message_statuses(txn, self.id)?;
             let waiting = waiting.into_iter();
             self.statuses

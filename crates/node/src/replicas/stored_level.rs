@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use squorum_consensus::ApplyOn;
 use squorum_store::Store;
 
-/// The feature level of meta that this node would find on its disk after a crash. Cheap to clone.
+/// The feature level of the metadata group that is durable in this node's state store. Cheap to
+/// clone.
 #[derive(Clone, Debug)]
 pub(crate) struct StoredLevel(Arc<AtomicU32>);
 
@@ -17,7 +18,8 @@ impl StoredLevel {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// `level`: of meta's replica here, so that a flush has it.
+    /// Flushes the state store to make `level` durable. The local metadata replica must already
+    /// have reached `level`.
     pub(crate) async fn store<S: Store>(&self, level: u32, store: &S, apply_on: ApplyOn) {
         if level <= self.get() {
             return;
@@ -25,8 +27,9 @@ impl StoredLevel {
         let flushed = store.clone();
         match apply_on.run(move || flushed.flush()).await {
             Ok(()) => self.0.store(level, Ordering::Relaxed),
-            // The store's failures end the node by themselves.
-            Err(error) => tracing::warn!(%error, "the feature level is not on disk yet"),
+            // A warning is enough, because a store failure shuts down the node through another
+            // path.
+            Err(error) => tracing::warn!(%error, "could not write the feature level to disk"),
         }
     }
 }

@@ -7,11 +7,12 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::proposals::MetaHandle;
 
-/// Several times in the second for which a node may judge by what it knows.
+/// Interval between confirmations. Authorization may use metadata that is up to one second old, so
+/// the replica is confirmed several times per second.
 const INTERVAL: Duration = Duration::from_millis(250);
 
-/// Has this node's replica of meta hear of every change, so that who was locked out elsewhere is locked out
-/// here.
+/// Periodically confirms that the local metadata replica is up to date, so that access revoked
+/// through another node is also revoked on this node.
 pub(crate) struct Confirmer<S> {
     pub(crate) meta: MetaHandle<S>,
 }
@@ -23,7 +24,8 @@ impl<S: Store> Confirmer<S> {
             turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
             loop {
                 turns.tick().await;
-                // Whoever waits for it says so; here the next turn comes anyway.
+                // Ignore failures and try again at the next tick. Requests that need a confirmation
+                // report their own errors.
                 let _ = self.meta.confirm().await;
             }
         };

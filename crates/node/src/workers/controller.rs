@@ -1,4 +1,5 @@
-//! Finishes what meta has decided and nobody drives: its caller has gone, or the node that drove it.
+//! Finishes work items that were abandoned because their request was cancelled or their node
+//! failed.
 
 use std::time::Duration;
 
@@ -9,11 +10,12 @@ use tokio::sync::watch;
 
 use crate::proposals::{MetaHandle, WorkDriver};
 
-/// Items of one round, at most.
+/// Maximum number of work items to process in one round.
 const ITEMS_MAX: usize = 256;
-/// An item that its caller drives is left alone for so long.
+/// Delay before each round. It gives the request that created a work item time to finish the item
+/// itself.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
-/// Between two rounds without news.
+/// Interval between rounds when no new work is signalled.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Controller<S> {
@@ -22,7 +24,8 @@ pub(crate) struct Controller<S> {
 }
 
 impl<S: Store> Controller<S> {
-    /// Finishes what is left over, from before the start or from callers that have gone.
+    /// Finishes work items left over from before a restart or from cancelled requests, until
+    /// shutdown.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         loop {
             tokio::select! {
@@ -44,7 +47,7 @@ impl<S: Store> Controller<S> {
         let more = match self.meta.work(None, ITEMS_MAX) {
             Ok(items) => self.finish(items).await,
             Err(error) => {
-                tracing::warn!(%error, "work cannot be read");
+                tracing::warn!(%error, "could not read the pending queue changes");
                 false
             }
         };
@@ -54,15 +57,15 @@ impl<S: Store> Controller<S> {
         }
     }
 
-    /// True if there is more to do at once: there were as many items as fit into a round, and all are
-    /// done.
+    /// Drives each item to completion. Returns `true` if the round was full and every item
+    /// completed, in which case the next round should start immediately.
     async fn finish(&self, items: Vec<WorkItem>) -> bool {
         let mut more = items.len() == ITEMS_MAX;
         for item in items {
             if self.work.is_driven(&item) {
                 more = false;
             } else if let Err(error) = self.work.drive(item.queue, item.kind).await {
-                tracing::warn!(%error, queue = %item.queue, "work is not done yet");
+                tracing::warn!(%error, queue = %item.queue, "could not apply a queue change to all shards; will retry");
                 more = false;
             }
         }

@@ -11,10 +11,11 @@ use tokio::time::{Instant, sleep};
 use crate::operations::Started;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long all members must have reached each other by TLS before plain connections end for good.
+/// Time for which all members must have been connected over TLS before plaintext connections are
+/// permanently disabled.
 const CALM: Duration = Duration::from_secs(10);
 
-/// Ends plain connections between nodes once nobody needs them.
+/// Disables plaintext connections between nodes once every member uses TLS.
 pub(crate) struct Encrypter<S> {
     pub(crate) encryption: Encryption,
     pub(crate) gateway: Started<S>,
@@ -23,14 +24,14 @@ pub(crate) struct Encrypter<S> {
 }
 
 impl<S: Store> Encrypter<S> {
-    /// Runs until `shutdown`, or until plain connections have ended.
+    /// Runs until shutdown or until plaintext connections have been disabled.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut calm_since = None;
         while !self.encryption.is_required() {
             let round = async {
                 sleep(INTERVAL).await;
                 if let Err(error) = self.round(&mut calm_since).await {
-                    tracing::debug!(%error, "plain connections between nodes do not end yet");
+                    tracing::debug!(%error, "could not check whether TLS can be required between nodes");
                 }
             };
             tokio::select! {
@@ -46,7 +47,7 @@ impl<S: Store> Encrypter<S> {
         };
         let record = RecordKey::peer_encryption();
         if gateway.get::<PeerEncryption>(&record)?.is_some() {
-            tracing::info!("nodes speak only TLS to each other from now on");
+            tracing::info!("TLS is now required for all connections between nodes");
             self.encryption.require();
             return Ok(());
         }
@@ -54,7 +55,7 @@ impl<S: Store> Encrypter<S> {
             *calm_since = None;
             return Ok(());
         }
-        // Every node keeps the timer, so that an election or a lapsed lease does not restart it.
+        // Every node runs the timer, so that an election or an expired lease does not restart it.
         let is_due = calm_since.get_or_insert_with(Instant::now).elapsed() >= CALM;
         if !is_due || !gateway.meta.group.can_serve_locally() {
             return Ok(());
@@ -62,12 +63,14 @@ impl<S: Store> Encrypter<S> {
         let begun = Record::new(PeerEncryption {
             begun_at_ms: gateway.meta.wall().0,
         });
-        // Somebody else may have noted it.
+        // A conflict is harmless, because it means that another node has already written the
+        // record.
         let _ = gateway.commit(Change::default().put(&record, &begun)).await;
         Ok(())
     }
 
-    /// Whether every member says that it reaches all others by TLS. A member that is alone has nobody to reach.
+    /// Returns `true` if every member reports that it connects to all the others over TLS. Returns
+    /// `false` for a single-node cluster, which has no connections to check.
     fn all_encrypt(&self) -> bool {
         let (members, own) = (self.membership.get(), self.view.node());
         let mut nodes = members.active().peekable();
@@ -81,7 +84,7 @@ impl<S: Store> Encrypter<S> {
     }
 }
 
-/// Whether the last connections to all other members were encrypted.
+/// Returns `true` if the most recent connection to every other member used TLS.
 pub(crate) fn reaches_all(
     encryption: &Encryption,
     membership: &MembershipWatch,
@@ -90,7 +93,8 @@ pub(crate) fn reaches_all(
     let (members, own) = (membership.get(), view.node());
     let mut others = members.members.iter().filter(|member| member.node != own);
     others.all(|member| {
-        // The roster does not follow a member that has moved.
+        // Prefer the address from gossip, because the membership is not updated when a member
+        // changes its address.
         let report = view.report(member.node);
         let reported = report.as_ref().and_then(|report| report.address.as_ref());
         encryption.has_reached(reported.unwrap_or(&member.address))

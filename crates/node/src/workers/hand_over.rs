@@ -1,4 +1,5 @@
-//! Others take over what this node leads, because it is about to end or its disk does not answer.
+//! Transfers leadership to other members when this node is shutting down or its disk is
+//! unresponsive.
 
 use std::time::Duration;
 
@@ -12,12 +13,13 @@ use squorum_types::NodeId;
 use crate::proposals::MetaHandle;
 use crate::proposals::ShardHandle;
 
-/// Time for all groups together; the others elect a leader after the node has ended.
+/// Timeout for transferring all groups. Any group that has not been transferred elects a new leader
+/// after this node stops.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// Between two tries of a group.
+/// Delay between transfer attempts for one group.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Gives every leadership to another member.
+/// Transfers the leadership of every group that this node leads to another member.
 pub(crate) async fn hand_over_all<S: Store>(
     meta: &MetaHandle<S>,
     shards: &[ShardHandle],
@@ -27,7 +29,9 @@ pub(crate) async fn hand_over_all<S: Store>(
     let shards = shards.map(|shard| hand_over_group(&shard.group, view));
     let all = join(hand_over_group(&meta.group, view), join_all(shards));
     if tokio::time::timeout(TIMEOUT, all).await.is_err() {
-        tracing::warn!("nobody took over some of what this node leads");
+        tracing::warn!(
+            "timed out while transferring leadership; this node still leads some groups"
+        );
     }
 }
 
@@ -38,12 +42,12 @@ async fn hand_over_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView
         };
         match group.transfer_leadership(successor).await {
             Ok(()) | Err(TransferError::Elsewhere(_)) => {
-                tracing::info!(group = %group.id(), %successor, "leadership is handed over");
+                tracing::info!(group = %group.id(), %successor, "transferred leadership");
                 return;
             }
             Err(TransferError::Stopped) => return,
             Err(error) => {
-                tracing::debug!(group = %group.id(), %successor, %error, "not handed over yet");
+                tracing::debug!(group = %group.id(), %successor, %error, "could not transfer leadership; will retry");
                 tokio::time::sleep(PAUSE).await;
             }
         }

@@ -15,17 +15,17 @@ use crate::operations::Started;
 use crate::operations::encryption::encrypted_by;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Rows that are read at a time.
+/// Maximum number of rows to read at a time.
 const ROWS_MAX: usize = 256;
 const CHANGED: RecordError = RecordError::Unavailable {
-    reason: "a record was changed meanwhile",
+    reason: "a record was modified concurrently",
 };
 const UNDECIDED: RecordError = RecordError::Unavailable {
-    reason: "the group meta does not decide",
+    reason: "the metadata group is unavailable",
 };
 
-/// Has the cluster seal by the newest master key once all members have it, and seals by it what was readable or
-/// sealed by an older one.
+/// Switches the cluster to the newest master key once every member has it. Then re-wraps all
+/// secrets that are stored in plaintext or encrypted with an older key.
 pub(crate) struct KeyRewrapper<S> {
     pub(crate) gateway: Started<S>,
     pub(crate) membership: MembershipWatch,
@@ -39,10 +39,10 @@ impl<S: Store> KeyRewrapper<S> {
             let round = async {
                 sleep(INTERVAL).await;
                 if let Err(error) = self.protect_needed_keys(&mut needed) {
-                    tracing::debug!(%error, "cannot determine the master keys in use");
+                    tracing::debug!(%error, "could not determine which master keys are in use");
                 }
                 if let Err(error) = self.round(&mut done).await {
-                    tracing::debug!(%error, "secrets are not all sealed yet");
+                    tracing::debug!(%error, "could not re-wrap all secrets; will retry");
                 }
             };
             tokio::select! {
@@ -52,8 +52,8 @@ impl<S: Store> KeyRewrapper<S> {
         }
     }
 
-    /// Updates `needed`, the master keys that records are encrypted with. Records are scanned only until
-    /// all of them use the current key.
+    /// Updates `needed` to list the master keys that stored records are encrypted with. The scan is
+    /// skipped once all records use the current key.
     fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
@@ -71,7 +71,8 @@ impl<S: Store> KeyRewrapper<S> {
         Ok(())
     }
 
-    /// `done` is the master key by which everything is sealed, as far as this node has seen.
+    /// Runs one round of key rotation. `done` is the master key that this node last verified all
+    /// secrets to be encrypted with.
     async fn round(&self, done: &mut String) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
@@ -86,7 +87,8 @@ impl<S: Store> KeyRewrapper<S> {
         let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let newest = keys.newest();
         let mut current = encryption.as_ref().map_or("", |it| &it.value.master_key);
-        // A node without the current key cannot tell whether its own is newer, or just wrong.
+        // A node that lacks the current key cannot determine whether its own key is newer or simply
+        // wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
         if has_current && current != newest && self.all_have(newest) {
             let (now, level) = (gateway.now(), gateway.feature_level());
@@ -96,16 +98,16 @@ impl<S: Store> KeyRewrapper<S> {
             match gateway.commit(change).await {
                 Ok(()) => tracing::info!(
                     master_key = newest,
-                    "messages and secrets are sealed from now on"
+                    "new messages and secrets are now encrypted with this master key"
                 ),
                 Err(error) => {
-                    tracing::debug!(%error, "nothing is sealed by the newest master key yet");
+                    tracing::debug!(%error, "could not switch to the newest master key; will retry");
                     return Ok(());
                 }
             }
         }
         if let Err(error) = gateway.current_deduplication_key().await {
-            tracing::debug!(%error, "cannot create the deduplication key yet");
+            tracing::debug!(%error, "could not create the deduplication key; will retry");
         }
         if current.is_empty() || done == current {
             return Ok(());
@@ -127,7 +129,8 @@ impl<S: Store> KeyRewrapper<S> {
         members.active().all(|node| node == own || has(node))
     }
 
-    /// Seals all records of a kind that something else has sealed, or nothing.
+    /// Encrypts all records of the given kind with `master_key`, skipping those that already use
+    /// it.
     async fn rewrap(&self, kind: RecordKind, master_key: &str) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
@@ -160,7 +163,8 @@ impl<S: Store> KeyRewrapper<S> {
                 let command = Command::ChangeIdentities(Box::new(change));
                 match gateway.meta.propose(&command).await {
                     Ok(Outcome::Identities(IdentitiesOutcome::Changed { .. })) => {}
-                    // The next round begins anew.
+                    // A record changed concurrently. The next round starts again from the
+                    // beginning.
                     Ok(_) => return Err(CHANGED),
                     Err(_) => return Err(UNDECIDED),
                 }

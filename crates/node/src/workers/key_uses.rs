@@ -14,11 +14,12 @@ use tokio::time::{MissedTickBehavior, interval};
 use crate::proposals::MetaHandle;
 
 const INTERVAL: Duration = Duration::from_secs(60);
-/// What is written down of a key is at most so much older than its last use: every change has all nodes read
-/// their credentials anew.
+/// Maximum amount by which the stored last-used time of a key can lag behind its actual last use.
+/// Updates are infrequent because each one invalidates the credential cache on every node.
 const AGE_MAX_MS: u64 = 10 * 60 * 1000;
 
-/// Writes down when access keys were used on this node, for whoever wants to know whether one can go.
+/// Records when access keys were last used on this node, so that operators can find keys that are
+/// safe to delete.
 pub(crate) struct KeyUses<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) store: S,
@@ -32,7 +33,7 @@ impl<S: Store> KeyUses<S> {
             loop {
                 turns.tick().await;
                 if let Err(error) = self.write().await {
-                    tracing::debug!(%error, "the last uses of access keys are not written down");
+                    tracing::debug!(%error, "could not record the last use of access keys");
                 }
             }
         };
@@ -60,7 +61,7 @@ impl<S: Store> KeyUses<S> {
                 puts: puts.to_vec(),
                 ..ChangeIdentities::default()
             };
-            // The next use is written down again.
+            // Ignore failures, because the next use of the key triggers another update.
             let _ = self
                 .meta
                 .propose(&Command::ChangeIdentities(Box::new(change)))
@@ -72,7 +73,7 @@ impl<S: Store> KeyUses<S> {
     fn is_news(&self, id: &str, used: &KeyUsed) -> Result<bool, StoreError> {
         let holder = RecordKey::access_key_owner(id);
         if read::identity(&self.store, holder.as_bytes())?.is_none() {
-            // The key is deleted, and what was known of its use with it.
+            // The key has been deleted along with its usage record, which must not be recreated.
             return Ok(false);
         }
         let row = read::identity(&self.store, RecordKey::key_use(id).as_bytes())?;

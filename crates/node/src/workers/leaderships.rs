@@ -1,4 +1,4 @@
-//! What this node leads, as the balancer needs it.
+//! Exposes the groups that this node leads to the leadership balancer.
 
 use std::sync::Arc;
 
@@ -11,11 +11,12 @@ use tokio::sync::watch;
 
 use crate::proposals::ShardHandle;
 
-/// `M`: what meta's group answers to a proposer.
+/// The Raft groups of this node. `M` is the outcome type of the metadata group.
 pub(crate) struct NodeLeaderships<M> {
     pub(crate) meta: Group<M>,
     pub(crate) shards: Arc<[ShardHandle]>,
-    /// The node is about to end, and gives everything away by itself.
+    /// Whether the node is shutting down. A draining node transfers all of its leaderships without
+    /// the balancer.
     pub(crate) draining: watch::Receiver<bool>,
 }
 

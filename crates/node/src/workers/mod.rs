@@ -1,5 +1,7 @@
-//! What runs by itself once the groups do. Most of it works for the groups that this node leads, and may
-//! repeat what another node has begun.
+//! Background tasks that run alongside the Raft groups.
+//!
+//! Most workers act only on the groups that this node leads. Leadership can change at any time, so
+//! a worker must tolerate repeating work that another node has already started.
 
 mod checkpointer;
 mod confirmer;

@@ -1,7 +1,8 @@
-//! Brings what waits in the outboxes of the shards that this node leads to the shards it is for.
+//! Delivers transfers from a shard's outbox to their target shards. This runs on the leader of the
+//! source shard.
 //!
-//! Everything here may be repeated or lost: the target takes each number once and keeps its answer
-//! until the source has acted on it.
+//! Any step can safely be repeated or lost. The target accepts each transfer number only once, and
+//! it retains the result until the source has processed it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -27,15 +28,17 @@ use crate::error::{failed_read, unavailable};
 use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
 use crate::traffic::Traffic;
 
-/// Transfers of one round to one target shard, at most; a single larger message goes alone.
+/// Maximum number of transfers sent to one target shard in a round. A message larger than
+/// `BYTES_MAX` is sent on its own.
 const TRANSFERS_MAX: usize = 256;
 const BYTES_MAX: usize = 256 * 1024;
-/// The truncation of parcels waits so long for more of them. Nobody waits for it, and it costs an entry.
+/// Time to wait for more fan-out batches before truncating the outbox. Each truncation costs a log
+/// entry, and no client is waiting for it.
 const LINGER: Duration = Duration::from_millis(50);
-/// Pause after a round that failed.
+/// Delay before retrying after a failed round.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// One shard's pump.
+/// The outbox relay of one shard.
 pub(crate) struct OutboxRelay<S> {
     pub(crate) shard: ShardId,
     pub(crate) store: S,
@@ -52,8 +55,8 @@ impl<S: Store> OutboxRelay<S> {
         }
     }
 
-    /// Keeps a transfer to every shard that something waits for under way, so that one without a
-    /// leader keeps nothing from the others.
+    /// Runs a separate transfer for each target shard that has pending messages, so that a shard
+    /// without a leader does not block the others.
     async fn work(&self) {
         let Ok(own) = self.handle(self.shard) else {
             return;
@@ -80,7 +83,7 @@ impl<S: Store> OutboxRelay<S> {
                 changed = leadership.changed() => changed.is_err(),
             };
             if ended {
-                // The group has ended; the node is about to.
+                // The group has stopped, which means that the node is shutting down.
                 return;
             }
         }
@@ -88,22 +91,23 @@ impl<S: Store> OutboxRelay<S> {
 
     fn targets(&self) -> BTreeMap<ShardId, Range<u64>> {
         read_outbox_targets(&self.store, self.shard).unwrap_or_else(|error| {
-            tracing::warn!(shard = self.shard.0, %error, "the outbox cannot be read");
+            tracing::warn!(shard = self.shard.0, %error, "could not read the outbox");
             BTreeMap::new()
         })
     }
 
-    /// One transfer; a pause after it if it failed.
+    /// Runs one transfer to `target`, and sleeps briefly if it fails.
     async fn transfer_or_pause(&self, target: ShardId) -> ShardId {
         if let Err(error) = self.transfer(target).await {
             let (source, target) = (self.shard.0, target.0);
-            tracing::debug!(source, target, %error, "transfers are tried again");
+            tracing::debug!(source, target, %error, "could not transfer messages to another shard; will retry");
             tokio::time::sleep(RETRY_PAUSE).await;
         }
         target
     }
 
-    /// Has the target accept what waits, and truncates that. Several rounds of parcels share a truncation.
+    /// Delivers the pending transfers to `target` and then truncates the outbox. Several rounds of
+    /// fan-out batches can share one truncation.
     async fn transfer(&self, target: ShardId) -> Result<(), ServiceError> {
         let mut transfers = self.read(target, 0)?;
         let Some(first) = transfers.first().map(|transfer| transfer.number) else {
@@ -147,7 +151,7 @@ impl<S: Store> OutboxRelay<S> {
         .map_err(failed_read)
     }
 
-    /// Waits for transfers `from` this number on.
+    /// Waits until the outbox contains transfers numbered `from` or higher, and returns them.
     async fn next(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
         let mut waiting = self.handle(self.shard)?.transfers.clone();
         loop {
@@ -163,7 +167,8 @@ impl<S: Store> OutboxRelay<S> {
         }
     }
 
-    /// One round. What is below `settled_below` was truncated, so it was acted on.
+    /// Delivers one round of transfers to `target`. Transfers below `settled_below` have been
+    /// truncated from the outbox, so the target can discard their results.
     async fn bring(
         &self,
         target: ShardId,
@@ -184,19 +189,22 @@ impl<S: Store> OutboxRelay<S> {
             self.make_known(target, queue).await?;
         }
         let again = self.accept(target, accept).await?;
-        again.ok_or(unavailable("queue is not known to the shard yet"))
+        again.ok_or(unavailable(
+            "the shard has not received the queue's settings yet",
+        ))
     }
 
     fn note(&self, dead_letters: BTreeMap<QueueId, usize>) {
         for (source, count) in dead_letters {
-            // A queue that is deleted by now has no figures.
+            // Do not record metrics for a queue that has since been deleted.
             if let Ok(Some(source)) = self.meta.live_queue(source) {
                 self.traffic.dead_letters(&source, count);
             }
         }
     }
 
-    /// `None` if the target does not know one of the queues.
+    /// Proposes the transfers to `target`. Returns `None` if the target lacks the settings of one
+    /// of the destination queues.
     async fn accept(
         &self,
         target: ShardId,
@@ -211,11 +219,11 @@ impl<S: Store> OutboxRelay<S> {
         }
     }
 
-    /// Tells a shard of a queue, or that it is gone for ever.
+    /// Sends a queue's settings to a shard, or notifies the shard that the queue has been deleted.
     async fn make_known(&self, shard: ShardId, queue: QueueId) -> Result<(), ServiceError> {
         let mut info = self.meta.live_queue(queue)?;
         if info.is_none() {
-            // This replica may be behind.
+            // The local replica may be stale, so confirm that the queue is really gone.
             self.meta.confirm().await?;
             info = self.meta.live_queue(queue)?;
         }
@@ -233,11 +241,11 @@ impl<S: Store> OutboxRelay<S> {
 
     fn handle(&self, shard: ShardId) -> Result<&ShardHandle, ServiceError> {
         let handle = self.shards.get(usize::from(shard.0));
-        handle.ok_or(unavailable("shard is not known"))
+        handle.ok_or(unavailable("the shard does not exist"))
     }
 }
 
-/// Counts messages that were received too often, by the queue that they leave.
+/// Counts the transfers that are dead-lettered messages, grouped by source queue.
 fn count_dead_letters(transfers: &[Transfer]) -> BTreeMap<QueueId, usize> {
     let mut counts = BTreeMap::new();
     for message in transfers.iter().filter_map(|it| it.message.as_ref()) {

@@ -1,7 +1,8 @@
-//! Deletes the records of policy principals that no queue needs.
+//! Deletes policy principal records that no queue needs.
 //!
-//! Before feature level 6, the principals that a queue's policy names were stored in a record of
-//! their own. That record outlived the queue, and a rejected CreateQueue left one behind.
+//! Before feature level 6, the principals in a queue's policy were stored in a separate record.
+//! That record was not deleted with the queue, and a rejected `CreateQueue` could also leave one
+//! behind.
 
 use std::time::Duration;
 
@@ -33,14 +34,15 @@ impl<S: Store> PrincipalSweeper<S> {
         let sweep = async {
             let mut start = None;
             loop {
-                // A node that has not seen level 6 yet may have written a record and be about to
-                // create its queue. That request has ended by the time the pause has.
+                // Check the level before sleeping. A node that has not seen level 6 yet may have
+                // written a record for a queue that it is about to create. That request will have
+                // finished by the end of the sleep.
                 let is_due =
                     Feature::StoredAuthorization.is_enabled_at(*self.meta.feature_level.borrow());
                 sleep(INTERVAL).await;
                 if is_due && self.meta.group.can_serve_locally() {
                     start = self.round(start).await.unwrap_or_else(|error| {
-                        tracing::debug!(%error, "cannot delete unused policy principals");
+                        tracing::debug!(%error, "could not delete unused policy principal records");
                         None
                     });
                 }
@@ -52,7 +54,8 @@ impl<S: Store> PrincipalSweeper<S> {
         }
     }
 
-    /// Returns the key at which the next round starts, or `None` to start over.
+    /// Examines one page of records and deletes those that are unused. Returns the key at which the
+    /// next round should start, or `None` to start from the beginning.
     async fn round(&self, start: Option<Bytes>) -> Result<Option<Bytes>, ServiceError> {
         let all = RecordKey::all_of(RecordKind::QueuePrincipals);
         let start = start.unwrap_or_else(|| all.as_bytes().clone());
@@ -74,7 +77,7 @@ impl<S: Store> PrincipalSweeper<S> {
             let outcome = self.meta.propose(&command).await?;
             if !matches!(outcome, Outcome::Rejected(_)) {
                 let count = unused.len();
-                tracing::info!(count, "deleted unused records of policy principals");
+                tracing::info!(count, "deleted unused policy principal records");
             }
         }
         Ok(rows.get(RECORDS_MAX - 1).map(|last| last.key.clone()))

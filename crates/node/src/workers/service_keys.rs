@@ -1,8 +1,9 @@
-//! Maintains the master keys that the KMS wraps.
+//! Maintains the master keys that are wrapped by the KMS.
 //!
-//! Every node unwraps the cluster's master keys, and checks periodically that it still could after a
-//! restart. Meta's leader adds a master key whenever `--kms-key` refers to another KMS key than before;
-//! the [`KeyRewrapper`](super::Resealer) then re-wraps the stored secrets with it.
+//! Every node unwraps the cluster's master keys, and periodically checks that it would still be
+//! able to do so after a restart. When `--kms-key` refers to a different KMS key, the leader of the
+//! metadata group adds a new master key. The [`KeyRewrapper`](super::KeyRewrapper) then re-wraps
+//! the stored secrets with the new key.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use crate::routing;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
-/// The interval of the checks that call the KMS while nothing is known to be wrong.
+/// Interval between KMS checks while the KMS is healthy.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(1);
 const KEYS_MAX: usize = 64;
@@ -85,7 +86,8 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
     retry_unreadable(gateway, schedule.rounds).await;
 }
 
-/// Tries one unavailable data key in turn, so that its finding ends even if no consumer uses this node.
+/// Retries one unavailable data key per round. This clears the key's finding after a recovery, even
+/// if no consumer is using this node.
 async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, turn: usize) {
     let data_keys = &gateway.encryptor.data_keys;
     let names = data_keys
@@ -110,7 +112,7 @@ fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
     })
 }
 
-/// Returns the record of a cluster's `number`th master key.
+/// Builds the record for the cluster's master key with the given number.
 pub(crate) fn service_key(
     number: usize,
     service: &KmsOptions,
@@ -150,16 +152,17 @@ impl<S: Store> MasterKeys<'_, S> {
                 schedule.key_checked_at = Some(Instant::now());
             }
         }
-        // Rotation must also run after a failed check: it is what rescues a cluster whose old KMS key was
-        // disabled too early.
+        // Rotate even if the check failed. Rotation is how a cluster recovers when its old KMS key
+        // was disabled too early.
         if self.gateway.meta.group.can_serve_locally() {
             self.rotate(known, schedule).await?;
         }
         checked
     }
 
-    /// Unwraps the keys in order, because the last one in the ring encrypts. The KMS may have retired
-    /// the keys that are no longer in use.
+    /// Unwraps the keys that are missing from the key ring. They are loaded in order, because the
+    /// last key in the ring is used for encryption. Errors are ignored for older keys that are no
+    /// longer in use, since the KMS may have retired them.
     async fn load_missing(&self, keys: &[ServiceKey]) -> Result<(), KmsError> {
         let last_loaded = keys.iter().rposition(|key| self.ring.has(&key.id));
         let missing = &keys[last_loaded.map_or(0, |index| index + 1)..];
@@ -186,7 +189,8 @@ impl<S: Store> MasterKeys<'_, S> {
         Ok(())
     }
 
-    /// Returns true if the key encrypts new records, or has encrypted one that still exists.
+    /// Returns `true` if `key` is used for new records or if any existing record is encrypted with
+    /// it.
     fn is_in_use(&self, key: &ServiceKey) -> Result<bool, RecordError> {
         let encryption = self
             .gateway
@@ -205,7 +209,8 @@ impl<S: Store> MasterKeys<'_, S> {
     ) -> Result<(), String> {
         let (keys, key_id) = (&known.value.keys, &self.service.key_id);
         let Some(newest) = keys.last().filter(|key| key.encrypted_by == *key_id) else {
-            // During a rolling change of --kms-key, nodes with the earlier value must not switch back.
+            // During a rolling change of `--kms-key`, nodes that still have the old value must not
+            // switch the cluster back.
             let was_used = keys.iter().any(|key| key.encrypted_by == *key_id);
             if was_used && !self.all_members_use(key_id) {
                 return Ok(());
@@ -215,7 +220,8 @@ impl<S: Store> MasterKeys<'_, S> {
         if !key_id.contains("alias/") || !is_due(schedule.alias_checked_at) {
             return Ok(());
         }
-        // Generating a key reveals the alias's target without needing the DescribeKey permission.
+        // Generating a key reveals the target of the alias without requiring the `DescribeKey`
+        // permission.
         let generated = self.generate().await?;
         let arns = self.gateway.encryptor.kms_state.lock().arns.clone();
         if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)
@@ -263,6 +269,6 @@ impl<S: Store> MasterKeys<'_, S> {
         keys.push(service_key(keys.len() + 1, self.service, generated, now));
         let change = Change::default().put(&RecordKey::service_keys(), &known);
         let changed = self.gateway.commit(change).await;
-        changed.map_err(|error| format!("the new master key cannot be stored: {error}"))
+        changed.map_err(|error| format!("could not store the new master key: {error}"))
     }
 }

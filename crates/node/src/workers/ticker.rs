@@ -1,5 +1,5 @@
-//! Lets time pass where no operation does: proposes ticks for partitions that have something due,
-//! and while there is something to sweep.
+//! Advances the log clock of an otherwise idle shard. The ticker proposes a tick when a partition
+//! has a timer due or when the shard has cleanup work to do.
 
 use std::time::Duration;
 
@@ -12,11 +12,12 @@ use tokio::sync::watch;
 use crate::proposals::{SessionHandle, ShardHandle};
 use crate::replicas::{Outcomes, ReadinessIndex};
 
-/// Partitions of one tick, at most.
+/// Maximum number of partitions in one tick.
 const PARTITIONS_MAX: usize = 256;
-/// The longest sleep.
+/// Maximum time to sleep between checks.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
-/// Between two ticks that only sweep, so that sweeping takes a small part of the shard's time.
+/// Delay between ticks that only do cleanup. It limits cleanup to a small fraction of the shard's
+/// time.
 const SWEEP_PAUSE: Duration = Duration::from_millis(5);
 
 pub(crate) struct Ticker {
@@ -46,7 +47,7 @@ impl Ticker {
         }
     }
 
-    /// One tick, when it is time.
+    /// Proposes a tick if one is needed. Otherwise, sleeps until one may be needed.
     async fn tick(&self, jumps: &mut watch::Receiver<u64>) {
         let mut leadership = self.group.watch_leadership();
         if leadership
@@ -54,7 +55,7 @@ impl Ticker {
             .await
             .is_err()
         {
-            // The group has ended; the node is about to.
+            // The group has stopped, which means that the node is shutting down.
             return std::future::pending().await;
         }
         self.log_clock.known().await;
@@ -67,7 +68,8 @@ impl Ticker {
             tokio::select! {
                 () = tokio::time::sleep(sleep.min(SLEEP_MAX)) => {}
                 () = self.readiness.due_changed() => {}
-                // The timer stood still while the machine slept, or there is news of the wall clock.
+                // Recompute the deadline if the machine was suspended, which pauses timers, or if
+                // the wall clock has changed.
                 _ = jumps.changed() => {}
             }
             return;

@@ -1,7 +1,8 @@
-//! Looks after the disk.
+//! Detects a stalled disk.
 //!
-//! A leader whose log cannot be synced can neither apply nor answer, while its lease keeps others
-//! from leading: so it hands over. A disk that does not come back ends the node.
+//! A leader that cannot sync its log can neither apply entries nor respond to requests, but its
+//! lease still prevents other nodes from taking over. The watchdog therefore transfers leadership
+//! when a sync is slow, and shuts down the node if the disk does not recover.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,15 +19,17 @@ use super::hand_over::hand_over_all;
 use crate::operations::Started;
 use crate::proposals::{MetaHandle, ShardHandle};
 
-/// A batch of the log that takes longer to write and sync makes the node give up its readiness and its
-/// leaderships. A slow disk that works needs up to four syncs of half a second for one ...
+/// Time to write and sync one log batch beyond which the node reports that it is not ready and
+/// transfers its leaderships. A slow but working disk can need up to four syncs of half a second
+/// each for one batch.
 pub(crate) const SYNC_SLOW: Duration = Duration::from_millis(2500);
-/// ... and one that was fast so far loses the leaderships already after this.
+/// The threshold for transferring leadership on a disk that has been fast until now.
 const SYNC_SLOW_MIN: Duration = Duration::from_secs(1);
-/// A batch that takes longer than this ends the node.
+/// Time to write and sync one log batch beyond which the node shuts down.
 const SYNC_HUNG: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(250);
-/// If the sleep of `INTERVAL` takes longer than this, the process stood still, and so did its syncs.
+/// If a sleep of `INTERVAL` takes longer than this, the whole process is assumed to have been
+/// paused, including any sync in progress.
 const ASLEEP_MAX: Duration = Duration::from_secs(1);
 
 pub(crate) struct Watchdog<S> {
@@ -51,8 +54,8 @@ impl<S: Store> Watchdog<S> {
             pace.observe(self.log.sync_times());
             let health = self.log.health();
             let sync_in_progress = pauses.without(health.sync_in_progress, fell_asleep.elapsed());
-            // Other nodes may have room. The log waits for as long as it takes, and nothing is wrong
-            // with the disk.
+            // The disk is full rather than broken, so the log waits for space indefinitely.
+            // Transfer leadership, because other nodes may have space.
             if health.no_room_for.is_some_and(|time| time > SYNC_SLOW_MIN) {
                 self.give_way(&mut shutdown).await;
                 continue;
@@ -67,7 +70,7 @@ impl<S: Store> Watchdog<S> {
             match sync_in_progress {
                 Some(time) if time > SYNC_HUNG => {
                     (self.on_fatal)(format!(
-                        "a sync of the log has taken more than {} s",
+                        "syncing the write-ahead log has taken more than {} seconds",
                         SYNC_HUNG.as_secs()
                     ));
                     return;
@@ -83,7 +86,7 @@ impl<S: Store> Watchdog<S> {
         if !leads_meta && !self.shards.iter().any(|shard| leads(&shard.group)) {
             return;
         }
-        tracing::warn!("the disk is full or does not respond: handing over leaderships");
+        tracing::warn!("the disk is full or unresponsive; transferring leadership to other nodes");
         tokio::select! {
             () = hand_over_all(&self.meta, &self.shards, &self.view) => {}
             () = stopped(shutdown) => {}
@@ -95,8 +98,8 @@ fn leads<O: Send + 'static>(group: &Group<O>) -> bool {
     group.leadership().leader == Some(group.node())
 }
 
-/// For how long the process stood still during the sync in progress: a paused container or a machine that
-/// was suspended has no hung disk.
+/// Tracks how long the process was paused during the current sync. This prevents a paused container
+/// or a suspended machine from being mistaken for a hung disk.
 #[derive(Default)]
 struct Pauses {
     sync: Duration,
@@ -104,11 +107,12 @@ struct Pauses {
 }
 
 impl Pauses {
-    /// The sync's time as far as the process ran.
+    /// Returns the duration of the current sync, excluding the time for which the process was
+    /// paused.
     fn without(&mut self, sync: Option<Duration>, asleep: Duration) -> Option<Duration> {
         let sync = sync.unwrap_or_default();
         if sync < self.sync {
-            // Another sync has begun.
+            // A shorter duration means that a new sync has started.
             self.paused = Duration::ZERO;
         }
         self.sync = sync;
@@ -119,7 +123,8 @@ impl Pauses {
     }
 }
 
-/// The usual time of a batch: it rises at once when batches become slow, and falls little by little.
+/// An estimate of the typical time to write and sync a log batch. The estimate rises immediately
+/// when batches slow down and decays gradually.
 #[derive(Default)]
 struct Pace {
     seen: DurationCounts,

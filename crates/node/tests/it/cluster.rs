@@ -1,4 +1,4 @@
-//! A cluster under test, and what a client does with it.
+//! An in-process test cluster and a client for it.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -27,17 +27,18 @@ use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
 pub(crate) const NODES: usize = 3;
-/// Far beyond what anything here takes; only a test that fails waits for so long.
+/// Timeout for every wait in these tests. It is much longer than any operation takes, so only a
+/// failing test reaches it.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A node's disk, memory and place; what survives its runtime.
+/// The disk, state store and address of a node, all of which survive a restart.
 struct Machine {
     id: NodeId,
     directory: TempDir,
     store: MemoryStore,
     address: SocketAddr,
-    /// Bound to the address and never listening: nobody else is given its port, also while the
-    /// node is down, and the node may listen on it.
+    /// A socket that is bound to the node's address but never listens. It reserves the port while
+    /// the node is down, and the node can still bind to the same port.
     _reserved: TcpSocket,
     seeds: Vec<String>,
     replaces: Option<NodeId>,
@@ -74,7 +75,7 @@ pub(crate) struct Cluster {
     limits: Limits,
 }
 
-/// The system's, and whatever time the test lets pass at once.
+/// The system clock plus an offset that tests can increase to skip ahead.
 struct TestClock {
     started: Instant,
     passed_ms: Arc<AtomicU64>,
@@ -106,7 +107,7 @@ impl Entropy for Random {
 }
 
 impl Cluster {
-    /// Three nodes that have founded a cluster.
+    /// Starts three nodes and waits until they have bootstrapped a cluster.
     pub(crate) fn start() -> Cluster {
         Cluster::start_with(Limits::default())
     }
@@ -118,7 +119,7 @@ impl Cluster {
         cluster
     }
 
-    /// Starts all nodes, of which none runs.
+    /// Starts all nodes. They must all be stopped.
     pub(crate) fn restart_all(&mut self) {
         let starts: Vec<_> = (0..NODES).map(|index| self.begin(index)).collect();
         for (index, start) in starts.into_iter().enumerate() {
@@ -184,8 +185,8 @@ impl Cluster {
         Starting { runtime, node }
     }
 
-    /// A node whose disk is empty comes to a place, where another was before or none: it waits to be
-    /// taken in. Returns its id.
+    /// Starts a node with an empty disk at `index`, which may be a new slot or the slot of a
+    /// stopped node. Returns the node's ID without waiting for it to be admitted.
     pub(crate) fn begin_empty(&mut self, index: usize, replaces: Option<NodeId>) -> NodeId {
         if index == self.machines.len() {
             let mut machine = Machine::new(NodeId(0));
@@ -203,7 +204,7 @@ impl Cluster {
         self.machines[index].id
     }
 
-    /// Waits until a node that has begun is in its cluster.
+    /// Waits until a starting node has joined the cluster.
     pub(crate) fn finish(&mut self, index: usize) {
         let starting = self.machines[index].starting.take().unwrap();
         self.machines[index].running = Some(starting.finish());
@@ -215,14 +216,14 @@ impl Cluster {
 
     pub(crate) fn node(&self, index: usize) -> Node<MemoryStore> {
         let running = self.machines[index].running.as_ref();
-        running.expect("a node that runs").1.clone()
+        running.expect("the node should be running").1.clone()
     }
 
-    /// Ends a node in the midst of what it does. What its store had not flushed is lost.
+    /// Kills a node abruptly. Any state that it had not flushed is lost.
     pub(crate) fn kill(&mut self, index: usize) {
         let (runtime, node) = self.machines[index].running.take().unwrap();
-        // Its groups end with their runtime, which those that still watch them call a failure; nothing is
-        // finished or flushed.
+        // Dropping the runtime stops the groups without flushing anything. Their watchers report
+        // that as a fatal error, which must not fail the test.
         self.machines[index].is_killed.store(true, Ordering::SeqCst);
         runtime.shutdown_timeout(PATIENCE);
         drop(node);
@@ -242,7 +243,11 @@ impl Cluster {
                 continue;
             };
             while !node.health().ready {
-                assert!(Instant::now() < deadline, "not ready: {:?}", node.health());
+                assert!(
+                    Instant::now() < deadline,
+                    "node did not become ready: {:?}",
+                    node.health()
+                );
                 std::thread::sleep(Duration::from_millis(5));
             }
         }
@@ -255,12 +260,12 @@ impl Cluster {
         }
     }
 
-    /// The time on all machines.
+    /// Returns the current time, which is the same on all machines.
     pub(crate) fn now(&self) -> Timestamp {
         self.clock().now()
     }
 
-    /// Lets time pass on all machines, in which nothing happened.
+    /// Advances the clocks of all machines, simulating an idle period.
     pub(crate) fn let_pass(&self, silence: Duration) {
         let silence_ms = silence.as_millis() as u64;
         self.passed_ms.fetch_add(silence_ms, Ordering::SeqCst);
@@ -284,7 +289,7 @@ impl Starting {
     }
 }
 
-/// A client of one node.
+/// A client that sends all of its requests to one node.
 #[derive(Clone)]
 pub(crate) struct Client(pub(crate) Node<MemoryStore>);
 
@@ -397,7 +402,7 @@ impl Client {
         Ok(())
     }
 
-    /// Receives once and deletes what came.
+    /// Receives once, deletes the received messages and returns their bodies.
     pub(crate) async fn take(&self, queue: &Arc<QueueInfo>) -> Vec<String> {
         let messages = self.receive(queue, 1, "").await.unwrap();
         if !messages.is_empty() {
@@ -409,7 +414,7 @@ impl Client {
             .collect()
     }
 
-    /// Takes messages until `count` have come.
+    /// Receives and deletes messages until there are at least `count`, and returns their bodies.
     pub(crate) async fn drain(&self, queue: &Arc<QueueInfo>, count: usize) -> Vec<String> {
         let mut bodies = Vec::new();
         let drain = async {
@@ -418,12 +423,12 @@ impl Client {
             }
         };
         let drained = tokio::time::timeout(PATIENCE, drain).await;
-        drained.unwrap_or_else(|_| panic!("messages are missing: {} of {count}", bodies.len()));
+        drained.unwrap_or_else(|_| panic!("received only {} of {count} messages", bodies.len()));
         bodies
     }
 }
 
-/// A message whose body is its deduplication id where it has a group.
+/// Builds a message. If it has a message group, the body also serves as the deduplication ID.
 pub(crate) fn entry(group: &str, body: &str) -> SendEntry {
     SendEntry {
         body: Bytes::copy_from_slice(body.as_bytes()),
@@ -444,6 +449,7 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
         .enable_all()
         .build()
         .unwrap();
-    // Longer than what waits within it, which knows better what is missing.
+    // Use a longer timeout than the waits inside the future, because their failure messages are
+    // more specific.
     runtime.block_on(async { tokio::time::timeout(2 * PATIENCE, future).await.unwrap() })
 }

@@ -1,4 +1,4 @@
-//! Messages that are received too often come to another queue, each once, whoever dies meanwhile.
+//! Tests that messages move to and from dead-letter queues exactly once, even when nodes fail.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ const RECEIVES_MAX: u32 = 2;
 
 fn towards(target: &QueueInfo) -> AttributeChanges {
     let policy = RedrivePolicy {
-        text: "as it was given".to_owned(),
+        text: "policy text".to_owned(),
         target: target.arn(),
         receives_max: RECEIVES_MAX,
     };
@@ -28,14 +28,14 @@ fn towards(target: &QueueInfo) -> AttributeChanges {
     }
 }
 
-/// Receives, without deleting anything, until nothing is left to receive.
+/// Receives without deleting until the queue has no more messages to deliver.
 async fn exhaust(client: &Client, queue: &Arc<QueueInfo>) {
     let mut empty = 0;
     while empty < 10 {
         match client.receive(queue, 0, "").await {
             Ok(messages) if messages.is_empty() => empty += 1,
             Ok(_) => empty = 0,
-            // Whoever led has just died.
+            // The leader has just been killed, so retry.
             Err(_) => {}
         }
     }
@@ -69,7 +69,7 @@ async fn take_all(
         for message in messages {
             let body = String::from_utf8(message.body.to_vec()).unwrap();
             let again = taken.insert(body, message);
-            assert!(again.is_none(), "twice: {again:?}");
+            assert!(again.is_none(), "message was received twice: {again:?}");
         }
     }
     taken
@@ -112,7 +112,7 @@ fn what_is_received_too_often_is_moved_once() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Programs look at once, through whatever node.
+/// A client may check the dead-letter queue immediately after the receive, through any node.
 #[test]
 fn what_a_receive_has_moved_is_there_when_it_answers() {
     let cluster = Cluster::start();
@@ -170,7 +170,7 @@ fn leaders_may_die_between_the_steps() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Nothing is stuck and nothing is lost when the dead-letter queue goes and comes back.
+/// No message may be lost or stuck when the dead-letter queue is deleted.
 #[test]
 fn a_target_that_is_gone_gives_messages_back() {
     let cluster = Cluster::start();
@@ -185,7 +185,7 @@ fn a_target_that_is_gone_gives_messages_back() {
             .delete_queue(&caller(), &Authorized::new(Arc::clone(&dead)))
             .await
             .unwrap();
-        // The shards find out when the first messages come back.
+        // The shards discover the deletion when the first transfers are returned.
         for _ in 0..30 {
             client.receive(&source, 0, "").await.unwrap();
         }
@@ -229,7 +229,8 @@ async fn start_move(client: &Client, queue: &Arc<QueueInfo>, rate: Option<u32>) 
         .unwrap()
 }
 
-/// A source and its dead-letter queue, which has all messages of the source.
+/// Creates a source queue and its dead-letter queue, and dead-letters every message. Returns the
+/// dead-letter queue first.
 async fn all_dead(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo>) {
     let dead = client.create(&format!("dead{kind}")).await;
     let source = client
@@ -265,7 +266,7 @@ fn a_task_sends_each_message_back_once() {
             (dead, source)
         });
         std::thread::sleep(Duration::from_millis(200));
-        // Leads some of the shards, perhaps meta as well.
+        // This node leads some of the shards, and possibly the metadata group.
         cluster.kill(1);
         block_on(async {
             let task = ended_task(&client, &dead).await;
@@ -292,7 +293,7 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
     let client = Client(cluster.node(0));
     block_on(async {
         let (dead, source) = all_dead(&client, "").await;
-        // So few a second that the first are moved long before the last.
+        // Use a low rate so that the task can be cancelled partway through.
         let started = start_move(&client, &dead, Some(5)).await;
         while first_task(&client, &dead).await.moved == 0 {
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -306,7 +307,10 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
         let task = ended_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Cancelled);
         let moved = task.moved as usize;
-        assert!((1..MESSAGES).contains(&moved), "{moved} were moved");
+        assert!(
+            (1..MESSAGES).contains(&moved),
+            "{moved} messages were moved"
+        );
         let back = take_all(&client, &source, moved).await;
         let left = take_all(&client, &dead, MESSAGES - moved).await;
         assert_eq!(
@@ -317,7 +321,7 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Messages that nobody's dead letters are, and a destination that goes meanwhile.
+/// Covers a destination that is deleted during the task, and a message that has no source queue.
 #[test]
 fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
     let cluster = Cluster::start();
@@ -346,7 +350,7 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
         let task = ended_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Failed(MoveFailure::NoSuchQueue));
         let gone = task.moved as usize;
-        // One that was sent to the dead-letter queue came from nowhere.
+        // A message sent directly to the dead-letter queue has no source queue.
         client.send(&dead, "", "direct").await.unwrap();
         start_move(&client, &dead, None).await;
         let task = ended_task(&client, &dead).await;
@@ -358,8 +362,9 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Messages are their source's by its name: its id is another one now, and it names the dead-letter
-/// queue again or, in the second round, does not.
+/// The source queue is matched by name, because recreating it changes its ID. The new standard
+/// queue has a redrive policy and the new FIFO queue does not, which covers both ways of finding
+/// the source.
 #[test]
 fn a_source_that_was_made_again_takes_its_messages_back() {
     let cluster = Cluster::start();

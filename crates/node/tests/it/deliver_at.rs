@@ -1,4 +1,4 @@
-//! Messages that wait for a time of their own, whatever happens to the nodes meanwhile.
+//! Tests that scheduled messages are delivered on time, even when nodes fail.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ fn entry_at(body: &str, deliver_at: Timestamp) -> SendEntry {
     }
 }
 
-/// Polls until there is a message, and answers it with the time when it came.
+/// Polls until a message arrives, and returns its body and the time it was received.
 async fn next(cluster: &Cluster, client: &Client, queue: &Arc<QueueInfo>) -> (String, Timestamp) {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -27,7 +27,7 @@ async fn next(cluster: &Cluster, client: &Client, queue: &Arc<QueueInfo>) -> (St
             return (body.clone(), came_at);
         }
         assert!(bodies.is_empty(), "{bodies:?}");
-        assert!(Instant::now() < deadline, "no message came");
+        assert!(Instant::now() < deadline, "timed out waiting for a message");
     }
 }
 
@@ -48,7 +48,7 @@ fn messages_come_at_their_time_whoever_dies_meanwhile() {
     });
     drop(client);
     for victim in 0..NODES {
-        // One after the other, and in the end all of them.
+        // Restart the nodes one at a time, and restart all of them together in the last round.
         if victim + 1 < NODES {
             cluster.kill(victim);
             cluster.restart(victim);
@@ -59,7 +59,10 @@ fn messages_come_at_their_time_whoever_dies_meanwhile() {
         let survivor = Client(cluster.node((victim + 1) % NODES));
         let (body, came_at) = block_on(next(&cluster, &survivor, &queue));
         assert_eq!(body, victim.to_string());
-        assert!(came_at >= due(victim), "{victim} came before its time");
+        assert!(
+            came_at >= due(victim),
+            "message {victim} was delivered early"
+        );
     }
     assert_eq!(cluster.failures(), Vec::<String>::new());
 }
@@ -71,12 +74,12 @@ fn a_time_that_comes_after_a_long_silence_is_kept() {
     block_on(async {
         let queue = client.create("standard").await;
         let due = cluster.now().plus_ms(10 * 3_600_000);
-        let entries = vec![entry_at("at its time", due)];
+        let entries = vec![entry_at("scheduled", due)];
         client.send_all(&queue, entries).await.unwrap();
         cluster.let_pass(9 * HOUR);
         assert_eq!(client.take(&queue).await, Vec::<String>::new());
         cluster.let_pass(HOUR);
-        assert_eq!(client.take(&queue).await, ["at its time"]);
+        assert_eq!(client.take(&queue).await, ["scheduled"]);
     });
 }
 

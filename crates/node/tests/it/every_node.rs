@@ -1,4 +1,4 @@
-//! Any node answers any request.
+//! Tests that every node can serve every request.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,7 +32,8 @@ fn what_one_node_took_every_node_gives() {
                 .await
                 .unwrap();
             assert_eq!(description.counters.visible, 30);
-            // How many lie in a partition depends on who leads it: no client is owed a share.
+            // Messages are not spread evenly over the partitions, so keep rotating through the
+            // clients until all have been received.
             let mut bodies = Vec::new();
             for turn in 0.. {
                 bodies.extend(clients[turn % NODES].take(&queue).await);
@@ -105,9 +106,10 @@ fn queues_change_for_all_nodes_at_once() {
     });
 }
 
-/// No node's view of a queue is ahead of what was acknowledged, and none is believed that is behind.
+/// A node must never expose an unacknowledged change to a queue, or make a decision based on a
+/// stale copy.
 #[test]
-#[allow(clippy::too_many_lines, reason = "one story")]
+#[allow(clippy::too_many_lines, reason = "the steps form a single scenario")]
 fn permissions_tags_and_conflicts_are_judged_at_one_place() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
@@ -263,7 +265,8 @@ fn no_partition_starves() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // Every node's clients fill the partition that is nearest to them; one node drains all.
+        // Each node sends to its preferred partition. A single node must be able to drain all of
+        // them.
         for number in 0..300 {
             let client = &clients[number % NODES];
             client.send(&queue, "", &number.to_string()).await.unwrap();

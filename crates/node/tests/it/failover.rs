@@ -1,4 +1,4 @@
-//! Clients do not notice a death.
+//! Tests that node failures are transparent to clients.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -44,7 +44,10 @@ fn every_node_dies_in_turn_under_load() {
         let mut expected = bodies.clone();
         expected.sort();
         expected.dedup();
-        assert_eq!(bodies, expected, "in order and once");
+        assert_eq!(
+            bodies, expected,
+            "messages should arrive in order and exactly once"
+        );
     });
     assert_eq!(cluster.failures(), Vec::<String>::new());
 }

@@ -1,4 +1,4 @@
-//! The limit of messages in flight is the queue's, not that of each of its partitions.
+//! Tests that the in-flight limit applies to the whole queue rather than to each partition.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,8 @@ use squorum_types::service::ServiceError;
 use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
 
 const LIMIT: usize = 100;
-/// What gateways may not have heard of when they ask, which is a few receives.
+/// Number of messages by which the limit may be exceeded, because a gateway's replica can lag by a
+/// few receives.
 const LAG: usize = 50;
 
 fn cluster() -> Cluster {
@@ -18,8 +19,8 @@ fn cluster() -> Cluster {
     })
 }
 
-/// Waits until a node has applied what any has by now. On a busy machine a follower may be any number of
-/// receives behind.
+/// Waits until a node has applied every entry that any node has applied so far. On a busy machine,
+/// a follower can lag by any number of receives.
 async fn until_heard(cluster: &Cluster, index: usize) {
     let applied = |index: usize| cluster.node(index).observe().groups;
     let wanted: Vec<_> = (0..NODES).flat_map(applied).collect();
@@ -33,7 +34,10 @@ async fn until_heard(cluster: &Cluster, index: usize) {
         if heard {
             return;
         }
-        assert!(started.elapsed() < PATIENCE, "{own:?}, not {wanted:?}");
+        assert!(
+            started.elapsed() < PATIENCE,
+            "node is at {own:?} and has not caught up with {wanted:?}"
+        );
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
 }
@@ -45,7 +49,8 @@ fn a_queue_of_several_partitions_has_one_limit() {
     block_on(async {
         let queue = clients[0].create("orders").await;
         assert_eq!(queue.partition_count as usize, NODES);
-        // Each node's go to partitions that it leads, if it leads one: hardly any reaches the limit alone.
+        // Each node sends to the partitions that it leads, if any, so a single partition is
+        // unlikely to reach the limit.
         for number in 0..3 * (LIMIT - 10) {
             let client = &clients[number % NODES];
             client.send(&queue, "", "body").await.unwrap();
@@ -58,12 +63,16 @@ fn a_queue_of_several_partitions_has_one_limit() {
                     Ok(messages) => held.extend(messages),
                     Err(error) => break error,
                 }
-                assert!(held.len() < 2 * LIMIT, "nobody holds the limit");
+                assert!(
+                    held.len() < 2 * LIMIT,
+                    "the in-flight limit was not enforced"
+                );
             };
             assert!(matches!(rejected, ServiceError::OverLimit), "{rejected:?}");
         }
         assert!((LIMIT..LIMIT + LAG).contains(&held.len()), "{}", held.len());
-        // A long poll hears nothing of it, and gets what a delete makes room for.
+        // A long poll does not fail at the limit. It receives messages again once deletes bring the
+        // count below the limit.
         assert_eq!(clients[1].receive(&queue, 1, "").await.unwrap().len(), 0);
         let done = &held[..held.len() - LIMIT + 3];
         clients[2].delete(&queue, done).await.unwrap();

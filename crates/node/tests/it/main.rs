@@ -1,4 +1,5 @@
-//! Whole nodes in one process: real logs, in-memory state, loopback between them.
+//! Integration tests that run complete nodes in one process. The nodes use real write-ahead logs,
+//! in-memory state stores and loopback connections.
 #![allow(clippy::unwrap_used)]
 
 mod cluster;

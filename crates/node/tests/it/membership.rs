@@ -1,4 +1,4 @@
-//! Nodes come, go and are replaced, while clients send.
+//! Tests for adding, removing and replacing nodes while clients are sending.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use squorum_types::service::QueueInfo;
 
 use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
 
-/// Sends numbered messages to a queue through a node, until it is told to end.
+/// A background thread that sends numbered messages to a queue until it is stopped.
 struct Load {
     ends: Arc<AtomicBool>,
     thread: JoinHandle<Vec<String>>,
@@ -39,14 +39,14 @@ impl Load {
         Load { ends, thread }
     }
 
-    /// What was acknowledged.
+    /// Stops the thread and returns the bodies of the acknowledged messages.
     fn end(self) -> Vec<String> {
         self.ends.store(true, Ordering::Relaxed);
         self.thread.join().unwrap()
     }
 }
 
-/// Returns when these nodes are the active members, each a voter of every group.
+/// Waits until `nodes` are exactly the active members and the voters of every group.
 fn wait_for_members(cluster: &Cluster, asked: usize, nodes: &[NodeId]) -> ClusterStatus {
     let expected: BTreeSet<_> = nodes.iter().map(ToString::to_string).collect();
     let deadline = Instant::now() + PATIENCE;
@@ -73,7 +73,7 @@ fn wait_until_candidate(cluster: &Cluster, asked: usize, node: NodeId) {
     while !waits(cluster.node(asked).status()) {
         assert!(
             Instant::now() < deadline,
-            "node {node} does not ask to be taken in"
+            "node {node} did not request to join"
         );
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -83,7 +83,7 @@ fn wait_until_candidate(cluster: &Cluster, asked: usize, node: NodeId) {
 fn a_node_whose_disk_is_lost_is_replaced_under_load() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
-    // The leader of some groups each time.
+    // Replace every node in turn. Each one leads some groups when it is killed.
     for victim in 0..NODES {
         let survivor = (victim + 1) % NODES;
         let load = Load::begin(Client(cluster.node(survivor)), queue.clone(), victim);
@@ -154,7 +154,7 @@ fn the_ghost_of_a_removed_node_is_refused() {
     block_on(cluster.node(1).remove_node(lost)).unwrap();
     let rest = [cluster.id(1), cluster.id(2)];
     wait_for_members(&cluster, 1, &rest);
-    // Who was removed is known after restarts too.
+    // The list of removed nodes must survive a restart.
     for index in [1, 2] {
         cluster.kill(index);
         cluster.restart(index);

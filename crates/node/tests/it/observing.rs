@@ -1,4 +1,4 @@
-//! What nodes say of themselves adds up to what was done.
+//! Tests that the metrics reported by the nodes match the operations that were performed.
 
 use std::time::Instant;
 
@@ -16,7 +16,8 @@ fn sum(observations: &[Observation], figure: impl Fn(&Observation) -> u64) -> u6
     observations.iter().map(figure).sum()
 }
 
-/// Followers hear of an entry soon after it is acknowledged.
+/// Polls the nodes until `holds` returns `true`. Polling is needed because followers apply an entry
+/// shortly after it is acknowledged.
 fn until(cluster: &Cluster, what: &str, holds: impl Fn(&[Observation]) -> bool) {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -52,7 +53,8 @@ fn the_sum_over_all_nodes_is_the_cluster() {
             && nodes.iter().any(|node| !node.messages.oldest_age.is_zero())
     });
     until(&cluster, "every replica has applied everything", |nodes| {
-        // Founders propose while leaders are still elected, and again what got lost then.
+        // Bootstrapping nodes propose during the first elections and repeat any lost proposals, so
+        // more commands can be proposed than applied.
         let proposed = sum(nodes, |node| node.commands.commands_proposed);
         let applied = nodes[0].commands.commands_applied;
         let applied_everywhere = |node: &Observation| node.commands.commands_applied == applied;
@@ -68,11 +70,15 @@ fn the_sum_over_all_nodes_is_the_cluster() {
                 && replicas.clone().all(|replica| replica.entries == 0)
         })
     });
-    // A node serves before it has heard every member.
-    until(&cluster, "everybody hears everybody", |nodes| {
-        let mut members = nodes.iter().map(|node| &node.members);
-        members.all(|members| (members.all, members.alive) == (NODES, NODES))
-    });
+    // A node can start serving before it has received gossip from every member.
+    until(
+        &cluster,
+        "every node reports all members as alive",
+        |nodes| {
+            let mut members = nodes.iter().map(|node| &node.members);
+            members.all(|members| (members.all, members.alive) == (NODES, NODES))
+        },
+    );
     for node in observe_all(&cluster) {
         assert!(node.log.syncs > 0 && node.log.sync_times.total() > 0);
     }
@@ -87,7 +93,7 @@ fn a_poll_that_waits_is_seen_and_one_that_ends_is_not() {
         let (client, queue) = (client.clone(), queue.clone());
         move || block_on(client.receive(&queue, 20, "")).unwrap().len()
     });
-    until(&cluster, "a poll waits", |nodes| {
+    until(&cluster, "a long poll is waiting", |nodes| {
         let waiting = nodes.iter().map(|node| node.admission.polls_waiting);
         waiting.eq([0, 1, 0])
     });
@@ -120,7 +126,10 @@ fn a_death_is_seen_by_those_who_survive() {
             })
     };
     while !survivors.iter().all(|index| is_seen(*index)) {
-        assert!(Instant::now() < deadline, "the death is not seen");
+        assert!(
+            Instant::now() < deadline,
+            "the surviving nodes did not detect the failure"
+        );
         std::thread::sleep(std::time::Duration::from_millis(5));
     }
 }

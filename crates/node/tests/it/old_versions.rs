@@ -1,4 +1,5 @@
-//! What a gateway still does with a queue as it was: changes of attributes hold at once.
+//! Tests that attribute changes take effect immediately, even for requests that were validated
+//! against an older version of the queue.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -38,7 +39,10 @@ fn a_poll_that_waits_receives_for_the_new_visibility_timeout() {
         cluster.let_pass(Duration::from_secs(10));
         let deadline = Instant::now() + PATIENCE;
         while client.receive(&old, 1, "").await.unwrap().is_empty() {
-            assert!(Instant::now() < deadline, "the message does not come back");
+            assert!(
+                Instant::now() < deadline,
+                "the message did not become visible again"
+            );
         }
     });
 }
@@ -54,10 +58,10 @@ fn a_message_is_sent_with_the_new_delay() {
             ..AttributeChanges::default()
         };
         change(&client, &old, changes).await;
-        client.send(&old, "", "by the queue").await.unwrap();
+        client.send(&old, "", "queue delay").await.unwrap();
         let at_once = SendEntry {
             delay_seconds: Some(0),
-            ..entry("", "by itself")
+            ..entry("", "no delay")
         };
         client.send_all(&old, vec![at_once]).await.unwrap();
         let described = client

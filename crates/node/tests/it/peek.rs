@@ -1,4 +1,4 @@
-//! Any node shows what lies in a queue, and nothing changes by it.
+//! Tests that any node can peek at a queue's messages without changing them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use squorum_types::{AccountId, Region};
 
 use crate::cluster::{Client, Cluster, NODES, block_on, caller, entry};
 
-/// Every message of a state, page by page.
+/// Returns all messages in the given state, fetching them page by page.
 async fn peek_all(
     client: &Client,
     queue: &Arc<QueueInfo>,
@@ -61,7 +61,8 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // So many at once fill the first partition, and the last ones go to another.
+        // This many concurrent sends saturate the first partition, so the last ones go to another
+        // partition.
         let all: Vec<_> = (0..1_050).map(|number| number.to_string()).collect();
         let sends = all.iter().map(|body| clients[0].send(&queue, "", body));
         join_all(sends).await.into_iter().for_each(Result::unwrap);
@@ -79,7 +80,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
             let visible = peek_all(client, &queue, MessageState::Visible, 5 + index).await;
             let partitions: BTreeSet<_> =
                 visible.iter().map(|one| one.position.partition).collect();
-            assert!(partitions.len() > 1, "all messages lie in one partition");
+            assert!(partitions.len() > 1, "all messages are in one partition");
             let distinct: BTreeSet<_> = bodies(&visible).into_iter().collect();
             assert_eq!(
                 (visible.len(), distinct.len()),
@@ -102,7 +103,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
             assert_eq!(delayed[0].visible_at, Some(due));
         }
         assert_eq!(counters(&clients[0], &queue).await, before);
-        // Who receives them is the first to do so.
+        // Peeking must not have increased the receive count.
         let received = clients[0].receive(&queue, 1, "").await.unwrap();
         assert!(received.iter().all(|message| message.receive_count == 1));
     });

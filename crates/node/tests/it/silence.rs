@@ -1,4 +1,4 @@
-//! A shard's clock moves with its entries; a time without any leaves nothing behind.
+//! Tests that a shard's log clock catches up after a period without entries.
 
 use std::time::Duration;
 
@@ -21,9 +21,13 @@ fn what_is_sent_after_a_long_silence_is_new_and_its_consumers_own() {
         let held = client.receive(&queue, 1, "").await.unwrap();
         assert_eq!(held.len(), 1);
         let age_ms = held[0].sent_at.0.abs_diff(sent_at.0);
-        assert!(age_ms < 5_000, "sent {age_ms} ms ago");
+        assert!(
+            age_ms < 5_000,
+            "the message appears to have been sent {age_ms} ms ago"
+        );
 
-        // Were the clock still on its way, these entries would end the visibility timeout.
+        // If the clock were still catching up, these entries would make the visibility timeout
+        // expire.
         client.send(&queue, "", "other").await.unwrap();
         assert_eq!(client.take(&queue).await, ["other"]);
         client.delete(&queue, &held).await.unwrap();

@@ -1,4 +1,5 @@
-//! Panics of the code under test. Most happen in tasks, where nobody would hear of them.
+//! Reports panics in the code under test. Most of them happen in spawned tasks and would otherwise
+//! go unnoticed.
 
 use std::panic;
 
@@ -6,8 +7,10 @@ use crate::oracle::{Rule, Violation};
 use crate::seams::elapsed_ms;
 use crate::{Report, Trace};
 
-/// From now on the first panic ends the run, and the process with it: how the simulated processes
-/// would handle it does not matter, and tokio does not cope with it.
+/// Installs a panic hook that prints a report and exits the process on the first panic.
+///
+/// There is no need to simulate how a node would handle the panic, and Tokio cannot continue the
+/// simulation after one.
 pub fn watch(seed: u64, trace: Trace) {
     let print = panic::take_hook();
     panic::set_hook(Box::new(move |info| {

@@ -1,4 +1,5 @@
-//! How clients reach a node: each call is a message to the process, which answers it or dies.
+//! The channel through which simulated clients call a node. Each call is a message to the node's
+//! process, which either responds or crashes.
 
 use std::fmt;
 use std::future::Future;
@@ -9,35 +10,37 @@ use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-/// Calls that wait to be taken by the process; more are refused.
+/// Maximum number of queued calls. Further calls are rejected.
 const CALLS_MAX: usize = 256;
 
-/// The way into the process of a machine, if one runs. Clones are the same door.
+/// An endpoint for calling the process that is currently running on a machine. Clones refer to the
+/// same endpoint.
 pub(crate) struct Door<C> {
     slot: Arc<Mutex<Option<mpsc::Sender<C>>>>,
 }
 
-/// What became of a call.
+/// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Answer<T> {
     Answered(T),
-    /// Nobody took the call: it did nothing.
+    /// The call was not accepted and had no effect.
     Rejected,
-    /// The process died over it.
+    /// The process crashed before it responded.
     Broken,
-    /// There was no answer in time.
+    /// The process did not respond before the timeout.
     Silent,
 }
 
 impl<C> Door<C> {
-    /// A new process takes calls from now on.
+    /// Directs all future calls to a new process and returns the receiver for them.
     pub(crate) fn open(&self) -> mpsc::Receiver<C> {
         let (sender, receiver) = mpsc::channel(CALLS_MAX);
         *self.slot.lock() = Some(sender);
         receiver
     }
 
-    /// Makes a call, which `make` packs together with the way back.
+    /// Sends a call and waits for the response. `make` builds the call from the sender for the
+    /// response.
     pub(crate) async fn call<T>(
         &self,
         patience: Duration,
@@ -60,12 +63,12 @@ impl<C> Door<C> {
     }
 }
 
-/// Works on a call until it is answered, or its client has gone.
+/// Runs `work` and sends its result to the client. Cancels the work if the client stops waiting.
 pub(crate) async fn answer<T>(mut to: oneshot::Sender<T>, work: impl Future<Output = T>) {
     tokio::select! {
         biased;
         result = work => {
-            // The client may have gone meanwhile.
+            // The client may have just stopped waiting.
             let _ = to.send(result);
         }
         () = to.closed() => {}

@@ -1,4 +1,5 @@
-//! What clients did and saw, in full. The oracle judges nothing else, except the replicas at the end.
+//! The complete record of client operations and their results. Apart from a comparison of the
+//! replicas, the history is the only input to the correctness checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,22 +7,23 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_types::MessageId;
 
-/// When a call was made and when its answer came, in milliseconds of true time. Whatever it did
-/// happened between the two, both included.
+/// The start and end of a call, in milliseconds of simulated time. Any effect of the call happened
+/// within this closed interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct During {
     pub began_ms: u64,
     pub ended_ms: u64,
 }
 
-/// Which queue of a run.
+/// The index of a queue within a run.
 pub type QueueNumber = usize;
 
-/// Names a message by its body. Sends that repeat a deduplication id repeat the tag.
+/// A unique number that is embedded in a message body to identify the message. Sends with the same
+/// deduplication ID have the same tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Tag(pub u64);
 
-/// Names a call that answered with messages.
+/// The ID of a receive call that returned messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CallNumber(pub u64);
 
@@ -29,7 +31,7 @@ pub struct CallNumber(pub u64);
 pub struct Sent {
     pub queue: QueueNumber,
     pub tag: Tag,
-    /// FIFO only.
+    /// The message group, or `None` for a standard queue.
     pub group: Option<String>,
     pub during: During,
     pub outcome: SendOutcome,
@@ -41,28 +43,31 @@ pub enum SendOutcome {
         id: MessageId,
         sequence: Option<u128>,
     },
-    /// It may have happened, or may yet.
+    /// The send may have taken effect already, or may still take effect later.
     Unknown,
-    /// The service said that it did not happen.
+    /// The service reported that the send had no effect.
     Rejected,
 }
 
-/// A publish of one message. Each queue has a [`Sent`] of it too, which is never acknowledged: nobody is told
-/// when a copy arrives, nor with which sequence number.
+/// The publication of one message to a topic.
+///
+/// The history also has a [`Sent`] record for each subscribed queue. Those records are never
+/// acknowledged, because the publisher learns neither when a copy arrives nor its sequence number.
 #[derive(Clone, Debug)]
 pub struct Published {
     pub tag: Tag,
     pub queues: Vec<QueueNumber>,
-    /// With the topic's id and sequence number.
+    /// The outcome, with the message ID and sequence number that the topic assigned.
     pub outcome: SendOutcome,
 }
 
-/// A message in an answer that reached its client.
+/// A message in a response that reached the client.
 #[derive(Clone, Debug)]
 pub struct Received {
-    /// Where it was received.
+    /// The queue from which the message was received.
     pub queue: QueueNumber,
-    /// Where it was sent to: the same, unless it has become a dead letter.
+    /// The queue to which the message was sent. It differs from `queue` if the message was
+    /// dead-lettered.
     pub origin: QueueNumber,
     pub tag: Tag,
     pub id: MessageId,
@@ -70,7 +75,7 @@ pub struct Received {
     pub group: Option<String>,
     pub sequence: Option<u128>,
     pub call: CallNumber,
-    /// Place in the answer.
+    /// The position of the message in the response.
     pub place: usize,
     pub during: During,
     pub visibility_timeout_ms: u64,
@@ -82,7 +87,7 @@ impl Received {
     }
 }
 
-/// A call that changed or ended a delivery.
+/// A call that deleted a message or changed its visibility timeout.
 #[derive(Clone, Debug)]
 pub struct Changed {
     pub handle: String,
@@ -104,14 +109,14 @@ pub enum ChangeOutcome {
     Rejected,
 }
 
-/// A receive that answered: there is nothing.
+/// A receive that returned no messages.
 #[derive(Clone, Copy, Debug)]
 pub struct FoundNothing {
     pub queue: QueueNumber,
     pub during: During,
 }
 
-/// Messages of a queue in any state, by the queue's own count.
+/// The total number of messages that a queue reported, in all states.
 #[derive(Clone, Copy, Debug)]
 pub struct Counted {
     pub queue: QueueNumber,
@@ -119,14 +124,14 @@ pub struct Counted {
     pub during: During,
 }
 
-/// A receive of which nobody knows what it took.
+/// A receive whose outcome is unknown, so it may have made any message invisible.
 #[derive(Clone, Copy, Debug)]
 pub struct ReceiveUnknown {
     pub queue: QueueNumber,
     pub during: During,
 }
 
-/// All that happened in one run.
+/// All client operations of one run.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     pub sends: Vec<Sent>,
@@ -136,13 +141,13 @@ pub struct History {
     pub found_nothing: Vec<FoundNothing>,
     pub counts: Vec<Counted>,
     pub unknown_receives: Vec<ReceiveUnknown>,
-    /// Queues whose messages may become dead letters.
+    /// The queues that have a redrive policy.
     pub mortal: BTreeSet<QueueNumber>,
-    /// What no client may ever see, noticed where it happened.
+    /// Descriptions of invalid responses, which clients record as soon as they see them.
     pub faults: Vec<String>,
 }
 
-/// A history that clients write together. Clones are the same.
+/// A history that is shared by all clients. Clones refer to the same history.
 #[derive(Clone, Debug, Default)]
 pub struct Recorder(Arc<Mutex<History>>);
 
@@ -155,26 +160,27 @@ impl Recorder {
         self.0.lock().clone()
     }
 
-    /// Reads something of the history without copying it.
+    /// Calls `read` on the history without cloning it.
     pub fn read<T>(&self, read: impl FnOnce(&History) -> T) -> T {
         read(&self.0.lock())
     }
 }
 
-/// One message with all that happened to it.
+/// All operations that involved one message.
 #[derive(Clone, Debug, Default)]
 pub struct Message<'a> {
     pub sends: Vec<&'a Sent>,
-    /// By the time of the call.
+    /// The receives, sorted by start time.
     pub receives: Vec<&'a Received>,
-    /// By handle, in the order of the calls.
+    /// The deletes and visibility changes, grouped by receipt handle and sorted by start time.
     pub changes: BTreeMap<&'a str, Vec<&'a Changed>>,
-    /// It may become a dead letter: then a delete by a handle of its queue ends nothing.
+    /// Whether the message can be dead-lettered. Once it has been, a delete with a receipt handle
+    /// from the source queue has no effect.
     pub is_mortal: bool,
 }
 
 impl<'a> Message<'a> {
-    /// When the first acknowledgement of it came.
+    /// Returns the time at which a send of this message was first acknowledged.
     pub fn acknowledged_ms(&self) -> Option<u64> {
         let acknowledged = self
             .sends
@@ -183,13 +189,14 @@ impl<'a> Message<'a> {
         acknowledged.map(|sent| sent.during.ended_ms).min()
     }
 
-    /// From when on it existed for sure: it was acknowledged, or somebody had it.
+    /// Returns the earliest time at which the message certainly existed, because it had been
+    /// acknowledged or received.
     pub fn existed_ms(&self) -> Option<u64> {
         let received = self.receives.iter().map(|r| r.during.ended_ms).min();
         self.acknowledged_ms().into_iter().chain(received).min()
     }
 
-    /// Before this it cannot have existed.
+    /// Returns the time at which the first send began. The message cannot have existed earlier.
     pub fn first_attempt_ms(&self) -> Option<u64> {
         self.sends.iter().map(|sent| sent.during.began_ms).min()
     }
@@ -203,20 +210,22 @@ impl<'a> Message<'a> {
         acknowledged.or_else(|| received.find_map(|r| r.sequence))
     }
 
-    /// Whether it has left its queue for a dead-letter queue, at some time.
+    /// Returns `true` if the message was ever received from a dead-letter queue.
     pub fn has_died(&self) -> bool {
         self.receives
             .iter()
             .any(|received| received.is_dead_letter())
     }
 
-    /// The earliest moment at which a delete may have ended it, refused ones left out.
+    /// Returns the earliest time at which the message may have been deleted. Rejected deletes are
+    /// ignored.
     pub fn may_be_deleted_ms(&self) -> Option<u64> {
         let deletes = self.deletes().map(|delete| delete.during.began_ms);
         deletes.min()
     }
 
-    /// From when on it is deleted for sure, with clocks that are so far apart at most.
+    /// Returns the earliest time at which the message was certainly deleted, allowing for a clock
+    /// skew of up to `clock_skew_ms`.
     pub fn deleted_ms(&self, clock_skew_ms: u64) -> Option<u64> {
         let done = self
             .deletes()
@@ -225,7 +234,8 @@ impl<'a> Message<'a> {
         sure.map(|delete| delete.during.ended_ms).min()
     }
 
-    /// Whether the client that deleted the message held it for as long as the call took.
+    /// Returns `true` if the visibility timeout of the deleting client lasted for the whole delete
+    /// call.
     fn was_held(&self, delete: &Changed, clock_skew_ms: u64) -> bool {
         let handle = delete.handle.as_str();
         let changes = self.changes.get(handle).into_iter().flatten();
@@ -247,7 +257,8 @@ impl<'a> Message<'a> {
 }
 
 impl History {
-    /// The messages of the run by tag and the queue that they were sent to, sent or only seen.
+    /// Groups the history by message. The map is keyed by source queue and tag, and it includes
+    /// messages that were received but never sent.
     pub fn messages(&self) -> BTreeMap<(QueueNumber, Tag), Message<'_>> {
         let mut messages: BTreeMap<_, Message<'_>> = BTreeMap::new();
         for sent in &self.sends {

@@ -1,31 +1,36 @@
-//! Whole clusters of the real code in one process, with simulated time, network and disks.
+//! Deterministic simulation of a whole cluster. The real code runs in one process with simulated
+//! time, network and disks.
 //!
-//! A seed decides everything: what clients do, what fails and when, how long messages and syncs
-//! take. The same seed gives the same run, in another process too; a run's trace hash says so.
+//! The seed determines everything: what the clients do, which faults occur and when, and how long
+//! messages and syncs take. A seed produces the same run in every process, which the trace hash
+//! verifies.
 //!
 //! ```text
-//!  plan (pure, from the seed) ──► world: three machines, network, clocks
-//!                                   │            │
-//!                     faults at their moments    └─► nodes: the real code over the seams
-//!                                                         ▲
-//!                                  clients ───────────────┘ calls, as a front end would make them
-//!                                     │
-//!                                  history ──► oracle: what was promised and not kept
+//!  plan (derived from the seed) ──► world: three machines, network, clocks
+//!                                     │            │
+//!                            scheduled faults      └─► nodes: real code on simulated I/O
+//!                                                           ▲
+//!                                    clients ───────────────┘ the same calls as a front end
+//!                                       │
+//!                                    history ──► oracle: reports violated guarantees
 //! ```
 //!
-//! There are two layers: `groups`, consensus alone ([`ledger`]), and `queues`, whole nodes ([`queues`]).
-//! `scripts/simulate` runs campaigns of both and says what happened in them; one of 100 seeds or more
-//! fails if a kind of fault never struck. What a run finds broken has a name, an [`oracle::Rule`]. Then:
+//! There are two layers. The `groups` layer tests consensus on its own ([`ledger`]), and the
+//! `queues` layer tests complete nodes ([`queues`]). `scripts/simulate` runs a campaign for each
+//! layer and prints statistics. A campaign of 100 or more seeds fails if any type of fault was
+//! never injected.
 //!
-//! 1. `scripts/simulate --layer queues --seed 7 --trace` prints every event of the run; `RUST_LOG`
-//!    shows what the nodes log.
-//! 2. The seed goes into `regressions`, with what it found.
+//! A failed run names the [`oracle::Rule`] that was violated. To investigate a failure:
 //!
-//! A simulation that finds nothing says little before it was seen to find something. `mutants/run`
-//! plants the bugs of `mutants/mutants.toml`: each is a piece of the real code, what stands there when
-//! the bug is turned on, and the rule that has to be reported. A new one is an entry there. If it goes
-//! unnoticed, clients do too little, nothing goes wrong at that moment, or the oracle does not look:
-//! mend that, not the list.
+//! 1. Run `scripts/simulate --layer queues --seed 7 --trace` to print every event. Set `RUST_LOG`
+//!    to see the logs of the nodes.
+//! 2. Add the seed to `regressions` with a description of the bug.
+//!
+//! A passing simulation is meaningful only if it can detect bugs. To check this, `mutants/run`
+//! plants the bugs listed in `mutants/mutants.toml`. Each entry gives a fragment of the real code,
+//! its faulty replacement, and the rule that must be reported. To add a bug, add an entry to that
+//! file. If a bug goes undetected, then the workload, the fault injection or the oracle is too
+//! weak. Fix the simulation instead of removing the entry.
 
 pub mod assertions;
 mod door;

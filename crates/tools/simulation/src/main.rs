@@ -1,4 +1,5 @@
-//! Runs simulations: one seed in this process, or many, each in a process of its own.
+//! The command-line interface of the simulation. It runs a single seed in this process, or many
+//! seeds in child processes.
 
 mod campaign;
 
@@ -14,40 +15,40 @@ use tracing_subscriber::EnvFilter;
 
 use self::campaign::{Campaign, Seeds, regressions};
 
-/// Simulates clusters. The same seed gives the same run.
+/// Run deterministic simulations of a cluster. The same seed always produces the same run.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Run this seed here
+    /// Run a single seed in this process
     #[arg(long, conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// Run these seeds (A..B, B left out), each in a process of its own
+    /// Run a range of seeds (A..B, excluding B), each in its own process
     #[arg(long)]
     seeds: Option<Seeds>,
-    /// What is simulated
+    /// Layer to simulate
     #[arg(long, default_value = "queues")]
     layer: Layer,
-    /// Print every event of the run
+    /// Print every event in the run
     #[arg(long)]
     trace: bool,
-    /// Processes at a time
+    /// Number of seeds to run in parallel
     #[arg(long, default_value_t = 2)]
     parallel: usize,
-    /// Run so many of the seeds a second time and compare the traces
+    /// Number of seeds to run a second time to check that their traces match
     #[arg(long, default_value_t = 0, requires = "seeds")]
     replays: usize,
-    /// Run the seeds of the layer that this file names, too
+    /// Also run the seeds that this file lists for the layer
     #[arg(long, requires = "seeds")]
     regressions: Option<PathBuf>,
-    /// A bug is planted: run the seeds until one breaks this rule
+    /// Run seeds until one violates this rule, and fail if none does (for testing planted bugs)
     #[arg(long, requires = "seeds", conflicts_with = "replays")]
     expect: Option<Rule>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Layer {
-    /// Consensus alone: replicated ledgers
+    /// The consensus layer only, replicating test ledgers
     Groups,
-    /// Whole nodes: clients of queues
+    /// Complete nodes with queue clients
     Queues,
 }
 
@@ -64,7 +65,8 @@ fn main() -> ExitCode {
     match simulate() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // A backtrace would say nothing, and push the failed seeds out of sight.
+            // Omit the backtrace, which is not useful here and would scroll the failed seeds off
+            // the screen.
             eprintln!("{error:#}");
             ExitCode::FAILURE
         }
@@ -76,7 +78,7 @@ fn simulate() -> anyhow::Result<()> {
     match (arguments.seed, &arguments.seeds) {
         (Some(seed), _) => run(seed, &arguments),
         (None, Some(seeds)) => run_many(seeds, &arguments),
-        (None, None) => anyhow::bail!("say --seed or --seeds"),
+        (None, None) => anyhow::bail!("either --seed or --seeds is required"),
     }
 }
 
@@ -99,10 +101,11 @@ fn run_many(seeds: &Seeds, arguments: &Arguments) -> anyhow::Result<()> {
     }
 }
 
-/// Runs a seed in this process, where everything is the seed's: the process has run nothing before.
+/// Runs one seed in this process. The run is deterministic only if the process has not run anything
+/// else.
 fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
-    // Seeds everything that asks the kernel for randomness: hash maps, election timeouts, and the
-    // generators with which tokio orders the branches of `select!`.
+    // Seed everything that gets randomness from the kernel. This includes hash maps, election
+    // timeouts, and the order in which Tokio polls the branches of `select!`.
     mad_turmoil::rand::set_rng(StdRng::seed_from_u64(seed));
     let _clocks = mad_turmoil::time::SimClocksGuard::init();
     tracing_subscriber::fmt()

@@ -1,4 +1,4 @@
-//! Looks at the replicas of groups from outside: at the same position they must have the same rows.
+//! Checks that replicas at the same log position have identical state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,20 +14,21 @@ use crate::oracle::{Rule, Violation};
 
 const LOOK_INTERVAL_MS: u64 = 500;
 
-/// Sees all replicas of a run, twice a second.
+/// Inspects every replica in a run twice per second.
 pub(crate) struct Replicas {
     groups: Vec<GroupId>,
-    /// Of each machine and group, where the rows came from a snapshot last.
+    /// The log ID of the last snapshot installed for each machine and group.
     installed: BTreeMap<(usize, GroupId), (u64, u64)>,
     snapshots: u64,
-    /// The terms in which entries of a group were applied.
+    /// The terms in which each group has applied entries.
     terms: BTreeSet<(GroupId, u64)>,
 }
 
-/// One group on one machine.
+/// The state of one group on one machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Replica {
-    /// How far the rows have come, as `squorum-consensus` writes it: equal bytes, equal position.
+    /// The applied position as encoded by `squorum-consensus`. Two positions are equal if their
+    /// encodings are equal.
     applied: Bytes,
     position: Position,
     digest: u64,
@@ -43,11 +44,12 @@ impl Replicas {
         }
     }
 
-    /// Whether all replicas stand at the same position now. Between two looks it says no.
+    /// Returns `true` if all replicas of each group are at the same position. Always returns
+    /// `false` between the periodic checks.
     ///
     /// # Errors
     ///
-    /// Replicas at one position with different rows.
+    /// Returns a violation if two replicas at the same position have different state.
     pub(crate) fn are_level(
         &mut self,
         machines: &[Machine],
@@ -91,7 +93,7 @@ impl Replicas {
         }
     }
 
-    /// Chains what all replicas hold at the end.
+    /// Adds the final digest of every replica to the trace hash.
     pub(crate) fn absorb_into(&self, trace: &Trace, machines: &[Machine]) {
         for machine in machines {
             for group in &self.groups {
@@ -102,7 +104,7 @@ impl Replicas {
         }
     }
 
-    /// What happened, as far as two looks a second show it.
+    /// Returns the number of snapshots and leader changes that the periodic checks observed.
     pub(crate) fn facts(&self) -> [(&'static str, u64); 2] {
         let changes = self.terms.len().saturating_sub(self.groups.len());
         [

@@ -1,4 +1,4 @@
-//! What a run ends with.
+//! The report that is printed at the end of a run.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ pub struct Report {
     pub events: u64,
     pub simulated_ms: u64,
     pub violations: Vec<Violation>,
-    /// How much happened: a run in which nothing did proves nothing.
+    /// Counts of the events in the run. They show whether the run exercised anything.
     pub facts: Vec<(&'static str, u64)>,
 }
 
@@ -36,7 +36,7 @@ impl Report {
     }
 }
 
-/// One line, and one more for each violation.
+/// Formats the report as a summary line followed by one line per violation.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(

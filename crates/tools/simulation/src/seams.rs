@@ -1,4 +1,4 @@
-//! Time and randomness of a simulated node.
+//! The clock and the source of randomness of a simulated node.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,22 +7,23 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use parking_lot::Mutex;
 use squorum_types::{Clock, Entropy, Random, Timestamp};
 
-/// Where simulations begin, in wall-clock time.
+/// The wall-clock time at which every simulation starts.
 const EPOCH_MS: u64 = 1_700_000_000_000;
 
-/// Milliseconds since the simulation began. Outside of it, 0.
+/// Returns the number of milliseconds since the simulation started, or 0 outside a simulation.
 pub fn elapsed_ms() -> u64 {
     turmoil::sim_elapsed().map_or(0, |elapsed| elapsed.as_millis() as u64)
 }
 
-/// A machine's clock: true time, and how far the wall clock is off. Clones are the same clock.
+/// The clock of a machine. Its wall clock is the simulated time plus an adjustable offset. Clones
+/// share the offset.
 #[derive(Clone, Debug, Default)]
 pub struct SimClock {
     offset_ms: Arc<AtomicI64>,
 }
 
 impl SimClock {
-    /// Sets the wall clock to true time plus this.
+    /// Sets the offset of the wall clock from the simulated time.
     pub fn set_offset_ms(&self, offset_ms: i64) {
         self.offset_ms.store(offset_ms, Ordering::Relaxed);
     }
@@ -39,7 +40,7 @@ impl Clock for SimClock {
     }
 }
 
-/// Random bytes that a seed decides.
+/// A deterministic source of random bytes.
 pub struct SimEntropy(Mutex<Random>);
 
 impl SimEntropy {

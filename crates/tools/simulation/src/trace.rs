@@ -1,4 +1,5 @@
-//! What happened, as one number: two runs of a seed that differ in anything observable have another.
+//! Summarizes a run as a single hash. Two runs that differ in any observable way have different
+//! hashes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,7 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_store::chain_digest;
 
-/// Chains every event into one hash. Clones are the same trace.
+/// A running hash of all events. Clones refer to the same trace.
 #[derive(Clone, Default)]
 pub struct Trace {
     state: Arc<Mutex<State>>,
@@ -26,7 +27,7 @@ impl Trace {
         trace
     }
 
-    /// An event at a moment of the simulation.
+    /// Records an event at the given simulated time.
     pub fn event(&self, at_ms: u64, text: fmt::Arguments<'_>) {
         let text = format!("{at_ms:>7} {text}");
         let mut state = self.state.lock();
@@ -41,7 +42,7 @@ impl Trace {
         }
     }
 
-    /// Chains a number that says much, such as a replica's digest, without printing it.
+    /// Adds a value, such as a replica's digest, to the hash without printing it.
     pub fn absorb(&self, number: u64) {
         let mut state = self.state.lock();
         state.hash = chain_digest(state.hash, number);

@@ -6,18 +6,18 @@ use std::ops::Deref;
 pub struct Authorized<T>(T);
 
 impl<T> Authorized<T> {
-    /// Call this only after the request pipeline has allowed the access, or for work that no client
-    /// requested.
+    /// Marks `subject` as authorized. Call this only after the request pipeline has allowed the
+    /// access, or for internal work that no client requested.
     pub fn new(subject: T) -> Authorized<T> {
         Authorized(subject)
     }
 
-    /// Derives another value for the same access.
+    /// Converts the value while preserving its authorization.
     pub fn map<U>(self, make: impl FnOnce(T) -> U) -> Authorized<U> {
         Authorized(make(self.0))
     }
 
-    /// Like [`map`](Self::map), for a derivation that can fail.
+    /// Like [`map`](Self::map), but the conversion can fail.
     pub fn try_map<U, E>(self, make: impl FnOnce(T) -> Result<U, E>) -> Result<Authorized<U>, E> {
         make(self.0).map(Authorized)
     }

@@ -4,42 +4,45 @@ use bytes::Bytes;
 
 use crate::{MessageId, Timestamp};
 
-/// A message handed to a consumer.
+/// A message returned to a consumer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReceivedMessage {
     pub id: MessageId,
     pub receipt_handle: String,
     pub body: Bytes,
     pub body_md5: [u8; 16],
-    /// As given in `SendEntry::attributes`.
+    /// The message attributes, in the same encoding as `SendEntry::attributes`.
     pub attributes: Bytes,
     pub sender_id: String,
     pub sent_at: Timestamp,
     pub first_received_at: Timestamp,
     pub receive_count: u64,
-    /// FIFO only.
+    /// The sequence number, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
-    /// Empty if none; the same for the other texts.
+    /// The message group ID. This field and the strings that follow are empty when unset.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,
     pub dead_letter_source: String,
 }
 
-/// Messages on their way to a consumer. Dropped without [`confirm`](Self::confirm), it gives them
-/// back as if they had never been received: the client had gone, or got less than the whole answer.
+/// Messages that are being returned to a consumer.
+///
+/// Dropping a `Delivery` without calling [`confirm`](Self::confirm) returns the messages to the
+/// queue as if they had never been received. This happens when the client disconnects before the
+/// whole response has been written.
 pub struct Delivery {
     pub messages: Vec<ReceivedMessage>,
-    /// One for each partition that gave messages.
+    /// One pending receive for each partition that returned messages.
     receives: Vec<Box<dyn PendingReceive>>,
 }
 
-/// A receive whose messages have not reached their client yet. Neither method may block.
+/// A receive whose messages have not reached the client yet. Implementations must not block.
 pub trait PendingReceive: Send {
-    /// The client has the messages.
+    /// Records that the client has received the messages.
     fn confirm(self: Box<Self>);
 
-    /// Gives the messages back, with their receive counts and in their order.
+    /// Returns the messages to the queue, restoring their order and receive counts.
     fn undo(self: Box<Self>);
 }
 
@@ -58,13 +61,14 @@ impl Delivery {
         }
     }
 
-    /// Takes in what goes to the same consumer in the same answer.
+    /// Merges `other` into this delivery so that both are sent in the same response.
     pub fn join(&mut self, mut other: Delivery) {
         self.messages.append(&mut other.messages);
         self.receives.append(&mut other.receives);
     }
 
-    /// The client has the whole answer, as far as this side can know.
+    /// Confirms the delivery. Call this once the whole response has been written, which is the best
+    /// available evidence that the client received it.
     pub fn confirm(mut self) {
         self.receives.drain(..).for_each(PendingReceive::confirm);
     }

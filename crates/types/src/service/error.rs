@@ -1,7 +1,7 @@
 use super::QuotaError;
 use crate::{AttributeConflict, PermissionError, QueueName, RedriveError, Timestamp};
 
-/// Why a service that keeps keys does not let one be used.
+/// The reason that a KMS denied the use of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyDenial {
     AccessDenied,
@@ -13,46 +13,48 @@ pub enum KeyDenial {
     Throttled,
 }
 
-/// Why a whole call failed. Closed: the front end maps each to one answer.
+/// An error that fails a whole request. The enum is exhaustive so that the front end must map every
+/// variant to a response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ServiceError {
     #[error("queue does not exist")]
     QueueDoesNotExist,
-    /// `attribute` is AWS's name of the first attribute that differs.
+    /// `attribute` is the SQS name of the first attribute that differs.
     #[error("queue exists with a different value of {attribute}")]
     QueueNameExists { attribute: &'static str },
     #[error("queue exists with different tags")]
     QueueTagsDiffer,
-    #[error("queue of this name was deleted less than 60 seconds ago")]
+    #[error("a queue with this name was deleted less than 60 seconds ago")]
     QueueDeletedRecently,
     #[error("queue {queue} was purged less than 60 seconds ago")]
     PurgeInProgress { queue: QueueName },
-    #[error("attributes are in conflict: {0}")]
+    #[error("conflicting attributes: {0}")]
     AttributesConflict(AttributeConflict),
     #[error("queue {queue} would have too many tags")]
     TooManyTags { queue: QueueName },
-    #[error("permission {label} is refused: {rejection}")]
+    #[error("could not change permission {label}: {rejection}")]
     PermissionRejected {
         label: String,
         rejection: PermissionError,
     },
-    /// `text` is the redrive policy as it was given.
+    /// `text` is the redrive policy exactly as the client supplied it.
     #[error("redrive policy {text} is invalid: {rejection}")]
     RedrivePolicyRejected {
         text: String,
         rejection: RedriveError,
     },
-    #[error("no queue's dead letters go to this queue")]
+    #[error("queue is not configured as a dead-letter queue")]
     NotADeadLetterQueue,
     #[error("destination does not exist")]
     DestinationDoesNotExist,
-    #[error("messages of this queue are being moved already")]
+    #[error("a message move task is already running for this queue")]
     MoveIsRunning,
-    #[error("messages are not being moved by this task")]
+    #[error("message move task is not running")]
     MoveIsNotRunning,
-    #[error("there is no such task")]
+    #[error("message move task does not exist")]
     MoveDoesNotExist,
-    /// Too many messages in flight; only on a short poll of a standard queue.
+    /// The queue has too many messages in flight. Only a short poll on a standard queue returns
+    /// this error.
     #[error("too many messages in flight")]
     OverLimit,
     /// A message that this receive attempt returned earlier was deleted or had its visibility changed.
@@ -60,65 +62,70 @@ pub enum ServiceError {
     AttemptNotRetryable,
     #[error("{reason}")]
     Unsupported { reason: String },
-    /// Refused before anything happened; try again later.
-    #[error("too much load")]
+    /// The node is overloaded. The request had no effect and can be retried later.
+    #[error("node is overloaded")]
     Throttled,
-    /// A send was refused before anything happened, because a member's disk has no room for it. There
-    /// will be some when messages were received and deleted.
+    /// A send was rejected because a member is low on disk space. The request had no effect. Space
+    /// is freed as consumers receive and delete messages.
     #[error("{reason}")]
     DiskFull { reason: String },
     #[error(transparent)]
     Quota(#[from] QuotaError),
-    /// The key that a queue names cannot be used; `message` is what the service says that keeps it.
+    /// The queue's KMS key cannot be used. `message` is the error message from the KMS.
     #[error("{message}")]
     KeyDenied {
         rejection: KeyDenial,
         message: String,
     },
-    /// This node cannot get a key now. No other partition of the queue helps; another node or a retry may.
+    /// This node cannot currently obtain an encryption key. Trying another partition of the queue
+    /// will not help, but retrying later or on another node might.
     #[error("key is unavailable: {reason}")]
     KeyUnavailable { reason: &'static str },
-    /// The outcome is unknown or the node cannot serve now; the client may retry.
+    /// The node cannot currently serve the request, or the outcome of the request is unknown. The
+    /// client can retry.
     #[error("service is unavailable: {reason}")]
     Unavailable { reason: &'static str },
     #[error("internal error: {reason}")]
     Internal { reason: String },
 }
 
-/// Why one message of a call failed.
+/// An error that affects a single message in a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
-    #[error("not a receipt handle")]
+    #[error("receipt handle is invalid")]
     ReceiptHandleInvalid,
-    #[error("a receipt handle of another queue")]
+    #[error("receipt handle belongs to another queue")]
     ReceiptHandleOfAnotherQueue,
-    #[error("a receipt handle of a deleted queue")]
+    #[error("receipt handle belongs to a deleted queue")]
     ReceiptHandleOfDeletedQueue,
-    /// Delete on a FIFO queue after the visibility timeout.
+    /// A message in a FIFO queue was deleted after its visibility timeout had expired.
     #[error("receipt handle has expired")]
     ReceiptHandleExpired,
-    /// Change of visibility of a message that is gone.
-    #[error("message does not exist or is not available for a change")]
+    /// The client tried to change the visibility of a message that no longer exists.
+    #[error("message does not exist or its visibility cannot be changed")]
     MessageNotAvailable,
-    /// The message would be invisible for more than 12 hours since it was received.
-    #[error("total visibility timeout is beyond 12 hours")]
+    /// The message would remain invisible for more than 12 hours after it was received.
+    #[error("total visibility timeout exceeds 12 hours")]
     VisibilityTimeoutBeyondLimit,
-    /// A message to send is longer than the queue allows.
+    /// The message exceeds the queue's maximum message size.
     #[error("message is longer than {bytes_max} bytes")]
     TooLong { bytes_max: u32 },
-    /// A message to send has no deduplication id, and the queue makes none from the content.
-    #[error("deduplication id is missing")]
+    /// The message has no deduplication ID, and content-based deduplication is disabled for the
+    /// queue.
+    #[error("deduplication ID is missing")]
     NoDeduplicationId,
-    /// A message to send would be gone before anybody could receive it.
-    #[error("delivery at {deliver_at} is beyond the retention of {retention_seconds} seconds")]
+    /// The message would expire before its scheduled delivery time.
+    #[error(
+        "delivery time {deliver_at} is beyond the retention period of {retention_seconds} seconds"
+    )]
     DeliveryBeyondRetention {
         deliver_at: Timestamp,
         retention_seconds: u32,
     },
-    /// Refused before anything happened; try again later.
-    #[error("too much load")]
+    /// The node is overloaded. The operation had no effect and can be retried later.
+    #[error("node is overloaded")]
     Throttled,
-    /// The outcome of this message is unknown.
+    /// The operation on this message may or may not have taken effect.
     #[error("service is unavailable")]
     Unavailable,
 }

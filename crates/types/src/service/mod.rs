@@ -1,6 +1,7 @@
-//! The border between the front end (`aws`) and the node: what a client can ask of queues, in
-//! validated form. The front end knows protocols and their rules on texts, sizes and ranges; the
-//! node knows queues, shards and Raft.
+//! The interface between the front end (the `aws` crate) and the node.
+//!
+//! The front end implements the wire protocols and validates formats, sizes and ranges. The node
+//! receives validated requests and deals with queues, shards and Raft.
 
 mod authorized;
 mod delivery;
@@ -28,22 +29,25 @@ use std::sync::Arc;
 
 use crate::{AccountId, AttributeChanges, Caller, Permission, QueueName, QueueTags};
 
-/// Queues, for one front end or many. Every call carries its [`Caller`], and what it is about comes
-/// [`Authorized`]: whoever has not asked whether the caller may has nothing to call with.
+/// The queue operations that a node provides to its front ends.
 ///
-/// A call that returns an error other than [`ServiceError::Unavailable`] had no effect; after
-/// `Unavailable` it may or may not have had one.
-/// Batch calls answer per entry, in the order of the entries.
+/// Operations take the [`Caller`] and an [`Authorized`] target, so they cannot be called without an
+/// authorization check.
 ///
-/// Where the caller numbers the [attempts](crate::Attempt) of a call, a later one answers what the
-/// call has done already, and one that comes after a later one does nothing.
+/// An operation that returns [`ServiceError::Unavailable`] may or may not have taken effect. An
+/// operation that returns any other error had no effect. Batch operations return one result per
+/// entry, in the order of the entries.
+///
+/// If the caller numbers its [attempts](crate::Attempt), a retry returns the result of the earlier
+/// attempt. A delayed attempt that arrives after its own retry has no effect.
 pub trait QueueService: Queues + Messages + MoveTasks {}
 
 impl<S: Queues + Messages + MoveTasks> QueueService for S {}
 
-/// Queues and what belongs to them.
+/// Operations that manage queues and their attributes, tags and permissions.
 pub trait Queues: Send + Sync + 'static {
-    /// Creates the queue, or finds the one of that name if every given attribute is equal.
+    /// Creates a queue. If a queue with the same name exists and all the specified attributes
+    /// match, returns the existing queue.
     fn create_queue(
         &self,
         caller: &Caller,
@@ -58,21 +62,23 @@ pub trait Queues: Send + Sync + 'static {
         name: &QueueName,
     ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
 
-    /// What other attempts of the caller's call have done, for an attempt whose queue was not
-    /// found. Lower attempts do nothing from then on, even if there is a queue of that name again.
+    /// Returns the effect of any other attempts at the caller's current call. This is used when an
+    /// attempt finds that its queue no longer exists.
+    ///
+    /// Afterwards, attempts with lower numbers have no effect, even if the queue is recreated.
     fn effect_of_attempts(
         &self,
         caller: &Caller,
     ) -> impl Future<Output = Result<Option<Effect>, ServiceError>> + Send;
 
-    /// Names in order, those of the caller's account and region.
+    /// Lists the queues in the caller's account and region, sorted by name.
     fn list_queues(
         &self,
         caller: &Caller,
         request: Authorized<ListQueues>,
     ) -> impl Future<Output = Result<QueueList, ServiceError>> + Send;
 
-    /// The queues whose dead-letter queue this one is.
+    /// Lists the queues that use `queue` as their dead-letter queue.
     fn list_dead_letter_sources(
         &self,
         caller: &Caller,
@@ -80,21 +86,21 @@ pub trait Queues: Send + Sync + 'static {
         page: Page,
     ) -> impl Future<Output = Result<QueueList, ServiceError>> + Send;
 
-    /// Answers when no shard takes or gives messages of the queue any more.
+    /// Deletes a queue. Returns once every shard has stopped accepting and delivering its messages.
     fn delete_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
     ) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
-    /// The queue as it is now, with counters that are exact.
+    /// Returns the queue's current attributes and exact message counts.
     fn describe_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
     ) -> impl Future<Output = Result<QueueDescription, ServiceError>> + Send;
 
-    /// Answers when every shard has the new values.
+    /// Changes a queue's attributes. Returns once every shard has applied the new values.
     fn set_queue_attributes(
         &self,
         caller: &Caller,
@@ -102,14 +108,15 @@ pub trait Queues: Send + Sync + 'static {
         changes: AttributeChanges,
     ) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
-    /// Removes all messages, in flight and delayed ones and deduplication records too.
+    /// Deletes all messages from a queue, including in-flight and delayed messages. Also deletes
+    /// the queue's deduplication records.
     fn purge_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
     ) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
-    /// Adds tags, in place of those with equal keys.
+    /// Adds tags to a queue, replacing any existing tags that have the same keys.
     fn tag_queue(
         &self,
         caller: &Caller,
@@ -117,7 +124,7 @@ pub trait Queues: Send + Sync + 'static {
         tags: QueueTags,
     ) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
-    /// Removes the tags with these keys, as far as there are any.
+    /// Removes the tags with the given keys. Keys that do not exist are ignored.
     fn untag_queue(
         &self,
         caller: &Caller,
@@ -131,7 +138,8 @@ pub trait Queues: Send + Sync + 'static {
         queue: &Authorized<Arc<QueueInfo>>,
     ) -> impl Future<Output = Result<QueueTags, ServiceError>> + Send;
 
-    /// The tags as this node knows them, for policies that ask for them. Does not wait.
+    /// Returns the queue's tags from the local replica, without waiting. Used to evaluate policy
+    /// conditions that refer to tags.
     fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError>;
 
     /// Adds a statement to the queue's policy.
@@ -151,7 +159,7 @@ pub trait Queues: Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), ServiceError>> + Send;
 }
 
-/// Messages of a queue.
+/// Operations that send, receive and delete messages.
 pub trait Messages: Send + Sync + 'static {
     fn send(
         &self,
@@ -160,8 +168,8 @@ pub trait Messages: Send + Sync + 'static {
         entries: Vec<SendEntry>,
     ) -> impl Future<Output = Result<Vec<Result<SentMessage, MessageError>>, ServiceError>> + Send;
 
-    /// Waits up to the request's time for the first message. When the future is dropped before it
-    /// is ready, no message goes with it.
+    /// Receives messages, waiting up to the request's wait time for the first one. If the future is
+    /// dropped before it completes, no messages are lost.
     fn receive(
         &self,
         caller: &Caller,
@@ -169,7 +177,7 @@ pub trait Messages: Send + Sync + 'static {
         request: ReceiveRequest,
     ) -> impl Future<Output = Result<Delivery, ServiceError>> + Send;
 
-    /// `handles` are texts as the client gave them.
+    /// Deletes messages. `handles` are the receipt handles exactly as the client supplied them.
     fn delete(
         &self,
         caller: &Caller,
@@ -185,9 +193,9 @@ pub trait Messages: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Vec<Result<(), MessageError>>, ServiceError>> + Send;
 }
 
-/// Tasks that send the messages of a dead-letter queue on.
+/// Operations on message move tasks, which redrive messages out of a dead-letter queue.
 pub trait MoveTasks: Send + Sync + 'static {
-    /// Starts to send a dead-letter queue's messages on.
+    /// Starts a task that moves messages out of a dead-letter queue.
     fn start_move(
         &self,
         caller: &Caller,
@@ -195,14 +203,14 @@ pub trait MoveTasks: Send + Sync + 'static {
         start: StartMove,
     ) -> impl Future<Output = Result<MoveTask, ServiceError>> + Send;
 
-    /// The last tasks of a queue, the newest first.
+    /// Lists the most recent move tasks of a queue, newest first.
     fn list_moves(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
     ) -> impl Future<Output = Result<Vec<MoveTask>, ServiceError>> + Send;
 
-    /// Ends a task soon. What it has moved stays moved.
+    /// Requests that a task stop. Messages that have already been moved are not moved back.
     fn cancel_move(
         &self,
         caller: &Caller,

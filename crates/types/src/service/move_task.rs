@@ -1,21 +1,22 @@
 use crate::{QueueArn, QueueId, Timestamp};
 
-/// A task that sends a dead-letter queue's messages on.
+/// A task that moves messages out of a dead-letter queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MoveTask {
-    /// A UUID, for clients.
+    /// The UUID by which clients refer to the task.
     pub id: [u8; 16],
-    /// Rises with the tasks of a queue, from 1 on.
+    /// The task's sequence number among the tasks of its queue, starting at 1.
     pub number: u64,
-    /// `None`: each message goes back to the queue that it came from.
+    /// The queue to move messages to. If this is `None`, each message returns to its source queue.
     pub destination: Option<QueueArn>,
     pub messages_per_second_max: Option<u32>,
-    /// The queues that the task's creator may send to, while the task is active. `None` allows all.
+    /// The queues that the task's creator is allowed to send to, or `None` if there is no
+    /// restriction. The list is stored only while the task is active.
     pub allowed_destinations: Option<Vec<QueueId>>,
     pub status: MoveStatus,
-    /// Messages there were when it started.
+    /// Number of messages in the dead-letter queue when the task started.
     pub to_move: u64,
-    /// Messages that have arrived.
+    /// Number of messages that have reached their destination.
     pub moved: u64,
     pub started_at: Timestamp,
 }
@@ -31,11 +32,11 @@ pub enum MoveStatus {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MoveFailure {
-    /// The destination, or a queue that messages came from, is gone.
+    /// The destination queue or one of the source queues has been deleted.
     NoSuchQueue,
-    /// A message was sent to the dead-letter queue directly, so there is nowhere it came from.
+    /// A message has no source queue because it was sent directly to the dead-letter queue.
     NoSource,
-    /// The task's creator may not send to the queue that a message came from.
+    /// The task's creator is not allowed to send to the source queue of a message.
     AccessDenied,
 }
 
@@ -52,7 +53,7 @@ impl MoveStatus {
     }
 }
 
-/// A task to start.
+/// The parameters of a new move task.
 #[derive(Clone, Debug)]
 pub struct StartMove {
     pub destination: Option<QueueArn>,

@@ -1,68 +1,70 @@
-//! Looking at messages without receiving them.
+//! Types for inspecting messages without receiving them.
 
 use bytes::Bytes;
 
 use crate::{MessageId, Timestamp};
 
-/// What a message waits for. Every stored message is in one of these.
+/// The state of a stored message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum MessageState {
-    /// To be received.
+    /// The message is available to be received.
     Visible,
-    /// With a consumer, until its visibility timeout ends.
+    /// The message has been received, and its visibility timeout has not expired.
     InFlight,
-    /// Until its delay, or the queue's, ends.
+    /// The message is hidden until its own delay or the queue's delay has elapsed.
     Delayed,
 }
 
-/// Where a look at a partition's messages goes on. A message's place never changes.
+/// A position within a partition from which a peek can resume. The position of a message never
+/// changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PeekPlace {
-    /// Rises with every purge: of what was there before, nothing is left to look at.
+    /// A counter that is incremented by every purge. Messages from earlier generations no longer
+    /// exist.
     pub generation: u32,
     pub priority: u8,
     pub lane: u32,
     pub seq: u64,
 }
 
-/// Where a look at a queue's messages goes on: one partition after the other.
+/// A position within a queue from which a peek can resume. Partitions are scanned in order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PeekPosition {
     pub partition: u16,
-    /// `None`: from the partition's first message on.
+    /// The position within the partition, or `None` to start at its first message.
     pub place: Option<PeekPlace>,
 }
 
-/// A message as it lies in its queue.
+/// A stored message, as returned by a peek.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeekedMessage {
     pub id: MessageId,
-    /// Where it lies: a look from there on begins with it.
+    /// The position of the message. A peek that starts at this position returns this message first.
     pub position: PeekPosition,
     pub body: Bytes,
     pub body_md5: [u8; 16],
-    /// As given in `SendEntry::attributes`.
+    /// The message attributes, in the same encoding as `SendEntry::attributes`.
     pub attributes: Bytes,
     pub sender_id: String,
     pub sent_at: Timestamp,
     pub receive_count: u64,
-    /// `None` if it was never received.
+    /// The time of the first receive, or `None` if the message has never been received.
     pub first_received_at: Option<Timestamp>,
-    /// When it becomes visible by itself; `None` if it is.
+    /// The time at which the message will become visible, or `None` if it is already visible.
     pub visible_at: Option<Timestamp>,
-    /// FIFO only.
+    /// The sequence number, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
-    /// Empty if none; the same for the other texts.
+    /// The message group ID. This field and the strings that follow are empty when unset.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,
     pub dead_letter_source: String,
 }
 
-/// A message that is in its queue but cannot be decrypted.
+/// A stored message that cannot be decrypted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreadableMessage {
-    /// `None` if the message is too damaged to tell.
+    /// The message ID, or `None` if the message is too damaged for its ID to be read.
     pub id: Option<MessageId>,
     pub position: PeekPosition,
     pub reason: String,
@@ -72,8 +74,8 @@ pub struct UnreadableMessage {
 pub struct PeekPage {
     pub messages: Vec<PeekedMessage>,
     pub unreadable: Vec<UnreadableMessage>,
-    /// Where the next page begins; `None` after the queue's last message.
+    /// The position at which the next page starts, or `None` if this is the last page.
     pub next: Option<PeekPosition>,
-    /// Messages that were looked at, whatever their state.
+    /// Number of messages that were scanned, including those in other states.
     pub looked_at: usize,
 }

@@ -1,21 +1,24 @@
 use crate::{AccountId, QueueArn, QueueAttributes, QueueId, QueueName, Region, Timestamp};
 
-/// A queue as the node knows it at one version. Requests are validated against it; the node notices
-/// by itself when it has become old.
+/// One version of a queue's metadata. The front end validates requests against it, and the node
+/// detects when the version is out of date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueInfo {
     pub id: QueueId,
     pub account: AccountId,
     pub region: Region,
     pub name: QueueName,
-    /// Rises with every change of attributes.
+    /// A counter that increases whenever the attributes change.
     pub version: u64,
     pub attributes: QueueAttributes,
-    /// Fixed at creation: whether deduplication looks at each message group alone.
+    /// Whether deduplication is scoped to the message group. This is fixed when the queue is
+    /// created.
     pub deduplicates_by_group: bool,
-    /// Fixed at creation: the number of the key for deduplication digests, or 0 if they are unkeyed.
+    /// The number of the key used for deduplication digests, or 0 if the digests are unkeyed. This
+    /// is fixed when the queue is created.
     pub deduplication_key: u32,
-    /// Fixed at creation for FIFO queues, because it pins message groups.
+    /// Number of partitions. It never changes for a FIFO queue, because it determines which
+    /// partition stores each message group.
     pub partition_count: u16,
     pub created_at: Timestamp,
     pub modified_at: Timestamp,
@@ -31,7 +34,7 @@ impl QueueInfo {
     }
 }
 
-/// Messages of a queue by state.
+/// The number of messages in a queue, by state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QueueCounters {
     pub visible: u64,

@@ -1,11 +1,11 @@
-//! The quotas of accounts, as the front end sees them.
+//! The interface through which the front end enforces account quotas.
 
 use std::fmt;
 
 use super::ServiceError;
 use crate::{AccountId, Caller, QueueName, Region};
 
-/// A queue or topic that a caller wants to create in its own account and region.
+/// A queue or topic that is about to be created in the caller's own account and region.
 #[derive(Clone, Copy, Debug)]
 pub enum NewResource<'a> {
     Queue(&'a QueueName),
@@ -27,7 +27,8 @@ impl fmt::Display for ResourceKind {
     }
 }
 
-/// A quota rejected a call before it changed anything. The messages are shown to clients.
+/// An error returned when a request would exceed a quota. The request had no effect. The messages
+/// are sent to clients.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuotaError {
     #[error("Cannot create {kind} in region {region}, because it is not in --allowed-regions.")]
@@ -50,8 +51,8 @@ pub enum QuotaError {
     StoredBytes { account: AccountId, limit_mib: u64 },
 }
 
-/// Holds back other creations in the same account, so that they count the new resource. Keep it
-/// until the resource is created.
+/// A guard that blocks other creations in the same account, so that their quota checks include the
+/// new resource. Hold it until the resource has been created.
 #[derive(Debug, Default)]
 #[must_use]
 pub struct CreationPermit {
@@ -67,7 +68,8 @@ impl CreationPermit {
 }
 
 pub trait Quotas: Send + Sync + 'static {
-    /// Checks that the caller's account may have one more resource. One that exists always passes.
+    /// Checks that the caller's account is allowed to create another resource. The check always
+    /// passes if the resource already exists.
     fn admit_creation(
         &self,
         caller: &Caller,

@@ -5,21 +5,23 @@ use bytes::Bytes;
 use super::{MoveTask, QueueInfo};
 use crate::{AttributeChanges, MessageId, QueueAttributes, QueueName, QueueTags, Timestamp};
 
-/// What a call has done, told to an attempt that finds the call's queue gone.
+/// The effect of an earlier attempt at a call. It is returned to a retry that finds that the queue
+/// has been deleted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
-    /// The task that the call started or cancelled, if it did.
+    /// The move task that the call started or cancelled, if any.
     pub task: Option<MoveTask>,
 }
 
 #[derive(Clone, Debug)]
 pub struct CreateQueue {
     pub name: QueueName,
-    /// Defaults with the given values put in.
+    /// The attributes of the new queue, with defaults for those that the client did not specify.
     pub attributes: QueueAttributes,
-    /// The given values alone: only these are compared when the queue exists.
+    /// The attributes that the client specified. If the queue already exists, only these attributes
+    /// are compared.
     pub given: AttributeChanges,
-    /// Compared like the given values.
+    /// The tags of the new queue. If the queue already exists, they are compared with its tags.
     pub tags: QueueTags,
 }
 
@@ -29,10 +31,10 @@ pub struct ListQueues {
     pub page: Page,
 }
 
-/// A part of a list of queues, which is in the order of their names.
+/// Selects one page from a list of queues sorted by name.
 #[derive(Clone, Debug, Default)]
 pub struct Page {
-    /// Only names after this one.
+    /// If set, the page starts after this name.
     pub after: Option<QueueName>,
     pub count_max: usize,
 }
@@ -40,56 +42,61 @@ pub struct Page {
 #[derive(Clone, Debug)]
 pub struct QueueList {
     pub queues: Vec<Arc<QueueInfo>>,
-    /// Whether there are names after the last one.
+    /// Whether more queues follow the last one in `queues`.
     pub more: bool,
 }
 
-/// One message to send, validated against the queue as it was found. What depends on the queue's
-/// attributes is checked again if they have changed meanwhile.
+/// A message to send. The front end has validated it against the queue's attributes, and the node
+/// repeats those checks if the attributes have changed since then.
 #[derive(Clone, Debug)]
 pub struct SendEntry {
     pub body: Bytes,
     pub body_md5: [u8; 16],
-    /// Message attributes in the front end's encoding, empty if none; opaque to the node.
+    /// The message attributes as encoded by the front end, or empty if there are none. The node
+    /// treats them as opaque.
     pub attributes: Bytes,
-    /// The size that the queue's limit applies to: body and message attributes, without their
-    /// encoding.
+    /// The size that is checked against the queue's maximum message size. It covers the body and
+    /// the message attributes, but not the encoding overhead.
     pub size_bytes: usize,
-    /// `None` means the queue's delay. Always `None` for FIFO.
+    /// The delay for this message, or `None` to use the queue's delay. Always `None` for FIFO
+    /// queues.
     pub delay_seconds: Option<u32>,
-    /// When receivers may see the message, whatever the delays say. Always `None` for FIFO.
+    /// The time at which a scheduled message becomes visible. It overrides any delay. Always `None`
+    /// for FIFO queues.
     pub deliver_at: Option<Timestamp>,
-    /// Empty if none. Never empty for FIFO.
+    /// The message group ID, or empty if there is none. Never empty for FIFO queues.
     pub group_id: String,
-    /// Given, or made from the content; empty on a standard queue.
+    /// The deduplication ID, either supplied by the client or derived from the body. Empty for
+    /// standard queues.
     pub deduplication_id: String,
-    /// Whether it was made from the content, which the queue must allow.
+    /// Whether the deduplication ID was derived from the body. If so, the queue must have
+    /// content-based deduplication enabled.
     pub deduplicates_by_content: bool,
     pub trace_header: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SentMessage {
-    /// Of the first send, if this one was a duplicate.
+    /// The message ID. For a duplicate, this is the ID of the original message.
     pub id: MessageId,
-    /// FIFO only: 20 digits, rising within a message group.
+    /// A 20-digit number that increases within each message group, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
 }
 
 #[derive(Clone, Debug)]
 pub struct ReceiveRequest {
     pub messages_max: usize,
-    /// `None` means the queue's.
+    /// The visibility timeout, or `None` to use the queue's default.
     pub visibility_timeout_seconds: Option<u32>,
-    /// `None` means the queue's.
+    /// The long-poll wait time, or `None` to use the queue's default.
     pub wait_time_seconds: Option<u32>,
-    /// FIFO only; empty if none.
+    /// The `ReceiveRequestAttemptId`, or empty if there is none. It applies only to FIFO queues.
     pub attempt_id: String,
 }
 
 #[derive(Clone, Debug)]
 pub struct ChangeVisibilityEntry {
-    /// As the client gave it.
+    /// The receipt handle exactly as the client supplied it.
     pub handle: String,
     pub visibility_timeout_seconds: u32,
 }

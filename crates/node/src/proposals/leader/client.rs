@@ -1,4 +1,4 @@
-//! Asks leaders on other nodes.
+//! The RPC client for leaders on other nodes.
 
 use std::time::Duration;
 
@@ -24,17 +24,18 @@ use crate::traffic::{self, QueueTraffic};
 
 type Client = GatewayClient<Connection>;
 
-/// The bodies of a batch's answer, those of the receive that goes beyond the bound among them, fit into
-/// one message, with room for the outcomes.
+/// Checks that the largest possible response to a batch fits in one RPC message. A response
+/// contains message bodies up to the response limit, the bodies of the receive that crosses the
+/// limit, and the outcomes.
 const _: () = {
     let receive_bytes = *RECEIVE_MESSAGES.end() as usize * limits::MESSAGE_BYTES_MAX;
     assert!(ANSWER_BYTES + receive_bytes + (1 << 20) <= MESSAGE_BYTES_MAX);
 };
 
-/// The shortest timeout of a call.
+/// Minimum timeout for an RPC, even if the deadline is closer.
 const TIMEOUT_MIN: Duration = Duration::from_millis(100);
 
-/// Cheap to clone.
+/// A client for the gateway service of other nodes. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaderClient {
     peers: Peers,
@@ -57,8 +58,8 @@ impl LeaderClient {
         answers(response.result, count)
     }
 
-    /// Returns when what waits at the leader for other shards has arrived there, or when the leader does
-    /// not wait any more.
+    /// Waits until the transfers in the leader's outbox have reached their target shards, or until
+    /// the leader stops waiting for them.
     pub(crate) async fn transferred(&self, leader: NodeId, shard: ShardId) {
         let request = SubmitRequest {
             shard: shard.0.into(),
@@ -66,7 +67,7 @@ impl LeaderClient {
             ..SubmitRequest::default()
         };
         let rpc = |mut client: Client| async move { client.submit(request).await };
-        // Whatever became of it, there is nothing better to do than to go on.
+        // The wait is best effort, so the caller continues even if the RPC fails.
         let _ = self.ask(leader, Instant::now() + HOLD, rpc).await;
     }
 
@@ -104,7 +105,8 @@ impl LeaderClient {
         }
     }
 
-    /// The index of the entry that holds the command.
+    /// Proposes a command to the metadata group and returns the index of the entry that contains
+    /// it.
     pub(crate) async fn propose_meta(
         &self,
         leader: NodeId,
@@ -122,8 +124,8 @@ impl LeaderClient {
         }
     }
 
-    /// The index up to which the control group's log must be applied to have everything that was
-    /// acknowledged before the call.
+    /// Returns a read index for the metadata group. A replica that has applied the log up to this
+    /// index reflects every write that was acknowledged before this call.
     pub(crate) async fn confirm_meta(
         &self,
         leader: NodeId,
@@ -138,7 +140,8 @@ impl LeaderClient {
         }
     }
 
-    /// What clients did at another node, whoever leads.
+    /// Fetches the per-queue traffic counters of another node. The node does not have to be a
+    /// leader.
     pub(crate) async fn traffic(
         &self,
         node: NodeId,
@@ -154,7 +157,7 @@ impl LeaderClient {
             .collect())
     }
 
-    /// Whom another node would refuse if the cluster were closed.
+    /// Fetches the requests that another node would have denied if authentication were enabled.
     pub(crate) async fn denials(
         &self,
         node: NodeId,
@@ -165,7 +168,8 @@ impl LeaderClient {
         Ok(self.ask(node, deadline, rpc).await?.denials)
     }
 
-    /// Runs an RPC of the leader's service, and says of a failure whether it may have been heard.
+    /// Sends an RPC to the gateway service of `leader`. On failure, the error indicates whether the
+    /// request may have been processed.
     async fn ask<T, F>(
         &self,
         leader: NodeId,
@@ -176,7 +180,7 @@ impl LeaderClient {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let connection = self.peers.connection(leader, Lane::Request);
-        // Nobody knows its address yet: gossip brings it.
+        // The leader's address is not known yet. The caller retries until gossip provides it.
         let connection = connection.map_err(|_| SubmitError::NotLeader { leader: None })?;
         let client = GatewayClient::new(connection.clone())
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
@@ -194,7 +198,7 @@ fn timeout(deadline: Instant) -> Duration {
 }
 
 fn submit_error(leader: NodeId, error: &CallError) -> SubmitError {
-    tracing::debug!(%leader, %error, "leader did not answer");
+    tracing::debug!(%leader, %error, "request to the leader failed");
     if error.may_have_been_processed() {
         SubmitError::OutcomeUnknown
     } else {

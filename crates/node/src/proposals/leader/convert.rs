@@ -1,4 +1,4 @@
-//! Converts between the messages of the wire and typed values.
+//! Conversions between protobuf messages and the types used for batches and their results.
 
 use prost::Message;
 use squorum_proto::gateway::submit_response::Result as SubmitResult;
@@ -10,8 +10,11 @@ use squorum_types::{NodeId, ShardId, Timestamp};
 use crate::proposals::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
 use crate::proposals::outcome::CommandResult;
 
-/// The shard of another node's batch; `Err` says what is wrong with it. Commands that cannot be decoded
-/// must not reach the log: every replica would stop at them.
+/// Validates a batch from another node and returns its shard. On failure, returns the name of the
+/// invalid field.
+///
+/// A command that cannot be decoded must never reach the log, because every replica would fail when
+/// applying it.
 pub(crate) fn checked_shard(batch: &Batch) -> Result<ShardId, &'static str> {
     for command in &batch.commands {
         let command = Command::decode(command.clone()).map_err(|_| "command")?;
@@ -67,7 +70,8 @@ fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
     }
 }
 
-/// The answers to `count` commands. Anything that makes no sense is an unknown outcome.
+/// Decodes the responses to a batch of `count` commands. A malformed response is treated as an
+/// unknown outcome.
 pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBatch {
     match result {
         Some(SubmitResult::Outcomes(outcomes)) if outcomes.outcomes.len() == count => outcomes

@@ -1,8 +1,8 @@
-//! Between gateways and leaders: what a gateway cannot do on its own node it asks of the node that
-//! leads, in one hop.
+//! RPCs from gateways to leaders. When a gateway is not the leader of a group, it forwards the
+//! request directly to the leader.
 //!
 //! ```text
-//!  route, meta ──► LeaderClient ══ peers' port ══► GatewayServer ──► proposer, board, meta
+//!  route, meta ──► LeaderClient ══ peer port ══► GatewayServer ──► proposer, readiness index, meta
 //! ```
 
 mod client;

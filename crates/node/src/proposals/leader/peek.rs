@@ -1,4 +1,4 @@
-//! Looks at messages, in the words of the wire and in ours.
+//! Conversions between protobuf messages and the types used to peek at a partition.
 
 use squorum_proto::gateway as proto;
 use squorum_queue::{Peeked, PeekedRow};
@@ -7,13 +7,13 @@ use squorum_types::{PartitionId, Timestamp};
 
 use super::convert::{message_of, stored_message};
 
-/// A look at one partition.
+/// The parameters of a peek at one partition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PeekQuestion {
     pub(crate) partition: PartitionId,
     pub(crate) state: MessageState,
     pub(crate) from: Option<PeekPlace>,
-    /// At most.
+    /// Maximum number of messages to return.
     pub(crate) count_max: usize,
 }
 
@@ -33,7 +33,7 @@ impl From<PeekQuestion> for proto::PeekRequest {
     }
 }
 
-/// What a request asks for; `Err` says what is wrong with it.
+/// Decodes a peek request. On failure, returns the name of the invalid field.
 pub(crate) fn question(request: &proto::PeekRequest) -> Result<PeekQuestion, &'static str> {
     let partition = request.partition.as_ref().ok_or("partition")?;
     let state = match request.state() {
@@ -65,7 +65,7 @@ pub(crate) fn answer(peeked: Peeked) -> proto::PeekedMessages {
     }
 }
 
-/// `None` if the answer makes no sense.
+/// Decodes a peek response. Returns `None` if the response is malformed.
 pub(crate) fn peeked(answer: proto::PeekedMessages) -> Option<Peeked> {
     let messages = answer.messages.into_iter().map(|peeked| {
         Some(PeekedRow {

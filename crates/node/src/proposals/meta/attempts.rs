@@ -1,4 +1,5 @@
-//! Commands for clients that may ask again, through this node or another: see [`Attempt`].
+//! Proposes metadata commands on behalf of clients that may retry, possibly through another node.
+//! See [`Attempt`].
 
 use squorum_meta::{Command, MetaRejection, Outcome, read};
 use squorum_store::Store;
@@ -8,12 +9,12 @@ use squorum_types::{Attempt, Caller};
 use super::MetaHandle;
 use crate::error::failed_read;
 
-/// The cluster's feature level from which on meta remembers attempts.
+/// The feature level at which the metadata group starts to record attempts.
 const LEVEL: u32 = 2;
 
 impl<S: Store> MetaHandle<S> {
-    /// Proposes what a client's call asks for, as [`MetaHandle::propose`] does. An attempt after
-    /// others has their outcome.
+    /// Like [`MetaHandle::propose`], but for a command that a client requested. If the request is a
+    /// retry, returns the outcome of the earlier attempt.
     pub(crate) async fn propose_for(
         &self,
         caller: &Caller,
@@ -34,8 +35,10 @@ impl<S: Store> MetaHandle<S> {
         }
     }
 
-    /// Whether there may be other attempts of the caller's call. A first attempt has others beside it
-    /// only if it is late, or its id was used before: then this replica knows.
+    /// Returns `true` if other attempts at the caller's current call may exist.
+    ///
+    /// A retry always has a predecessor. A first attempt has other attempts only if it was delayed
+    /// or its ID was reused, and in both cases the local replica has a record of them.
     pub(crate) fn may_have_others(&self, caller: &Caller) -> Result<bool, ServiceError> {
         match self.known_attempt(caller) {
             Some(attempt) if attempt.number == 1 => {

@@ -1,4 +1,4 @@
-//! Since when this replica of meta is known to have had everything.
+//! Tracks when the local metadata replica was last confirmed to be up to date.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,16 +15,17 @@ use super::MetaHandle;
 use crate::error::unavailable;
 use crate::proposals::{HOLD, SubmitError};
 
-/// Cheap to clone.
+/// The times of the most recent confirmations. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Confirmed {
     at: watch::Sender<Option<Instant>>,
-    /// When a caller last began to catch up, with success. Held by the one who does so for all who wait.
+    /// The start time of the last successful catch-up. The task that holds the lock performs the
+    /// confirmation on behalf of all waiting tasks.
     turn: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Confirmed {
-    /// At `at` the replica had, or was on the way to, everything that was acknowledged by then; now it has it.
+    /// Records that the replica has applied every write that was acknowledged before `at`.
     pub(super) fn note(&self, at: Instant) {
         self.at.send_if_modified(|known| {
             let is_later = known.is_none_or(|known| known < at);
@@ -37,18 +38,19 @@ impl Confirmed {
 }
 
 impl<S: Store> MetaHandle<S> {
-    /// Waits until this replica has everything that was acknowledged before the call.
+    /// Waits until the local replica has applied every write that was acknowledged before this
+    /// call.
     pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
         let begun = Instant::now();
         let (request, deadline) = (ConfirmMetaRequest { by_lease: false }, begun + HOLD);
-        // Boxed, so that the futures of requests that rarely get here stay small.
+        // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.until(deadline, || self.confirm_once(request, deadline))).await?;
         self.confirmed.note(begun);
         Ok(())
     }
 
-    /// As [`confirm`](Self::confirm), but cheap enough for every request: the leader's lease will do, and all
-    /// callers who come during one confirmation share the next.
+    /// Like [`confirm`](Self::confirm), but cheap enough to call for every request. It relies on
+    /// the leader's lease, and all callers that arrive during one confirmation share the next one.
     pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
         let asked_at = Instant::now();
         let (request, deadline) = (ConfirmMetaRequest { by_lease: true }, asked_at + HOLD);
@@ -81,8 +83,8 @@ impl<S: Store> MetaHandle<S> {
         self.applied(index, deadline).await
     }
 
-    /// Confirms that this node leads; answers up to where it has applied the log.
-    /// `Err` names the leader instead, if it is known.
+    /// Confirms that this node is the leader and returns its applied index. Otherwise, returns the
+    /// current leader, if known, as the error.
     pub(crate) async fn confirm_here(
         &self,
         request: ConfirmMetaRequest,
@@ -91,7 +93,8 @@ impl<S: Store> MetaHandle<S> {
         if request.by_lease
             && self.group.can_serve_locally()
             && let Some(applied) = self.group.applied_index()
-            // Else a follower may have applied more, and have told a client of it.
+            // If the leader has unapplied entries, a follower may already have applied them and
+            // exposed the result to a client.
             && Some(applied) >= self.group.last_log_index()
         {
             return Ok(applied);
@@ -103,8 +106,8 @@ impl<S: Store> MetaHandle<S> {
         })
     }
 
-    /// Returns when this replica has everything that was acknowledged longer than `age` ago: at once, unless it
-    /// is behind.
+    /// Waits until the local replica has applied every write that was acknowledged more than `age`
+    /// ago. Returns immediately unless the replica is lagging.
     pub(crate) async fn knows_all_but(&self, age: Duration) -> Result<(), ServiceError> {
         let is_known = |confirmed: &Option<Instant>| confirmed.is_some_and(|at| at.elapsed() < age);
         if is_known(&self.confirmed.at.borrow()) {
@@ -115,10 +118,10 @@ impl<S: Store> MetaHandle<S> {
         tokio::select! {
             known = timeout_at(deadline, confirmed.wait_for(is_known)) => match known {
                 Ok(Ok(_)) => Ok(()),
-                _ => Err(unavailable("this node does not know what was changed lately")),
+                _ => Err(unavailable("this node's copy of the cluster metadata is out of date")),
             },
             () = self.view.cut_off() => {
-                Err(unavailable("this node reaches no majority of the cluster"))
+                Err(unavailable("this node cannot reach a majority of the cluster"))
             }
         }
     }

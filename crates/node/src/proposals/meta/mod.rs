@@ -1,4 +1,4 @@
-//! The control group on this node.
+//! This node's interface to the metadata group.
 
 mod attempts;
 mod confirmed;
@@ -35,17 +35,18 @@ use crate::replicas::{
 };
 use crate::routing;
 
-/// Between two tries when there is no event to wait for.
+/// Delay between retries when there is no event to wait for.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-// The last repetition of a call comes while meta still knows the first.
+// The metadata group must still remember the first proposal when the last retry arrives.
 const _: () = assert!(2 * HOLD.as_millis() <= CALL_MEMORY_MS as u128);
 
-/// Meta's handle. Cheap to clone.
+/// A handle for reading from and proposing to the metadata group. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct MetaHandle<S> {
     pub(crate) group: Group<AppliedCommand>,
-    /// The feature level that this replica has: what the level allows may be proposed.
+    /// The feature level of the local replica. It is safe to propose any command that this level
+    /// enables.
     pub(crate) feature_level: watch::Receiver<u32>,
     pub(crate) stored_level: StoredLevel,
     pub(crate) identities: IdentityCache,
@@ -78,7 +79,7 @@ impl<S: Store> MetaHandle<S> {
             log_clock.clone(),
         )?;
         let feature_level = state.watch_feature_level();
-        // Nothing is applied yet beside what was on disk.
+        // No entries have been applied yet, so the current level is the level on disk.
         let stored_level = StoredLevel::new(*feature_level.borrow());
         let group = parts.start_group(GroupId::META, state).await?;
         Ok(MetaHandle {
@@ -99,9 +100,11 @@ impl<S: Store> MetaHandle<S> {
         })
     }
 
-    /// Proposes a command to whoever leads, again and again until the hold time is over. Every
-    /// proposal bears the id of this call, by which meta knows a repetition: it has the first one's
-    /// outcome. When it returns, this node's replica has applied it.
+    /// Proposes a command to the current leader, retrying until [`HOLD`] has elapsed.
+    ///
+    /// Every retry carries the same request ID, so the metadata group executes the command once and
+    /// returns the original outcome for duplicates. When this method succeeds, the local replica
+    /// has applied the command.
     pub(crate) async fn propose(&self, command: &Command) -> Result<Outcome, ServiceError> {
         self.propose_repeatedly(&command.of_call(self.new_call()))
             .await
@@ -118,7 +121,7 @@ impl<S: Store> MetaHandle<S> {
         command: &squorum_proto::meta::Command,
     ) -> Result<Outcome, ServiceError> {
         let deadline = Instant::now() + HOLD;
-        // Boxed, so that the futures of requests that rarely get here stay small.
+        // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.until(deadline, || self.propose_once(command, deadline))).await
     }
 
@@ -134,11 +137,12 @@ impl<S: Store> MetaHandle<S> {
         let encoded = Bytes::from(command.encode_to_vec());
         let index = self.leaders.propose_meta(leader, encoded, deadline).await?;
         self.applied(index, deadline).await?;
-        // Gone only if a snapshot brought it, or much else came after it.
+        // The outcome is missing only if the entry arrived in a snapshot or was evicted by many
+        // later entries.
         self.recent.get(index).ok_or(SubmitError::OutcomeUnknown)
     }
 
-    /// Proposes a command if this node leads.
+    /// Proposes a command on this node. Fails if this node is not the leader.
     pub(crate) async fn propose_here(
         &self,
         command: squorum_proto::meta::Command,
@@ -147,8 +151,9 @@ impl<S: Store> MetaHandle<S> {
         let stamp = self.log_clock.stamp();
         let entry = Entry {
             now_ms: stamp.now.0,
-            // Meta's clock serves only the minute for which names and purges are blocked. A leader
-            // may always set it: the stamper itself never jumps.
+            // The metadata group uses its clock only for the one-minute limits on name reuse and
+            // purges. A leader can always set the clock without a bound, because its own timestamps
+            // never jump.
             first_stamp: true,
             wall_ahead_ms: stamp.wall_ahead_ms,
             commands: vec![command],
@@ -158,12 +163,12 @@ impl<S: Store> MetaHandle<S> {
         applied.map_err(|error| submit_error(&error))
     }
 
-    /// What the wall clocks of the members show.
+    /// Returns the wall-clock time that the members agree on.
     pub(crate) fn wall(&self) -> Timestamp {
         self.log_clock.wall()
     }
 
-    /// The node that leads. Waits for one if there is none.
+    /// Returns the current leader, waiting for an election if there is none.
     async fn leader(&self, deadline: Instant) -> Result<NodeId, SubmitError> {
         let mut watch = self.group.watch_leadership();
         let found = watch.wait_for(|leadership| leadership.leader.is_some());
@@ -180,7 +185,7 @@ impl<S: Store> MetaHandle<S> {
             .ok_or(SubmitError::NotLeader { leader: None })
     }
 
-    /// Waits until this replica has applied the log up to `index`.
+    /// Waits until the local replica has applied the log up to `index`.
     async fn applied(&self, index: u64, deadline: Instant) -> Result<(), SubmitError> {
         loop {
             let changed = self.recent.changed();
@@ -190,12 +195,13 @@ impl<S: Store> MetaHandle<S> {
             if Instant::now() >= deadline {
                 return Err(SubmitError::OutcomeUnknown);
             }
-            // Entries of the group's own, and snapshots, are not announced.
+            // Poll as well, because Raft's internal entries and snapshots do not trigger a
+            // notification.
             let _ = tokio::time::timeout(RETRY_PAUSE, changed).await;
         }
     }
 
-    /// Tries until something comes of it or the deadline is over.
+    /// Retries `attempt` until it succeeds or the deadline passes.
     async fn until<T, F>(
         &self,
         deadline: Instant,
@@ -215,17 +221,20 @@ impl<S: Store> MetaHandle<S> {
                 Err(error) => error,
             };
             if self.view.is_cut_off() {
-                return Err(unavailable("this node reaches no majority of the cluster"));
+                return Err(unavailable(
+                    "this node cannot reach a majority of the cluster",
+                ));
             }
             if Instant::now() >= deadline {
-                tracing::warn!(%error, "no leader of meta answers");
+                tracing::warn!(%error, "could not reach the leader of the metadata group");
                 return Err(unavailable("no leader could be reached"));
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
 
-    /// The queue that a name leads to. A negative answer is confirmed with a quorum.
+    /// Looks up a queue by name. If the local replica does not have the queue, confirms with a
+    /// quorum that it does not exist.
     pub(crate) async fn find(&self, key: &QueueKey) -> Result<Arc<QueueInfo>, ServiceError> {
         if let Some(info) = self.find_locally(key)? {
             return Ok(info);
@@ -237,7 +246,7 @@ impl<S: Store> MetaHandle<S> {
         })
     }
 
-    /// The queue that a name leads to, as this replica has it.
+    /// Looks up a queue by name in the local replica, which may be stale.
     pub(crate) fn find_locally(
         &self,
         key: &QueueKey,
@@ -267,7 +276,8 @@ impl<S: Store> MetaHandle<S> {
             .map_err(failed_read)
     }
 
-    /// What an entry may say of the level that a new member's program has.
+    /// Returns the feature level to record for a new member whose binary supports `level`. The
+    /// result never exceeds the cluster's current level.
     pub(crate) fn admitted_level(&self, level: u32) -> u32 {
         level.min(*self.feature_level.borrow())
     }
@@ -297,7 +307,8 @@ impl<S: Store> MetaHandle<S> {
         Ok(record.map(|record| Arc::new(record.info)))
     }
 
-    /// A queue that is not deleted, as this replica has it.
+    /// Looks up a queue in the local replica. Returns `None` if the queue has been deleted or is
+    /// being deleted.
     pub(crate) fn live_queue(
         &self,
         queue: QueueId,
@@ -307,15 +318,15 @@ impl<S: Store> MetaHandle<S> {
         Ok(record.map(|record| Arc::new(record.info)))
     }
 
-    /// The tags of a queue that is not deleted, as this replica has them.
+    /// Returns a queue's tags from the local replica, or `None` if the queue has been deleted.
     pub(crate) fn tags(&self, queue: QueueId) -> Result<Option<QueueTags>, ServiceError> {
         read::tags(&self.store, queue).map_err(failed_read)
     }
 
-    /// Tells a shard of a queue's current settings.
+    /// Builds the operation that sends a queue's current settings to a shard.
     pub(crate) fn configure(&self, queue: &QueueInfo) -> Result<Operation, ServiceError> {
         let cluster = read::cluster(&self.store).map_err(failed_read)?;
-        let cluster = cluster.ok_or(unavailable("cluster is not founded"))?;
+        let cluster = cluster.ok_or(unavailable("the cluster has not been bootstrapped"))?;
         let target = read::dead_letter_queue(&self.store, &cluster, queue).map_err(failed_read)?;
         Ok(routing::configure(
             queue,
@@ -324,7 +335,7 @@ impl<S: Store> MetaHandle<S> {
         ))
     }
 
-    /// Queues whose dead letters go to this one.
+    /// Lists the queues that use `target` as their dead-letter queue.
     pub(crate) fn list_dead_letter_sources(
         &self,
         target: &QueueKey,
@@ -335,22 +346,22 @@ impl<S: Store> MetaHandle<S> {
             .map_err(failed_read)
     }
 
-    /// Returns when there may be new work for the controller.
+    /// Waits until there may be new work items for the controller.
     pub(crate) async fn new_work(&self) {
         self.news.work.notified().await;
     }
 
-    /// Returns when there may be something new for the mover.
+    /// Waits until the set of move tasks or their status may have changed.
     pub(crate) async fn moves_changed(&self) {
         self.news.moves.notified().await;
     }
 
-    /// Queues with a task that moves their messages.
+    /// Returns the queues that have an active move task.
     pub(crate) fn active_moves(&self, count_max: usize) -> Result<Vec<QueueId>, ServiceError> {
         read::active_moves(&self.store, count_max).map_err(failed_read)
     }
 
-    /// The last tasks of a queue, the newest first.
+    /// Returns the most recent move tasks of a queue, newest first.
     pub(crate) fn move_tasks(&self, queue: QueueId) -> Result<Vec<MoveTask>, ServiceError> {
         read::move_tasks(&self.store, queue).map_err(failed_read)
     }

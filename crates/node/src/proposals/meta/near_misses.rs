@@ -1,4 +1,4 @@
-//! Tells operators of queues that clients look for in the wrong region.
+//! Logs a warning when a client requests a queue in the wrong region.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,18 +8,19 @@ use squorum_meta::{QueueKey, read};
 use squorum_store::Store;
 use tokio::time::Instant;
 
-/// Clients ask again and again; one line is enough for a while.
+/// Minimum interval between warnings. A misconfigured client usually repeats the same request many
+/// times.
 const PAUSE: Duration = Duration::from_secs(10);
 const REGIONS_MAX: usize = 5;
 
-/// Cheap to clone.
+/// A rate limiter for wrong-region warnings. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NearMisses {
     looked: Arc<Mutex<Option<Instant>>>,
 }
 
 impl NearMisses {
-    /// Logs in which other regions a queue has this name, if there are any.
+    /// Logs a warning if a queue with the same name as `missing` exists in other regions.
     pub(super) fn note<S: Store>(&self, store: &S, missing: &QueueKey) {
         let mut looked = self.looked.lock();
         if looked.is_some_and(|at| at.elapsed() < PAUSE) {
@@ -34,9 +35,9 @@ impl NearMisses {
         let regions: Vec<_> = regions.iter().map(|region| region.as_str()).collect();
         tracing::warn!(
             queue = missing.name.as_str(),
-            asked_in = missing.region.as_str(),
-            exists_in = regions.join(", "),
-            "a client looks for a queue in another region than it is in"
+            requested_region = missing.region.as_str(),
+            existing_regions = regions.join(", "),
+            "a client requested a queue that exists only in another region"
         );
     }
 }

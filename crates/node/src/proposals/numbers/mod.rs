@@ -1,8 +1,8 @@
-//! The numbers of a gateway's session with one shard.
+//! The sequence numbers of a gateway's session with one shard.
 //!
-//! A number is open from the proposal of its command until nobody needs its outcome any more. What
-//! is not open is acknowledged: the shard forgets the outcome, and refuses the number if the
-//! command should come late.
+//! A sequence number is *open* from the time its command is proposed until its outcome is no longer
+//! needed. The gateway acknowledges closed numbers to the shard. The shard then discards their
+//! outcomes and rejects any delayed command that uses one of those numbers.
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -11,7 +11,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_proto::queue::NumberRange;
 
-/// Ranges of one acknowledgement, at most. Those left out come with a later one.
+/// Maximum number of ranges in one acknowledgement. Any remaining ranges are sent in later
+/// acknowledgements.
 const RANGES_MAX: usize = 512;
 
 #[derive(Debug)]
@@ -19,15 +20,16 @@ pub(crate) struct Numbers {
     pub(crate) session: u64,
     next: u64,
     open: BTreeSet<u64>,
-    /// Open numbers with closed ones right after them that the shard may not have heard of. So there
-    /// are never more ranges to send than open numbers, whatever is lost on the way.
+    /// The open numbers that are directly followed by closed numbers that the shard may not have
+    /// seen acknowledged. Tracking ranges this way ensures that there are never more ranges to send
+    /// than open numbers, however many acknowledgements are lost.
     due: BTreeSet<u64>,
-    /// The last of these that was sent. The next acknowledgement goes on behind it, so that none
-    /// waits for ever where there are too many for one.
+    /// The last element of `due` that was sent. The next acknowledgement resumes after it, so no
+    /// range is starved when they do not all fit in one acknowledgement.
     turn: u64,
 }
 
-/// What a batch acknowledges.
+/// The closed sequence numbers that a batch acknowledges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Acknowledgement {
     pub(crate) below: u64,
@@ -56,19 +58,21 @@ impl Numbers {
         if !self.open.remove(&number) {
             return;
         }
-        // The closed numbers after it now follow the open number before it, or are below the line.
+        // The closed numbers that followed `number` now extend the range after the previous open
+        // number. If there is no previous open number, the `below` watermark covers them.
         self.due.remove(&number);
         if let Some(&before) = self.open.range(..number).next_back() {
             self.due.insert(before);
         }
     }
 
-    /// Whether no command has been proposed yet.
+    /// Returns `true` if no command has been proposed yet.
     pub(crate) fn is_new(&self) -> bool {
         self.next == 1
     }
 
-    /// What the next batch acknowledges: the line, and ranges that are due.
+    /// Returns the acknowledgement for the next batch. It consists of the lowest open number and
+    /// the ranges that still need to be sent.
     pub(crate) fn acknowledgement(&mut self) -> Acknowledgement {
         let below = self.open.first().copied().unwrap_or(self.next);
         let behind = self.due.range((Excluded(self.turn), Unbounded));
@@ -83,8 +87,8 @@ impl Numbers {
         Acknowledgement { below, ranges }
     }
 
-    /// The shard has an acknowledgement. One that is lost with its batch comes again, and so does a
-    /// range that has grown since.
+    /// Records that the shard has received `acknowledgement`. A range is sent again if its batch
+    /// was lost or if the range has grown since it was sent.
     pub(crate) fn acknowledged(&mut self, acknowledgement: &Acknowledgement) {
         for range in &acknowledgement.ranges {
             let before = range.first - 1;
@@ -94,7 +98,8 @@ impl Numbers {
         }
     }
 
-    /// The closed numbers between an open one and the next.
+    /// Returns the range of closed numbers between the open number `number` and the next open
+    /// number.
     fn closed_after(&self, number: u64) -> Option<NumberRange> {
         let mut behind = self.open.range((Excluded(number), Unbounded));
         let first = number + 1;
@@ -103,7 +108,7 @@ impl Numbers {
     }
 }
 
-/// A number whose outcome is still needed; closed when dropped.
+/// A sequence number whose outcome is still needed. Dropping it closes the number.
 #[derive(Debug)]
 pub(crate) struct OpenNumber {
     pub(crate) number: u64,

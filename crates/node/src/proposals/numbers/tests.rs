@@ -46,21 +46,21 @@ fn what_was_heard_is_not_sent_again_and_what_was_lost_is() {
     numbers.close(5);
     let first = numbers.acknowledgement();
     assert_eq!(first.ranges.len(), 2);
-    // It is lost, or under way still.
+    // The first acknowledgement was lost or is still in flight, so it is repeated.
     assert_eq!(numbers.acknowledgement(), first);
-    // Meanwhile a range has grown: the shard has heard only of its former part.
+    // A range grows while the acknowledgement is in flight, so the shard has seen only part of it.
     numbers.close(6);
     numbers.acknowledged(&first);
     let second = numbers.acknowledgement();
     assert_eq!(second.ranges, [NumberRange { first: 5, last: 6 }]);
     numbers.acknowledged(&second);
     assert_eq!(numbers.acknowledgement().ranges, []);
-    // Two ranges become one.
+    // Closing the number between two ranges merges them.
     numbers.close(4);
     let third = numbers.acknowledgement();
     assert_eq!(third.ranges, [NumberRange { first: 3, last: 6 }]);
     numbers.acknowledged(&third);
-    // The last one ends where the next number begins.
+    // The last range ends just before the next number to be assigned.
     numbers.close(9);
     let fourth = numbers.acknowledgement();
     assert_eq!(fourth.ranges, [NumberRange { first: 9, last: 9 }]);
@@ -80,7 +80,7 @@ fn every_range_has_its_turn() {
     for number in 1..=count {
         numbers.close(2 * number);
     }
-    // None is heard of, and each comes again and again all the same.
+    // No acknowledgement is ever confirmed, so every range must be sent repeatedly.
     for _ in 0..3 {
         let mut sent = BTreeSet::new();
         for _ in 0..4 {
@@ -93,7 +93,7 @@ fn every_range_has_its_turn() {
     }
 }
 
-/// A shard, and a gateway's session with it.
+/// A shard and one gateway session.
 struct World {
     store: MemoryStore,
     shard: Shard,
@@ -115,7 +115,8 @@ impl World {
         world
     }
 
-    /// Applies a batch of deletes, and hears of it unless its answer is lost.
+    /// Applies a batch of deletes and records its acknowledgement. If `lost` is set, the batch is
+    /// dropped instead.
     fn delete(&mut self, numbers: &[u64], lost: bool) -> Vec<CommandOutcome> {
         let partition = PartitionId {
             queue: QueueId(1),
@@ -165,9 +166,8 @@ fn is_refused_as(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
     matches!(&outcome.outcome.kind, Some(Kind::Rejected(rejected)) if rejected.rejection() == rejection)
 }
 
-/// Numbers that stay open, as those of answers that slow clients still read, each beside others that
-/// do not: as many ranges as there can be. Some batches are given up, their acknowledgements with
-/// them.
+/// Keeps alternate sequence numbers open, as slow clients would, to produce the largest possible
+/// number of ranges. Some batches are lost along with their acknowledgements.
 #[test]
 fn open_numbers_do_not_fill_the_window_of_a_shard() {
     for stay_open in [1_000, 4_000] {
@@ -179,7 +179,11 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
             let outcomes = world.delete(&batch, round % 7 == 3);
             for outcome in &outcomes {
                 let full = is_refused_as(outcome, RejectionReason::WindowFull);
-                assert!(!full, "after {passed} with {} open", open.len());
+                assert!(
+                    !full,
+                    "window is full after {passed} closed and {} open numbers",
+                    open.len()
+                );
             }
             for number in batch {
                 if open.len() < stay_open && number % 2 == 0 {
@@ -193,11 +197,11 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
                 break;
             }
         }
-        // The shard has let go of nothing that is open.
+        // The shard must still have the outcome of an open number.
         let first = *open.first().unwrap();
         let again = world.delete(&[first], false);
         assert!(is_refused_as(&again[0], RejectionReason::VersionUnknown));
-        // And what is closed does not come back.
+        // A closed number must not be accepted again.
         let closed = world.delete(&[first + 1], false);
         assert!(is_refused_as(&closed[0], RejectionReason::Session));
     }

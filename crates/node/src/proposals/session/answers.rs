@@ -1,4 +1,5 @@
-//! What became of a batch: answers for those who wait, and what is submitted again.
+//! Handles the result of a batch by replying to its callers and resubmitting commands where
+//! necessary.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use crate::proposals::outcome::OperationError;
 use crate::proposals::request::OpenReceive;
 use crate::proposals::route::GaveUp;
 
-/// A batch that was submitted, what it acknowledged, and what became of it.
+/// A batch that has been submitted, with the acknowledgement that it carried and its result.
 pub(super) struct SubmittedBatch {
     pub(super) numbered: NumberedBatch,
     pub(super) acknowledgement: Acknowledgement,
@@ -25,7 +26,7 @@ pub(super) struct SubmittedBatch {
 }
 
 impl GatewaySession {
-    /// Answers whoever waits, or says what to submit again.
+    /// Replies to the callers of a completed batch. Returns any batches that must be resubmitted.
     pub(super) fn finish(&mut self, proposed: SubmittedBatch) -> Vec<NumberedBatch> {
         let SubmittedBatch {
             numbered,
@@ -35,14 +36,15 @@ impl GatewaySession {
         } = proposed;
         match result {
             Ok((answers, only_try)) => {
-                // A batch of fresh receives that found nothing has not come to the log.
+                // A batch that contains only receives on empty partitions is never written to the
+                // log, so the shard does not see its acknowledgement.
                 if answers.iter().any(Submitted::is_applied) {
                     numbered.numbers.lock().acknowledged(&acknowledgement);
                 }
                 self.answer(numbered, answers, only_try)
             }
             Err(gave_up) => {
-                // The shard may never have heard of the session.
+                // The command that opens the session may not have reached the shard.
                 if !self.is_open && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
                     self.renew_session();
                 }
@@ -57,9 +59,12 @@ impl GatewaySession {
         }
     }
 
-    /// Hands out the outcomes. Commands that the shard refused because it has forgotten the session,
-    /// and that were submitted once, have surely not run: they are tried under a new session. Receives
-    /// whose messages were left out are asked again, for as long as the leader answers some.
+    /// Sends each outcome to its caller and returns the batches to resubmit.
+    ///
+    /// If the shard rejected a command because the session expired, and no earlier attempt could
+    /// have been applied, the command is retried in a new session. A receive whose messages were
+    /// omitted from the response is resubmitted with the same sequence number, for as long as the
+    /// leader keeps making progress.
     fn answer(
         &mut self,
         numbered: NumberedBatch,
@@ -68,7 +73,7 @@ impl GatewaySession {
     ) -> Vec<NumberedBatch> {
         assert!(
             answers.len() == numbered.commands.len(),
-            "every command has an answer"
+            "the leader should return one response per command"
         );
         let current = Arc::ptr_eq(&numbered.numbers, &self.numbers);
         self.note_session(current, &answers);
@@ -82,7 +87,7 @@ impl GatewaySession {
             } else if may_try_again && command.reply.is_some() {
                 again.push(command);
             } else if let Some(reply) = command.reply {
-                let reason = "outcome is unknown";
+                let reason = "the outcome of the request is unknown";
                 let _ = reply.send(Err(unavailable(reason).into()));
             }
         }
@@ -98,13 +103,14 @@ impl GatewaySession {
         left_out.into_iter().chain(again).collect()
     }
 
-    /// Learns whether the shard knows the session; takes a new one if it does not.
+    /// Marks the session as open if the shard applied a command. Starts a new session if the shard
+    /// no longer has this one.
     fn note_session(&mut self, current: bool, answers: &[Submitted]) {
         if !current {
             return;
         }
         if answers.iter().any(session_is_gone) {
-            tracing::warn!(group = %self.route.group_id(), "session has expired and is opened anew");
+            tracing::warn!(group = %self.route.group_id(), "the session with the shard has expired; opening a new session");
             self.route.metrics().sessions_reopened.increment();
             self.renew_session();
         } else if answers.iter().any(Submitted::is_applied) {
@@ -112,21 +118,23 @@ impl GatewaySession {
         }
     }
 
-    /// Numbers of the former session are never used again, so late commands of it do no harm.
+    /// Starts a new session. The old session's sequence numbers are never reused, so its delayed
+    /// commands are harmless.
     fn renew_session(&mut self) {
         let session = session_id(&*self.entropy);
         self.numbers = Arc::new(Mutex::new(Numbers::new(session)));
         self.is_open = false;
     }
 
-    /// A receive that was applied, to be asked again; undone if nobody waits for it any more.
+    /// Prepares an applied receive for resubmission. If its caller has stopped waiting, undoes the
+    /// receive and returns `None`.
     fn still_wanted(&self, mut command: Numbered) -> Option<Numbered> {
         if command
             .reply
             .as_ref()
             .is_some_and(|reply| !reply.is_closed())
         {
-            // The leader must answer from the log, not from what there is by now.
+            // The leader must return the recorded outcome, even if the partition is now empty.
             command.terms.fresh = None;
             return Some(command);
         }
@@ -134,7 +142,7 @@ impl GatewaySession {
         None
     }
 
-    /// Undoes the receive when it is dropped.
+    /// Returns a guard that undoes the receive when dropped.
     fn open_receive(&self, number: OpenNumber) -> OpenReceive {
         OpenReceive {
             number: Some(number),
@@ -148,7 +156,7 @@ impl GatewaySession {
             Submitted::NothingThere { log_index } => {
                 Err(OperationError::NothingThere { log_index })
             }
-            // Asked again above.
+            // Omitted receives are resubmitted instead of reaching this function.
             Submitted::LeftOut => return,
             Submitted::Applied(mut applied) => {
                 applied.receive = command
@@ -160,7 +168,7 @@ impl GatewaySession {
                 }
             }
         };
-        // If nobody waits any more, the answer comes back, and its drop undoes a receive.
+        // If the caller has stopped waiting, the response is dropped here, which undoes a receive.
         let _ = reply.send(answer);
     }
 }

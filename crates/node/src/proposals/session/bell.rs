@@ -2,28 +2,29 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::Notify;
 
-/// Wakes a session that gathers once, when its line is long enough, instead of for every request.
+/// Wakes a lingering session when enough requests are queued. This avoids waking the session for
+/// every request.
 #[derive(Debug, Default)]
 pub(super) struct Bell {
-    /// 0 while the session does not gather.
+    /// The queue length that the session is waiting for, or 0 if the session is not lingering.
     awaited: AtomicUsize,
     rung: Notify,
 }
 
 impl Bell {
-    /// A request has made the line so long.
+    /// Wakes the session if the queue, which now holds `length` requests, is long enough.
     pub(super) fn joined(&self, length: usize) {
         if (1..=length).contains(&self.awaited.load(Ordering::SeqCst)) {
             self.rung.notify_one();
         }
     }
 
-    /// The session waits for a line of this length, or for none.
+    /// Sets the queue length to wait for. `None` disables notifications.
     pub(super) fn set(&self, awaited: Option<usize>) {
         self.awaited.store(awaited.unwrap_or(0), Ordering::SeqCst);
     }
 
-    /// May return too early.
+    /// Waits until the queue is long enough. Spurious wakeups are possible.
     pub(super) async fn rung(&self) {
         self.rung.notified().await;
     }

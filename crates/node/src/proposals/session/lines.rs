@@ -1,16 +1,17 @@
-//! Requests wait in two lines: those that carry many bytes, and all others.
+//! Separates requests into two queues, one for large payloads and one for everything else.
 //!
-//! A receive or a delete is small. In one line with sends of large messages it would wait for all their
-//! bytes, and consumers would fall behind their producers. So each line has batches of its own.
+//! Receives and deletes are small. If they shared a queue with large sends, they would wait for all
+//! of that data to be written, and consumers would fall behind producers. Each queue therefore
+//! forms its own batches.
 
 use squorum_proto::queue::command::Operation;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 
 use crate::proposals::request::Request;
 
-/// Requests that wait in a line, at most; who comes then waits for room.
+/// Maximum number of requests in each queue. Senders wait when the queue is full.
 const REQUESTS_MAX: usize = 4096;
-/// From so many bytes of messages on a request goes with the bulk.
+/// Payload size at which a request goes to the bulk queue.
 const BULK_BYTES: usize = 32 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +42,7 @@ impl Line {
     }
 }
 
-/// One of a kind for each line.
+/// One value for each request class.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lines<T> {
     pub(super) ordinary: T,
@@ -57,7 +58,7 @@ impl<T> Lines<T> {
     }
 }
 
-/// The ends where requests get in line, and where they are served.
+/// Creates the two request queues and returns their senders and receivers.
 pub(super) fn lines() -> (Lines<Sender<Request>>, Lines<Receiver<Request>>) {
     let (ordinary, ordinary_requests) = mpsc::channel(REQUESTS_MAX);
     let (bulk, bulk_requests) = mpsc::channel(REQUESTS_MAX);
@@ -69,7 +70,7 @@ pub(super) fn lines() -> (Lines<Sender<Request>>, Lines<Receiver<Request>>) {
 }
 
 impl Lines<Sender<Request>> {
-    /// Where the operation's request gets in line.
+    /// Returns the sender of the queue that `operation` belongs in.
     pub(super) fn for_operation(&self, operation: &Operation) -> &Sender<Request> {
         match Line::of(operation) {
             Line::Ordinary => &self.ordinary,

@@ -1,8 +1,10 @@
-//! The gateway's side of a shard: numbers operations and brings them through.
+//! A gateway's session with a shard. The session assigns sequence numbers to operations and submits
+//! them in batches.
 //!
-//! Whatever arrived while the batches before were under way goes into the next one. A batch whose
-//! outcome is not known is submitted again under the same numbers, to whoever leads by then, until
-//! the hold time is over: so each operation runs once, whatever happens to leaders.
+//! Requests that arrive while a batch is in flight are collected into the next batch. If the
+//! outcome of a batch is unknown, the session resubmits it to the current leader with the same
+//! sequence numbers until it times out. The shard detects duplicates, so an operation is never
+//! executed twice, even across leader changes.
 
 mod answers;
 mod bell;
@@ -32,13 +34,15 @@ use super::request::{PendingRelease, Reply, Request, Terms};
 use super::route::Route;
 use crate::error::unavailable;
 
-/// Bulk batches under way at once. Two keep the way to the leader and its disk busy together. Of the
-/// ordinary ones there is one: while it is under way the next one grows, and what a batch costs hardly
-/// depends on its size.
+/// Maximum number of bulk batches in flight. Two are enough to keep both the network and the
+/// leader's disk busy.
+///
+/// Ordinary batches are sent one at a time. Their cost barely depends on their size, so it is
+/// better to let the next batch grow.
 const BULK_IN_FLIGHT_MAX: usize = 2;
 const ORDINARY_IN_FLIGHT_MAX: usize = 1;
 
-/// Where operations for one shard go. Cheap to clone.
+/// A handle for submitting operations to one shard. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
     requests: Lines<mpsc::Sender<Request>>,
@@ -46,8 +50,10 @@ pub(crate) struct SessionHandle {
 }
 
 impl SessionHandle {
-    /// Has an operation applied and answers its outcome. Dropping the future does not take the
-    /// operation back, but undoes a receive.
+    /// Proposes an operation and returns its outcome once it has been applied.
+    ///
+    /// Dropping the future does not cancel the operation. If the operation is a receive, it is
+    /// undone afterwards.
     pub(crate) async fn propose(&self, operation: Operation) -> Reply {
         self.propose_with(operation, Terms::default()).await
     }
@@ -67,20 +73,21 @@ impl SessionHandle {
     }
 }
 
-/// This node's session with one shard. Runs until its handles or the shutdown are gone.
+/// The task that runs this node's session with one shard. It runs until shutdown or until all of
+/// its handles are dropped.
 pub(crate) struct GatewaySession {
     route: Route,
     entropy: Arc<dyn Entropy>,
     requests: Lines<mpsc::Receiver<Request>>,
     gathering: Gathering,
     bell: Arc<Bell>,
-    /// Batches under way.
+    /// Number of batches in flight for each request class.
     pending: Lines<usize>,
     releases: mpsc::UnboundedReceiver<PendingRelease>,
     release_sender: mpsc::UnboundedSender<PendingRelease>,
     numbers: Arc<Mutex<Numbers>>,
-    /// Whether the shard knows the session. Before, one batch is under way at a time: a second one
-    /// could overtake the first, which opens it.
+    /// Whether the shard has opened the session. Until it has, only one batch may be in flight,
+    /// because a second batch could overtake the one that opens the session.
     is_open: bool,
 }
 
@@ -143,11 +150,12 @@ impl GatewaySession {
         }
     }
 
-    /// Whether the ordinary line waits for more requests.
+    /// Returns `true` if the session should wait for more ordinary requests before it submits a
+    /// batch.
     fn gathers(&mut self) -> bool {
         let line = &self.requests.ordinary;
         self.bell.set(self.gathering.awaited(line.len()));
-        // A request may have joined before the bell was set.
+        // Check again, because a request may have arrived before the notifier was armed.
         self.gathering.awaited(line.len()).is_some()
     }
 
@@ -161,8 +169,8 @@ impl GatewaySession {
         }
     }
 
-    /// Submits the commands; the future ends with what became of them. Its flag says whether they
-    /// were certainly not applied by an earlier try.
+    /// Submits a batch and returns a future for its result. The flag in the result is `true` if no
+    /// earlier attempt could have been applied.
     fn submit(
         &self,
         numbered: NumberedBatch,

@@ -1,4 +1,4 @@
-//! Requests become commands with numbers, and those a batch.
+//! Assigns sequence numbers to requests and groups them into batches.
 
 use std::sync::Arc;
 
@@ -18,15 +18,15 @@ use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::proposals::numbers::{Numbers, OpenNumber};
 use crate::proposals::request::{PendingRelease, Reply, Request, Terms};
 
-/// A command that was given a number.
+/// A command that has been assigned a sequence number.
 pub(super) struct Numbered {
     pub(super) number: OpenNumber,
-    /// Encoded: the one copy of its bodies that this node holds.
+    /// The encoded command. This is the gateway's only copy of the message bodies.
     pub(super) command: Bytes,
     pub(super) is_receive: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
     pub(super) terms: Terms,
-    /// Of a release: keeps the receive's number open until the release is done.
+    /// For a release, keeps the sequence number of the receive open until the release completes.
     pub(super) _released: Option<PendingRelease>,
 }
 
@@ -36,27 +36,30 @@ pub(super) struct NumberedBatch {
     pub(super) commands: Vec<Numbered>,
     pub(super) numbers: Arc<Mutex<Numbers>>,
     pub(super) deadline: Instant,
-    /// Whether the commands get new numbers if the shard has forgotten the session: none of them was
-    /// renumbered before, and none has run.
+    /// Whether the commands can be retried with new sequence numbers if the session has expired.
+    /// This requires that none of them has been executed or renumbered before.
     pub(super) may_be_renumbered: bool,
 }
 
 impl GatewaySession {
-    /// What the first batch of a session begins with. To be called before anything else is numbered:
-    /// the shard refuses a session that nothing has opened.
+    /// Returns the command that opens the session if this is its first batch, and nothing
+    /// otherwise.
+    ///
+    /// Call this before numbering any other command, because the shard rejects commands from a
+    /// session that has not been opened.
     pub(super) fn opening(&self) -> Vec<Numbered> {
         let opens = self.numbers.lock().is_new();
         opens.then(|| self.open_session()).into_iter().collect()
     }
 
-    /// The request, and everything that waits in its line, as far as it fits into a batch.
+    /// Builds a batch from `request` and as many queued requests of the same class as will fit.
     pub(super) fn gather_with(&mut self, line: Line, request: Request) -> NumberedBatch {
         let mut commands = self.opening();
         commands.push(self.number(request));
         self.gather(line, commands)
     }
 
-    /// The commands, and everything that waits in the line, as far as it fits into a batch.
+    /// Builds a batch from `commands` and as many queued requests of the given class as will fit.
     pub(super) fn gather(&mut self, line: Line, mut commands: Vec<Numbered>) -> NumberedBatch {
         let bytes = commands.iter().map(|command| command.command.len());
         let mut bytes: usize = bytes.sum();
@@ -117,7 +120,8 @@ impl GatewaySession {
         }
     }
 
-    /// `None` for a receive of a session that is gone: nothing can be undone there.
+    /// Assigns a sequence number to a release. Returns `None` if the receive belongs to an expired
+    /// session, because it can no longer be undone.
     pub(super) fn number_release(&self, release: PendingRelease) -> Option<Numbered> {
         if !release.is_of(&self.numbers) {
             return None;
@@ -155,10 +159,10 @@ impl GatewaySession {
 fn operation_of(command: &Bytes) -> Operation {
     let command = Command::decode(command.clone());
     let operation = command.ok().and_then(|command| command.operation);
-    operation.expect("this node encoded it")
+    operation.expect("a command encoded by this node should decode")
 }
 
-/// Never 0, which names no session.
+/// Generates a random session ID. The ID is never 0, which means "no session".
 pub(super) fn session_id(entropy: &dyn Entropy) -> u64 {
     entropy.next_u64().max(1)
 }

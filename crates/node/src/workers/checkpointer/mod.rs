@@ -1,15 +1,21 @@
-//! Flushes the state now and then, so that the log can be purged.
+//! Periodically flushes the state store so that the write-ahead log can be truncated.
 //!
-//! The order is what makes it safe: first every group's position is marked, then the store is
-//! flushed, then the groups report their marks as their snapshots and purge up to them. A crash
-//! between any two steps leaves a log that reaches further back than needed.
+//! A checkpoint has three steps, and its safety depends on their order:
 //!
-//! Each group keeps its share of the log for followers that are a little behind. A segment of the log
-//! goes when no group needs it, so those that write little must not keep theirs for ever: what lies
-//! before a checkpoint goes once all groups together have written what is kept of the whole log.
+//! 1. Record the applied position of every group.
+//! 2. Flush the state store.
+//! 3. Report each recorded position as the group's snapshot, and purge the log up to it.
 //!
-//! On a disk with little room checkpoints come early, nothing is kept but what followers are being
-//! sent, and the store gives back at once what consumers delete.
+//! A crash between any two steps only leaves more log than is needed.
+//!
+//! Each group retains a share of the log for followers that are slightly behind. A segment can be
+//! removed only when no group needs it, so a quiet group must not retain its entries indefinitely.
+//! The entries before a checkpoint are therefore purged once all groups combined have written the
+//! full retention size since that checkpoint.
+//!
+//! When disk space is low, checkpoints run more often, and the log retains only the entries that
+//! are still being sent to followers. The store also reclaims the space of deleted messages
+//! immediately.
 
 mod past;
 mod start;
@@ -33,9 +39,9 @@ use crate::options::CheckpointOptions;
 use crate::proposals::{MetaHandle, ShardHandle};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Between two checkpoints while there is little room on the disk.
+/// Interval between checkpoints while disk space is low.
 const EARLY_INTERVAL: Duration = Duration::from_secs(1);
-/// A follower that a leader has not heard for so long is away.
+/// A follower that has not responded for this long is considered unreachable.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 pub(crate) struct Checkpointer<S> {
@@ -60,7 +66,8 @@ impl<S: Store> Checkpointer<S> {
 
     async fn checkpoint_repeatedly(&self) {
         let mut last = Instant::now();
-        // The log of before the start counts, so that a crash loop does not grow it.
+        // Start at zero so that log written before the restart counts towards the threshold.
+        // Otherwise a crash loop would grow the log without limit.
         let mut written_at_last = 0;
         let mut past = PastCheckpoints::new(self.options.log_bytes_kept);
         let mut lacks_space = false;
@@ -83,26 +90,28 @@ impl<S: Store> Checkpointer<S> {
             match checkpoint.await {
                 Ok(()) => {
                     if std::mem::take(&mut lacks_space) {
-                        tracing::info!("the state can be written to disk again");
+                        tracing::info!("checkpoints are succeeding again");
                     }
                     let took = last.elapsed();
                     self.metrics.checkpoints.record(took);
                     let took_ms = took.as_millis() as u64;
-                    tracing::debug!(took_ms, log_bytes = grown, "checkpoint is done");
+                    tracing::debug!(took_ms, log_bytes = grown, "checkpoint complete");
                 }
                 Err(CheckpointFailure::Store(error)) if error.is_no_space() => {
                     if !std::mem::replace(&mut lacks_space, true) {
-                        tracing::warn!(%error, "the disk is full: the state stays in memory and in the log");
+                        tracing::warn!(%error, "could not write a checkpoint because the disk is full; changes \
+                             remain in memory and in the write-ahead log");
                     }
                 }
-                // The groups and the log report their failures themselves, and the process ends. The
-                // store's failure shows in the node's health, and ends the process at the next commit.
+                // Logging is enough. The groups and the log report their own failures as fatal. A
+                // store failure appears in the node's health and stops the process at the next
+                // commit.
                 Err(error) => tracing::error!(%error, "checkpoint failed"),
             }
         }
     }
 
-    /// `written_bytes` is what was written to the log before.
+    /// Runs one checkpoint. `written_bytes` is the total number of bytes written to the log so far.
     async fn checkpoint(
         &self,
         past: &mut PastCheckpoints,
@@ -130,7 +139,7 @@ impl<S: Store> Checkpointer<S> {
         Ok(())
     }
 
-    /// While there is little room the store gives back at once what consumers deleted.
+    /// Reclaims the space of deleted messages as soon as possible whenever disk space is low.
     async fn make_room_repeatedly(&self) {
         let mut may_rewrite = None;
         loop {
@@ -141,7 +150,7 @@ impl<S: Store> Checkpointer<S> {
             if Some(budget.store_may_rewrite) != may_rewrite {
                 match self.store.allow_rewrites(budget.store_may_rewrite) {
                     Ok(()) => may_rewrite = Some(budget.store_may_rewrite),
-                    Err(error) => tracing::debug!(%error, "the store goes on as before"),
+                    Err(error) => tracing::debug!(%error, "could not pause or resume compactions"),
                 }
             }
             if budget.level == Level::Plenty {
@@ -154,7 +163,7 @@ impl<S: Store> Checkpointer<S> {
                     || (is_full && store.reclaim(budget.rewrite_bytes_max)?))
             };
             if let Err(error) = self.apply_on.run(reclaim).await {
-                tracing::warn!(%error, "deleted messages still take their space");
+                tracing::warn!(%error, "could not reclaim the disk space of deleted messages");
             }
         }
     }
@@ -177,8 +186,11 @@ impl<S: Store> Checkpointer<S> {
     }
 }
 
-/// The log up to `given_up` goes in any case. With little room, all goes that the followers that are
-/// heard have: a snapshot for one that lacks entries would take more.
+/// Sets the index up to which a group's log is purged regardless of the retention setting.
+///
+/// The log is always purged up to `given_up`. When disk space is low, it is also purged up to the
+/// last entry that all reachable followers have. Purging further would force a snapshot transfer,
+/// which needs even more space.
 fn giving_up<O: Send + 'static>(
     group: &Group<O>,
     mark: CheckpointMark,

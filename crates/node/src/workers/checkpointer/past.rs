@@ -1,17 +1,19 @@
-//! Where the groups stood at earlier checkpoints, by what had been written to the log they share.
+//! A history of checkpoints, indexed by the number of bytes written to the shared log.
 
 use std::collections::VecDeque;
 
-/// Checkpoints that are remembered: so many for what is kept of the log, however often they come.
+/// Number of checkpoints to remember across the log's retention size, regardless of how often
+/// checkpoints run.
 const STEPS: u64 = 16;
 
-/// An index for each group; `None` for one that had nothing yet.
+/// The applied index of each group, or `None` for a group that had not applied any entries.
 type Indexes = Vec<Option<u64>>;
 
 #[derive(Debug)]
 pub(crate) struct PastCheckpoints {
     kept_bytes: u64,
-    /// What had been written by then, ascending.
+    /// The remembered checkpoints, oldest first, each with the number of log bytes written at that
+    /// time.
     past: VecDeque<(u64, Indexes)>,
 }
 
@@ -23,8 +25,8 @@ impl PastCheckpoints {
         }
     }
 
-    /// Notes a checkpoint. Answers the newest earlier one after which as much was written as is kept,
-    /// if it was not answered before.
+    /// Records a checkpoint. Returns the indexes of the newest checkpoint that has fallen outside
+    /// the retention size. Each checkpoint is returned at most once.
     pub(crate) fn note(&mut self, written_bytes: u64, indexes: Indexes) -> Option<Indexes> {
         let since_last = self
             .past
@@ -58,7 +60,7 @@ mod tests {
             past.note(260, vec![Some(3), Some(9)]),
             Some(vec![Some(1), None])
         );
-        // One that comes soon after another does not count.
+        // The checkpoint at 260 was not remembered, because it was too close to the previous one.
         assert_eq!(
             past.note(420, vec![Some(4), Some(9)]),
             Some(vec![Some(2), Some(9)])

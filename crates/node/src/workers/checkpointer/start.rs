@@ -6,8 +6,9 @@ use squorum_store::Store;
 use crate::disk_budget::{Budget, Level};
 use crate::replicas::GroupParts;
 
-/// To be called before the groups start: they apply what the log has beyond the store, and that takes
-/// room. Where there is little, the log first gives up what the store has.
+/// If disk space is low, purges the log entries that the state store already contains.
+///
+/// Call this before the groups start, because replaying the rest of the log needs disk space.
 pub(crate) fn make_room<S: Store>(
     parts: &GroupParts<S>,
     record: &ClusterRecord,
@@ -23,10 +24,13 @@ pub(crate) fn make_room<S: Store>(
     if budget.is_none_or(|budget| budget.level == Level::Plenty) {
         return Ok(());
     }
-    tracing::warn!("the disk has little room: the log gives up what is kept for others");
-    // Compactions would compete with the replay for the space. The checkpointer turns them on again.
+    tracing::warn!(
+        "disk space is low; discarding log entries that were retained for lagging followers"
+    );
+    // Compactions would compete with log replay for disk space. The checkpointer enables them again
+    // later.
     if let Err(error) = parts.store.allow_rewrites(false) {
-        tracing::debug!(%error, "cannot pause compactions");
+        tracing::debug!(%error, "could not pause compactions");
     }
     for group in record.groups() {
         purge_stored(group, &*parts.log, &parts.store)?;

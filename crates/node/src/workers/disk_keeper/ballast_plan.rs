@@ -1,7 +1,7 @@
-//! Decides when the ballast grows and when it is released.
+//! Decides when to grow and when to release the ballast files.
 //!
-//! The ballast is released late and in steps, because the program that fills the disk takes whatever
-//! becomes free while it is still writing.
+//! The ballast is released late and in steps. If another program is still filling the disk, it
+//! would consume any space that was freed.
 
 use std::time::Duration;
 
@@ -13,12 +13,14 @@ use crate::disk_budget::{Budget, room_to_leave};
 const MIB: u64 = 1 << 20;
 const BALLAST_BYTES_MIN: u64 = 32 * MIB;
 const BALLAST_BYTES_MAX: u64 = 1024 * MIB;
-/// The ballast takes at most one byte in so many of the disk.
+/// The ballast is limited to the size of the disk divided by this value.
 const DISK_SHARE: u64 = 8;
 const RELEASE_INTERVAL: Duration = Duration::from_secs(5);
-/// Files that are released only for a log that cannot continue, or for a restart.
+/// Number of ballast files that are released only if the write-ahead log is stalled or the node
+/// restarts.
 const LAST_FILES: u64 = 2;
-/// If free space falls by more than this between two checks, the disk is still being filled.
+/// If free space drops by more than this amount between two checks, the disk is assumed to still be
+/// filling up.
 const FALL_BYTES: u64 = MIB;
 
 #[derive(Clone, Copy, Debug)]
@@ -26,7 +28,7 @@ pub(super) struct Disk {
     pub(super) space: Space,
     pub(super) previous_free_bytes: u64,
     pub(super) needs: DiskNeeds,
-    /// The state and the log.
+    /// The combined size of the state store and the write-ahead log.
     pub(super) data_bytes: u64,
     pub(super) ballast_bytes: u64,
     pub(super) since_release: Duration,
@@ -55,13 +57,13 @@ pub(super) fn next_step(disk: &Disk) -> Step {
     if is_starved && is_steady && disk.since_release >= RELEASE_INTERVAL && spare_bytes >= MIB {
         return Step::Release((disk.ballast_bytes / 2).min(spare_bytes));
     }
-    // A node with little data needs little space to drain it.
+    // A node that stores little data needs only a small ballast to let consumers drain its queues.
     let budget = Budget::new(space, disk.needs);
     let wanted_bytes = (budget.reserve_bytes)
         .min(disk.data_bytes.clamp(BALLAST_BYTES_MIN, BALLAST_BYTES_MAX))
         .min(space.total_bytes / DISK_SHARE);
     let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
-    // Growing must not cause sends to be rejected.
+    // Growing the ballast must not cause sends to be rejected.
     let spare_room_bytes =
         (budget.usable_bytes).saturating_sub(2 * room_to_leave(disk.data_bytes, space));
     match missing_bytes.min(spare_room_bytes) {

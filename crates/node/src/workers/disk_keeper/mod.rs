@@ -1,4 +1,5 @@
-//! Keeps a node working when other programs fill its disk: manages the ballast and standby (ADR 13).
+//! Manages the ballast files and standby mode, which keep a node working when other programs fill
+//! its disk (ADR 13).
 
 mod ballast_plan;
 mod standby_plan;
@@ -24,10 +25,12 @@ use crate::disk_budget::{Budget, state_bytes_max};
 use crate::operations::{Gateway, Started};
 
 const INTERVAL: Duration = Duration::from_millis(250);
-/// The pause after the ballast has failed to grow, for example on a file system without `fallocate`.
+/// Delay before retrying after the ballast could not be grown, for example on a file system without
+/// `fallocate`.
 const GROW_PAUSE: Duration = Duration::from_secs(60);
 
-/// Runs from before the groups start, because starting them may need the ballast.
+/// The worker that manages the ballast and standby mode. It starts before the Raft groups, because
+/// starting them may require releasing the ballast.
 pub(crate) struct DiskKeeper<S> {
     pub(crate) data_directory: PathBuf,
     pub(crate) log: Log,
@@ -39,7 +42,7 @@ pub(crate) struct DiskKeeper<S> {
 
 #[derive(Default)]
 struct History {
-    /// `None` if it has to be measured.
+    /// The cached size of the ballast, or `None` if it must be measured again.
     ballast_bytes: Option<u64>,
     free_bytes: Option<u64>,
     released_at: Option<Instant>,
@@ -83,7 +86,7 @@ impl<S: Store> DiskKeeper<S> {
                 let released_mib = released.unwrap_or(0) >> 20;
                 tracing::warn!(
                     released_mib,
-                    "the disk is full: releasing part of the ballast"
+                    "the disk is full; releasing part of the ballast"
                 );
                 history.released_at = Some(Instant::now());
             }
@@ -93,7 +96,8 @@ impl<S: Store> DiskKeeper<S> {
                 if let Ok(Err(error)) = grown
                     && history.grow_failed_at.replace(Instant::now()).is_none()
                 {
-                    tracing::warn!(%error, "cannot allocate the ballast; if another program fills the disk, consumers may stall");
+                    tracing::warn!(%error, "could not allocate the ballast files; consumers may stall if another \
+                         program fills the disk");
                 }
             }
             Step::Grow(_) | Step::Keep => return,
@@ -104,7 +108,8 @@ impl<S: Store> DiskKeeper<S> {
     async fn keep_standby(&self, space: Space, needs: DiskNeeds) {
         let budget = Budget::new(space, needs);
         let Some(gateway) = self.gateway.get() else {
-            // Until it is known whether this node is needed, a backlog must not use up its last space.
+            // During startup, the node cannot tell yet whether it is needed for a quorum. Pause
+            // replication so that catching up does not consume its remaining space.
             let is_full = budget.usable_bytes == 0 && self.introducer.has_started();
             return self.transport.pause_shards(is_full);
         };
@@ -122,9 +127,12 @@ impl<S: Store> DiskKeeper<S> {
         let is_crowded_out = situation.is_some_and(|it| it.is_crowded() && own.is_short());
         match (was_standby, is_standby) {
             (false, true) => tracing::warn!(
-                "other files have filled the disk: this node stops replicating messages until there is space"
+                "files outside the data directory have filled the disk; this node is \
+                 entering standby and will not replicate messages until space is freed"
             ),
-            (true, false) => tracing::info!("this node resumes replicating messages"),
+            (true, false) => {
+                tracing::info!("this node has left standby and is replicating messages again")
+            }
             _ => {}
         }
         self.transport.pause_shards(is_standby);
@@ -148,7 +156,8 @@ impl<S: Store> DiskKeeper<S> {
             .iter()
             .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
         let peers = reports.iter().filter_map(|report| {
-            // A node that cannot measure its disk has no reason to reject anything.
+            // A node that cannot measure its disk never rejects sends, so treat its space as
+            // unlimited.
             let space = report.space.unwrap_or_default();
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;

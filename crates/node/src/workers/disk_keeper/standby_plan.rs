@@ -1,13 +1,15 @@
-//! Decides whether a node whose disk other files have filled stops replicating shards.
+//! Decides whether a node should stop replicating shards because unrelated files have filled its
+//! disk.
 //!
-//! A node in standby lets the other members accept sends without it, and keeps its remaining space for
-//! the case that they need it for a majority.
+//! While a node is on standby, the other members can keep accepting sends without it. The node
+//! saves its remaining space in case it is needed for a majority.
 
 use squorum_log::Space;
 
 use crate::disk_budget::room_to_leave;
 
-/// File system overhead and reserved blocks look like other files, so those count only beyond this share.
+/// Unrelated files are ignored unless they exceed the size of the disk divided by this value. The
+/// margin is needed because file system overhead and reserved blocks look like unrelated files.
 const OTHER_FILES_SHARE: u64 = 8;
 const ROOM_BYTES_MIN: u64 = 4 << 20;
 
@@ -18,7 +20,8 @@ pub(super) struct OwnDisk {
     pub(super) state_bytes: u64,
 }
 
-/// Another active member that is alive and replicates, and whose disk other files have not filled.
+/// Another active member that is up, is replicating, and has not had its disk filled by unrelated
+/// files.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Peer {
     pub(super) usable_bytes: u64,
@@ -29,19 +32,20 @@ pub(super) struct Peer {
 pub(super) struct Situation {
     pub(super) is_standby: bool,
     pub(super) own: OwnDisk,
-    /// The space in use outside the data directory.
+    /// The disk space used outside the data directory.
     pub(super) other_files_bytes: u64,
     pub(super) peers: Vec<Peer>,
     pub(super) majority: usize,
 }
 
 impl OwnDisk {
-    /// Returns true if this disk causes sends to be rejected, at least to the largest queue.
+    /// Returns `true` if this disk is so full that sends are rejected, at least for the largest
+    /// queue.
     pub(super) fn is_short(&self) -> bool {
         self.room_with(self.state_bytes) < self.room_needed(self.state_bytes)
     }
 
-    /// Returns the room that would be left if the state had this size.
+    /// Returns the usable space that would remain if the state store had a size of `state_bytes`.
     fn room_with(&self, state_bytes: u64) -> u64 {
         (self.space.free_bytes + self.state_bytes).saturating_sub(self.reserve_bytes + state_bytes)
     }
@@ -52,7 +56,7 @@ impl OwnDisk {
 }
 
 impl Situation {
-    /// Returns true if files outside the data directory take a significant part of the disk.
+    /// Returns `true` if files outside the data directory occupy a significant part of the disk.
     pub(super) fn is_crowded(&self) -> bool {
         self.other_files_bytes > self.own.space.total_bytes / OTHER_FILES_SHARE
     }
@@ -63,13 +67,14 @@ pub(super) fn should_stand_by(situation: &Situation) -> bool {
     if !situation.is_crowded() || peers.len() < situation.majority {
         return false;
     }
-    // A replica in standby does not see deletes, so it judges by the state that it would catch up to.
+    // A replica on standby does not apply deletes, so use the size that its state would have after
+    // catching up.
     let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
     let (usable_bytes, needed_bytes) = (own.room_with(state_bytes), own.room_needed(state_bytes));
     if situation.is_standby {
         return usable_bytes < 2 * needed_bytes;
     }
-    // Redundancy is given up only if that lets sends continue.
+    // Give up redundancy only if doing so allows sends to continue.
     let with_room = peers
         .iter()
         .filter(|it| it.usable_bytes >= 2 * needed_bytes);

@@ -15,23 +15,24 @@ use crate::proposals::{MetaHandle, ShardHandle, feature_levels};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long all members must have had the new program, and all be well, before the level rises: nobody
-/// will want the older program back by then, which the higher level rules out.
+/// Time for which all members must be healthy and running the new version before the feature level
+/// is raised automatically. Raising the level prevents a rollback, so the delay gives operators
+/// time to notice problems.
 const CALM: Duration = Duration::from_secs(3_600);
 
-/// Raises levels when it is time.
+/// Raises the feature levels of the metadata group and the shards when it is safe to do so.
 pub(crate) struct LevelKeeper<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
     pub(crate) members: Members,
     pub(crate) store: S,
-    /// The highest that this program has.
+    /// The highest feature level that this binary supports.
     pub(crate) known: u32,
     pub(crate) apply_on: ApplyOn,
 }
 
 impl<S: Store> LevelKeeper<S> {
-    /// Runs until `shutdown`, or until every group here has all that this program knows.
+    /// Runs until shutdown or until every local replica has reached the highest supported level.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut calm_since = None;
         loop {
@@ -46,7 +47,8 @@ impl<S: Store> LevelKeeper<S> {
         }
     }
 
-    /// Whether there is nothing more to raise.
+    /// Raises any levels that are ready to be raised. Returns `true` if there is nothing left to
+    /// do.
     async fn round(&self, calm_since: &mut Option<Instant>) -> bool {
         let level = *self.meta.feature_level.borrow();
         if Feature::Incarnations.is_enabled_at(level) {
@@ -88,11 +90,11 @@ impl<S: Store> LevelKeeper<S> {
         let level = self.known;
         tracing::info!(
             level,
-            "all nodes have the new version: its feature level is switched on"
+            "all nodes are running the new version; raising the feature level"
         );
         let raise = Command::RaiseFeatureLevel(FeatureLevel::at(level));
         if let Err(error) = self.meta.propose(&raise).await {
-            tracing::info!(%error, "the feature level is not raised yet");
+            tracing::info!(%error, "could not raise the feature level; will retry");
         }
     }
 }

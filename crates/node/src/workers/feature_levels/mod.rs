@@ -1,14 +1,17 @@
-//! Brings groups to the feature level that they may have: see [`FeatureLevel`](squorum_meta::FeatureLevel).
+//! Raises the feature level of each Raft group after an upgrade. See
+//! [`FeatureLevel`](squorum_meta::FeatureLevel).
 //!
-//! ```text
-//!  each member's program (gossip) ──► meta's leader raises meta's level: after a calm hour, or when told
-//!       │ applied everywhere
-//!       ▼
-//!  each member's disk has it (gossip) ──► the leader of each shard raises the shard's level
-//! ```
+//! An upgrade proceeds in two steps:
 //!
-//! An older program passes over what it does not know in a shard, so that its replica would differ, but
-//! does not start where meta's level is higher than its own. So shards wait for every member's disk.
+//! 1. Members report the level that their binary supports through gossip. The leader of the
+//!    metadata group raises that group's level after the cluster has been stable for an hour, or
+//!    when an operator requests it.
+//! 2. Members report when the new level is durable on their disks. The leader of each shard then
+//!    raises the shard's level.
+//!
+//! The shards must wait for every member's disk. An older binary would ignore unknown fields in
+//! shard entries, and its replica would diverge. However, it refuses to start if the metadata on
+//! its disk has a level that it does not support.
 
 mod keeper;
 mod shards;

@@ -6,11 +6,14 @@ use squorum_proto::queue::command::Operation;
 
 use crate::proposals::ShardHandle;
 
-/// Between two tries.
+/// Delay between retries.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Gives a new cluster's shards the level of its founders, each of which proposes it: no older program
-/// was ever among them. Returns when all have it, as this node's replicas know.
+/// Raises the shards of a new cluster to `level`, and waits until the local replicas have reached
+/// it.
+///
+/// Every bootstrapping node proposes the level. This is safe because no older binary has ever been
+/// part of the cluster.
 pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
     let bootstrapped = shards.iter().map(async |shard| {
         let mut reached = shard.feature_level.clone();
@@ -20,7 +23,8 @@ pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         };
-        // A leader that is still starting rejects this node's proposal, but makes its own.
+        // A leader that is still starting rejects this node's proposal but submits its own, so also
+        // watch for the level to change.
         tokio::select! {
             biased;
             _ = reached.wait_for(|reached| *reached >= level) => {}
@@ -30,10 +34,11 @@ pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
     join_all(bootstrapped).await;
 }
 
-/// May be repeated. If it fails, the shard's level stays.
+/// Proposes raising a shard to `level`. The command is idempotent, and a failure leaves the level
+/// unchanged.
 pub(super) async fn raise(shard: &ShardHandle, level: u32) {
     let operation = Operation::RaiseFeatureLevel(RaiseFeatureLevel { level });
     if let Err(error) = shard.session.propose(operation).await {
-        tracing::debug!(group = %shard.group.id(), %error, "feature level is not raised yet");
+        tracing::debug!(group = %shard.group.id(), %error, "could not raise the feature level of the shard; will retry");
     }
 }

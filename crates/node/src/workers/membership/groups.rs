@@ -1,4 +1,4 @@
-//! The leader of a group changes who takes part in it.
+//! Changes the voters and learners of a Raft group. This runs on the group's leader.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,8 @@ use squorum_meta::ClusterMembership;
 use squorum_meta::plan::{self, MembershipChange, ObservedGroup};
 use squorum_types::NodeId;
 
-/// Makes the next change, if this node leads and there is one.
+/// Makes the next required change to the group's configuration. Does nothing if this node is not
+/// the leader.
 pub(super) async fn change<O: Send + 'static>(
     group: &Group<O>,
     membership: &ClusterMembership,
@@ -27,7 +28,7 @@ pub(super) async fn change<O: Send + 'static>(
         MembershipChange::SetVoters(nodes) => group.set_voters(nodes).await,
     };
     if let Err(error) = changed {
-        tracing::info!(group = %id, %error, "members of the group are not changed yet");
+        tracing::info!(group = %id, %error, "could not change the membership of the group; will retry");
     }
 }
 

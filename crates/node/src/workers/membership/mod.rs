@@ -1,14 +1,15 @@
-//! Brings every group to the members that the roster names, and members from one state to the next.
+//! Reconciles each Raft group with the cluster membership, and advances members through their
+//! states.
 //!
-//! ```text
-//!  roster (meta) ──► groups: each leader changes its own group, one change at a time
-//!                       │ memberships, by gossip
-//!                       ▼
-//!                    steps: meta's leader says that a member has arrived, or is gone
-//! ```
+//! The work has two parts:
 //!
-//! What is to be done is decided by pure functions of [`plan`](squorum_meta::plan); here is who asks
-//! them, and when. Everything may be repeated.
+//! - In `groups`, each leader compares its group with the membership stored in the metadata group
+//!   and makes one change at a time.
+//! - In `steps`, the leader of the metadata group watches the groups' configurations through gossip
+//!   and records when a member has finished joining or leaving.
+//!
+//! The decisions are made by the pure functions in [`plan`](squorum_meta::plan). This module
+//! supplies their inputs and carries out the results. Every step is idempotent.
 
 mod groups;
 mod steps;
@@ -37,8 +38,8 @@ pub(crate) struct MembershipWorker<S> {
 }
 
 impl<S: Store> MembershipWorker<S> {
-    /// Runs until `shutdown`. A change that is under way may then be half done; the next leader
-    /// finishes it.
+    /// Runs until shutdown. If a change is interrupted partway through, the next leader finishes
+    /// it.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut membership = self.membership.clone();
         loop {
@@ -65,7 +66,8 @@ impl<S: Store> MembershipWorker<S> {
         .await;
     }
 
-    /// Nodes that are alive, and would know after a crash what they have promised.
+    /// Returns the nodes that are up and have finished starting, so that their votes and
+    /// acknowledgements would survive a crash.
     fn ready(&self) -> BTreeSet<NodeId> {
         let own = self.introducer.has_started().then_some(self.view.node());
         let members = self.membership.get();

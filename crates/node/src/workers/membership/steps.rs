@@ -1,5 +1,5 @@
-//! Meta's leader brings members from one state to the next, and takes those in that come back under
-//! a new id by themselves.
+//! Advances members through their states, and automatically readmits members that return with a new
+//! node ID. This runs on the leader of the metadata group.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ impl<S: Store> MembershipWorker<S> {
             return;
         };
         if let Err(error) = self.meta.propose(&command).await {
-            tracing::info!(%error, "members of the cluster are not changed yet");
+            tracing::info!(%error, "could not change the cluster membership; will retry");
         }
     }
 
@@ -44,13 +44,19 @@ impl<S: Store> MembershipWorker<S> {
         let others = reports.iter().map(|report| report.as_ref());
         let groups = memberships(others.chain([&own]));
         let advance = plan::next_step(membership, &groups, count, &heard)?;
-        let (node, from) = (advance.node, advance.from);
-        tracing::info!(%node, ?from, "member goes on to its next state");
+        let node = advance.node;
+        let previous_state = match advance.from {
+            MemberState::Admitted => "admitted",
+            MemberState::Joining => "joining",
+            MemberState::Active => "active",
+            MemberState::Leaving => "leaving",
+        };
+        tracing::info!(%node, previous_state, "member has completed a membership step");
         Some(Command::AdvanceMember(advance))
     }
 
-    /// Takes back a member that has lost what it had promised and asks from its old address: no
-    /// operator has to agree.
+    /// Returns the command to readmit a member that lost its data and is trying to join from its
+    /// old address. This does not require an operator's approval.
     fn return_of(&self, membership: &ClusterMembership) -> Option<Command> {
         let waiting = self.introducer.joining_nodes().waiting();
         let returned = |joining_node: &JoiningNode| {
@@ -64,7 +70,7 @@ impl<S: Store> MembershipWorker<S> {
             let is_gone = !self.view.is_alive(old.node);
             (was_there && is_new && knows_enough && is_gone).then(|| {
                 let (node, lost) = (joining_node.node, old.node);
-                tracing::info!(%node, %lost, "member that has lost its data comes back");
+                tracing::info!(%node, replaces = %lost, "readmitting a member that lost its data");
                 Command::AdmitNode(AdmitNode {
                     node,
                     address: joining_node.address.clone(),
@@ -76,7 +82,8 @@ impl<S: Store> MembershipWorker<S> {
         waiting.iter().find_map(returned)
     }
 
-    /// Stores the names that members report, as soon as the feature level allows it.
+    /// Returns the command to store any changed member names, provided that the feature level
+    /// supports names.
     fn new_names(&self, membership: &ClusterMembership) -> Option<Command> {
         if !Feature::MemberNames.is_enabled_at(*self.meta.feature_level.borrow()) {
             return None;
@@ -88,13 +95,14 @@ impl<S: Store> MembershipWorker<S> {
         NameMembers::for_changes(membership, reported).map(Command::NameMembers)
     }
 
-    /// Where a member said that it is.
+    /// Returns the address that a member last reported through gossip.
     fn view_address(&self, node: NodeId) -> Option<String> {
         self.view.report(node)?.address.clone()
     }
 }
 
-/// What the leader of each group says; of several that think they lead, the newest.
+/// Returns the configuration of each group as reported by its leader. If several nodes claim to be
+/// the leader, the one with the highest term is used.
 fn memberships<'a>(
     reports: impl Iterator<Item = &'a NodeReport>,
 ) -> BTreeMap<GroupId, GroupMembership> {
@@ -102,7 +110,7 @@ fn memberships<'a>(
     for report in reports {
         let led = report.groups.iter();
         let led = led.filter(|group| group.leader == Some(report.node));
-        // An earlier version does not say who takes part.
+        // Older versions do not report the group's configuration.
         for group in led.filter(|group| !group.membership.voters.is_empty()) {
             let known = newest.get(&group.group);
             if known.is_none_or(|(term, _)| *term < group.term) {

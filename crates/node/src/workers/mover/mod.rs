@@ -1,7 +1,9 @@
-//! Drives the tasks that send the messages of dead-letter queues on, on the node that leads meta.
+//! Runs the message move tasks that redrive dead-letter queues. This runs on the leader of the
+//! metadata group.
 //!
-//! Which tasks there are is meta's state, how far each is in a partition is its shard's. So another
-//! node goes on where this one stops, and everything proposed here may be repeated.
+//! The metadata group stores the tasks, and each shard stores the progress of its partitions. A new
+//! leader can therefore resume where the previous one stopped, and every command proposed by this
+//! module is safe to repeat.
 
 mod origins;
 mod pace;
@@ -31,18 +33,18 @@ use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
 use crate::quotas::AccountQuotas;
 use crate::routing;
 
-/// Tasks of one round, at most; the others wait until some have ended.
+/// Maximum number of tasks that run concurrently. Additional tasks wait until others finish.
 const TASKS_MAX: usize = 64;
-/// Between two steps of a task.
+/// Interval between the steps of a task.
 const STEP: Duration = Duration::from_millis(100);
-/// Between two rounds without news.
+/// Interval at which to check for tasks when no change is signalled.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Mover<S> {
     meta: MetaHandle<S>,
     shards: Arc<[ShardHandle]>,
     quotas: Arc<AccountQuotas>,
-    /// The paces of the tasks that this node drives, by queue and number.
+    /// The rate limiter and progress of each running task, keyed by queue and task number.
     paces: BTreeMap<(QueueId, u64), Pace>,
 }
 
@@ -76,7 +78,7 @@ impl<S: Store> Mover<S> {
             return std::future::pending().await;
         }
         let tasks = self.active_tasks().unwrap_or_else(|error| {
-            tracing::warn!(%error, "move tasks cannot be read");
+            tracing::warn!(%error, "could not read the message move tasks");
             Vec::new()
         });
         let mut paces = BTreeMap::new();
@@ -92,7 +94,7 @@ impl<S: Store> Mover<S> {
         let next = Instant::now() + STEP;
         let (meta, shards, quotas) = (&self.meta, &self.shards, &self.quotas);
         let paces = self.paces.values_mut();
-        // Both are in the order of the queues.
+        // `tasks` and `paces` line up because both are sorted by queue ID.
         let steps = tasks.iter().zip(paces).map(|((info, task), pace)| {
             let drive = Drive {
                 meta,
@@ -103,7 +105,7 @@ impl<S: Store> Mover<S> {
             };
             async move {
                 if let Err(error) = drive.step(pace).await {
-                    tracing::debug!(queue = %info.id, %error, "move task is tried again");
+                    tracing::debug!(queue = %info.id, %error, "a step of a message move task failed; will retry");
                 }
             }
         });
@@ -122,7 +124,7 @@ impl<S: Store> Mover<S> {
     }
 }
 
-/// One task, for one step.
+/// The context for one step of one move task.
 struct Drive<'a, S> {
     meta: &'a MetaHandle<S>,
     shards: &'a [ShardHandle],
@@ -155,7 +157,7 @@ impl<S: Store> Drive<'_, S> {
         let metrics = steps.iter().map(|(progress, _)| progress);
         let sum = |figure: fn(&MoveProgress) -> u64| metrics.clone().map(figure).sum::<u64>();
         let moved = sum(|it| it.moved);
-        // No task is reported as over while messages are on their way.
+        // Do not report the task as finished while any of its messages are still in transit.
         let settled = sum(|it| it.in_transfer) == 0;
         let end = if !settled {
             None
@@ -183,8 +185,8 @@ impl<S: Store> Drive<'_, S> {
         Ok(())
     }
 
-    /// Has every partition send its share of `count` messages on. Also answers the messages that have
-    /// no route, where they are known.
+    /// Moves `count` messages in total, divided among the partitions. Returns the progress of each
+    /// partition, along with any message that the partition could not route.
     async fn move_messages(
         &self,
         pace: &mut Pace,
@@ -213,10 +215,12 @@ impl<S: Store> Drive<'_, S> {
     ) -> Result<(MoveProgress, Option<StoredMessage>), ServiceError> {
         let shard = partition.shard(self.shards.len() as u16);
         let shard = self.shards.get(usize::from(shard.0));
-        let session = &shard.ok_or(unavailable("shard is not known"))?.session;
+        let session = &shard
+            .ok_or(unavailable("the shard does not exist"))?
+            .session;
         let answer = session.propose(Operation::MoveMessages(command)).await;
         if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = answer {
-            // For the next step.
+            // Send the queue's settings to the shard so that the next step can succeed.
             session.propose(self.meta.configure(self.info)?).await?;
         }
         let applied = answer?;

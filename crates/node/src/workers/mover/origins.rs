@@ -1,7 +1,8 @@
-//! Where messages came from, when the queue does not name the dead-letter queue any more.
+//! Finds the source queue of a message when that queue no longer refers to the dead-letter queue.
 //!
-//! A shard knows the queue's id, the message its ARN. The ARN counts, as it does for whoever receives
-//! the message: a queue that was deleted and made again has another id, and takes its messages back.
+//! The shard stores the ID of the source queue, and the message stores its ARN. The ARN takes
+//! precedence because it is what consumers see. A source queue that was deleted and recreated
+//! therefore gets its messages back, even though its ID has changed.
 
 use std::sync::Arc;
 
@@ -17,7 +18,8 @@ use super::Drive;
 use super::pace::Pace;
 
 impl<S: Store> Drive<'_, S> {
-    /// Records a queue that messages came from, or returns why they cannot go back there.
+    /// Records the source queue of an unrouted message, or returns the reason that the message
+    /// cannot be moved back.
     pub(super) async fn learn_origin(
         &self,
         pace: &mut Pace,
@@ -27,8 +29,8 @@ impl<S: Store> Drive<'_, S> {
         if unrouted.origin == 0 {
             return Ok(Some(MoveFailure::NoSource));
         }
-        // The shard remembers from step to step that there is such a message, and shows it only to
-        // the step that finds it: one that may move something does.
+        // The shard reports the unrouted message at every step, but returns its content only to a
+        // step that encounters it while moving messages. Wait for such a step.
         let Some(message) = message else {
             return Ok(None);
         };
@@ -45,7 +47,7 @@ impl<S: Store> Drive<'_, S> {
         })
     }
 
-    /// The queue that has the name now.
+    /// Returns the queue that currently has the given name, if any.
     pub(super) async fn named(
         &self,
         name: &QueueKey,
@@ -58,7 +60,7 @@ impl<S: Store> Drive<'_, S> {
     }
 }
 
-/// The queue whose dead letter the message is.
+/// Returns the name of the queue from which `message` was dead-lettered.
 fn source_of(message: &StoredMessage) -> Option<QueueKey> {
     let envelope = MessageEnvelope::decode(message.envelope.clone()).ok()?;
     let arn = QueueArn::parse(&envelope.dead_letter_source)?;

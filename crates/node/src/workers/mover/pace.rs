@@ -1,4 +1,4 @@
-//! How fast a task goes, and what its driver remembers from step to step.
+//! The rate limiter of a move task, and the state that the mover carries between steps.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,22 +9,23 @@ use squorum_types::limits::MOVES_PER_SECOND;
 use squorum_types::service::{MoveFailure, MoveTask};
 use tokio::time::Instant;
 
-/// Time that a task may make up for, after its driver was held up.
+/// Maximum time for which a task accumulates credit while the mover is delayed.
 const CREDIT_MAX: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Pace {
-    /// Thousandths of messages that may be moved.
+    /// Number of messages that the task may move, in thousandths of a message.
     credit: u64,
     counted_at: Instant,
     reported: u64,
     reported_at: Instant,
-    /// The partition that gets the first of what cannot be shared out evenly.
+    /// The next partition in the round-robin distribution of messages.
     turn: usize,
-    /// What every partition has still to move; empty until they have said so.
+    /// Number of messages left to move in each partition. Empty until the partitions have reported.
     left: Vec<u64>,
-    /// Names of the queues that messages came from and that do not name this one any more.
+    /// The names of source queues that no longer refer to this dead-letter queue, keyed by their
+    /// original IDs.
     pub(super) origins: BTreeMap<QueueId, QueueKey>,
     pub(super) failure: Option<MoveFailure>,
 }
@@ -45,19 +46,19 @@ impl Default for Pace {
 }
 
 impl Pace {
-    /// What every partition has still to move, in their order.
+    /// Records the number of messages left to move in each partition, in partition order.
     pub(super) fn set_left(&mut self, left: impl Iterator<Item = u64>) {
         self.left = left.collect();
     }
 
-    /// Messages to move now.
+    /// Returns the number of messages that the rate limit allows in this step.
     pub(super) fn count(&mut self, task: &MoveTask) -> u32 {
         let rate = task.messages_per_second_max;
         let rate = u64::from(rate.unwrap_or(*MOVES_PER_SECOND.end() as u32));
         let passed = self.counted_at.elapsed().min(CREDIT_MAX);
         self.counted_at = Instant::now();
         self.credit = (self.credit + rate * passed.as_millis() as u64).min(rate * 1_000);
-        // What is there to move is not known before partitions were asked.
+        // The first step moves nothing, because the partitions have not reported their counts yet.
         let count = match self.left.is_empty() {
             true => 0,
             false => self.credit / 1_000,
@@ -66,7 +67,8 @@ impl Pace {
         count as u32
     }
 
-    /// Shares `count` out over the partitions, as far as each has something left.
+    /// Divides `count` among the partitions in round-robin order. No partition is assigned more
+    /// messages than it has left.
     pub(super) fn shares(&mut self, count: u32, partitions: usize) -> Vec<u32> {
         let mut shares = vec![0; partitions];
         let mut left = self.left.clone();

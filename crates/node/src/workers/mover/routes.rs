@@ -1,4 +1,4 @@
-//! Where a task's messages go.
+//! Determines the destination queues for the messages of a move task.
 
 use squorum_meta::QueueKey;
 use squorum_proto::queue::{MoveRoute, TransferTarget};
@@ -11,7 +11,8 @@ use super::pace::Pace;
 use crate::routing;
 
 impl<S: Store> Drive<'_, S> {
-    /// The inner error is why the task fails.
+    /// Returns the routes for the task's messages. The inner error is a permanent failure of the
+    /// task, and the outer error is transient.
     pub(super) async fn routes(
         &self,
         pace: &Pace,
@@ -35,7 +36,7 @@ impl<S: Store> Drive<'_, S> {
             .map(|source| self.route(source.id.0, source))
             .collect();
         for (origin, name) in &pace.origins {
-            // Gone again? Then its messages have no route, and the task fails.
+            // If the queue has been deleted again, its messages have no route and the task fails.
             let target = self.named(name).await?;
             let target = target.filter(|target| self.task.may_send_to(target.id));
             routes.extend(target.map(|target| self.route(origin.0, &target)));

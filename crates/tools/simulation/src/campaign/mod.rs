@@ -1,4 +1,4 @@
-//! Many seeds of one layer.
+//! Runs a campaign, which is a set of seeds for one simulation layer.
 
 mod run;
 mod seeds;
@@ -13,8 +13,8 @@ use anyhow::{bail, ensure};
 use self::run::{Ran, run};
 pub(crate) use self::seeds::{Seeds, regressions};
 
-/// In a campaign of so many seeds, everything that a run can count has to happen. A campaign that
-/// lacks a kind of fault says nothing about that kind.
+/// Number of seeds at which a campaign must exercise every counted event at least once. A campaign
+/// that never injects a type of fault provides no evidence about it.
 const SEEDS_FOR_EVERYTHING: usize = 100;
 
 #[derive(Debug)]
@@ -27,7 +27,8 @@ pub(crate) struct Campaign {
 type Results = BTreeMap<u64, Ran>;
 
 impl Campaign {
-    /// Runs all seeds, and some of them again.
+    /// Runs all seeds, and then reruns up to `replays` of them to check that they are
+    /// deterministic.
     pub(crate) fn run(self, replays: usize) -> anyhow::Result<()> {
         let results = self.run_all(&self.seeds, |_| false)?;
         let failed: Vec<_> = results.iter().filter(|(_, ran)| !ran.is_well).collect();
@@ -49,17 +50,20 @@ impl Campaign {
             _ => self.replay(&results, replays)?,
         };
         ensure!(failed.is_empty(), "{} seeds failed", failed.len());
-        ensure!(differing == 0, "{differing} seeds did not replay");
+        ensure!(
+            differing == 0,
+            "{differing} seeds produced a different trace when replayed"
+        );
         if results.len() >= SEEDS_FOR_EVERYTHING {
             let mut never = totals.iter().filter(|(_, total)| **total == 0);
             if let Some((name, _)) = never.next() {
-                bail!("{name} was 0 in all seeds: the campaign says nothing about it");
+                bail!("{name} was 0 for every seed, so the campaign did not test it");
             }
         }
         Ok(())
     }
 
-    /// Runs seeds until one breaks `rule`.
+    /// Runs seeds until one of them violates `rule`. Fails if none does.
     pub(crate) fn expect(self, rule: &str) -> anyhow::Result<()> {
         let breaks = |ran: &Ran| ran.violation(rule).is_some();
         let results = self.run_all(&self.seeds, breaks)?;
@@ -71,12 +75,19 @@ impl Campaign {
             return Ok(());
         }
         for (seed, ran) in results.iter().filter(|(_, ran)| !ran.is_well) {
-            println!("seed {seed}, something else: {}", ran.text.trim_end());
+            println!(
+                "seed {seed} failed for a different reason: {}",
+                ran.text.trim_end()
+            );
         }
-        bail!("none of {} seeds broke the rule {rule}", results.len())
+        bail!(
+            "none of the {} seeds violated the rule {rule}",
+            results.len()
+        )
     }
 
-    /// Runs some seeds again, spread over all. Answers how many had another trace.
+    /// Reruns an evenly spaced sample of the seeds. Returns the number that produced a different
+    /// trace.
     fn replay(&self, results: &Results, replays: usize) -> anyhow::Result<usize> {
         let stride = results.len().div_ceil(replays);
         let seeds: Vec<u64> = results.keys().copied().step_by(stride).collect();
@@ -85,19 +96,22 @@ impl Campaign {
         for (seed, ran) in &again {
             let hash = ran.field("hash");
             if hash.is_none() || hash != results[seed].field("hash") {
-                println!("seed {seed} did not replay: {}", ran.text.trim_end());
+                println!(
+                    "seed {seed} produced a different trace when replayed: {}",
+                    ran.text.trim_end()
+                );
                 differing += 1;
             }
         }
         println!(
-            "{} of {} seeds replayed",
+            "{} of {} seeds replayed identically",
             again.len() - differing,
             again.len()
         );
         Ok(differing)
     }
 
-    /// Runs seeds, as many at a time as wanted, until `is_last` is true for one.
+    /// Runs seeds in parallel. Stops early once `is_last` returns `true` for a result.
     fn run_all(
         &self,
         seeds: &[u64],
@@ -126,7 +140,7 @@ impl Campaign {
             for worker in workers {
                 match worker.join() {
                     Ok(result) => result?,
-                    Err(_) => bail!("a worker of the campaign panicked"),
+                    Err(_) => bail!("a campaign worker thread panicked"),
                 }
             }
             anyhow::Ok(())
@@ -137,7 +151,7 @@ impl Campaign {
     }
 }
 
-/// Everything that the seeds counted, added up.
+/// Sums each statistic over all seeds.
 fn totals(results: &Results) -> BTreeMap<&str, u64> {
     let mut totals = BTreeMap::new();
     for (name, number) in results.values().flat_map(Ran::facts) {

@@ -1,5 +1,4 @@
-//! One seed in a process of its own: what is static in a process would otherwise carry over from one
-//! run to the next.
+//! Runs one seed in a child process, so that static state cannot leak from one run to the next.
 
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
@@ -7,35 +6,35 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-/// No seed takes nearly as long; one that does has hung.
+/// Wall-clock timeout for one seed. A seed that runs this long is assumed to have hung.
 const SEED_SECONDS_MAX: u64 = 600;
-/// Last lines of a process's log that are kept, in case it makes no report.
+/// Number of trailing log lines to show if the process exits without a report.
 const LINES_KEPT: usize = 8;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// How a process ended.
+/// The result of running one seed in a child process.
 #[derive(Clone, Debug)]
 pub(super) struct Ran {
     pub(super) is_well: bool,
-    /// What it printed: the report, or why there is none.
+    /// The report that the process printed, or an explanation of why there is no report.
     pub(super) text: String,
 }
 
 impl Ran {
-    /// The value of `name=value` in the report.
+    /// Returns the value of a `name=value` field in the report.
     pub(super) fn field(&self, name: &str) -> Option<&str> {
         let mut fields = self.fields();
         fields.find_map(|(found, value)| (found == name).then_some(value))
     }
 
-    /// What the report counted, the number of violations aside.
+    /// Returns the numeric statistics in the report, excluding the number of violations.
     pub(super) fn facts(&self) -> impl Iterator<Item = (&str, u64)> {
         let said = ["seed", "hash", "violations"];
         let facts = self.fields().filter(move |(name, _)| !said.contains(name));
         facts.filter_map(|(name, value)| Some((name, value.parse().ok()?)))
     }
 
-    /// The violation of a rule, if the report has one.
+    /// Returns the first violation of `rule` in the report, if any.
     pub(super) fn violation(&self, rule: &str) -> Option<&str> {
         let mut lines = self.text.lines().skip(1).map(str::trim_start);
         lines.find(|line| line.split_once(": ").is_some_and(|(name, _)| name == rule))
@@ -56,7 +55,8 @@ pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<Ran> {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    // What nodes log can be much, a report is far smaller than a pipe's buffer.
+    // Drain stderr in a thread, because the logs can fill the pipe. The report on stdout is much
+    // smaller than the pipe's buffer.
     let stderr = child.stderr.take();
     let log = thread::spawn(move || stderr.map(last_lines).unwrap_or_default());
     for _ in 0..SEED_SECONDS_MAX * 1_000 / POLL_INTERVAL.as_millis() as u64 {
@@ -77,11 +77,11 @@ pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<Ran> {
     child.wait()?;
     Ok(Ran {
         is_well: false,
-        text: format!("did not end within {SEED_SECONDS_MAX} s"),
+        text: format!("timed out after {SEED_SECONDS_MAX} s"),
     })
 }
 
-/// The end of what is read.
+/// Reads to the end of the stream and returns the last `LINES_KEPT` lines.
 fn last_lines(from: impl Read) -> String {
     let mut last = VecDeque::new();
     for line in BufReader::new(from).split(b'\n').map_while(Result::ok) {

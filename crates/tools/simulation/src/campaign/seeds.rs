@@ -1,4 +1,4 @@
-//! Which seeds a campaign runs.
+//! Parses the seed ranges and regression lists that a campaign runs.
 
 use std::fs;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use anyhow::{Context, ensure};
 
-/// Seeds from `first` on, `end` left out.
+/// A half-open range of seeds.
 #[derive(Clone, Debug)]
 pub(crate) struct Seeds {
     first: u64,
@@ -23,18 +23,21 @@ impl FromStr for Seeds {
     type Err = anyhow::Error;
 
     fn from_str(text: &str) -> Result<Seeds, anyhow::Error> {
-        let (first, end) = text.split_once("..").context("not of the form A..B")?;
+        let (first, end) = text
+            .split_once("..")
+            .context("expected a range of the form A..B")?;
         let seeds = Seeds {
             first: first.parse()?,
             end: end.parse()?,
         };
-        ensure!(seeds.first < seeds.end, "no seeds");
+        ensure!(seeds.first < seeds.end, "the range of seeds is empty");
         Ok(seeds)
     }
 }
 
-/// The seeds of a layer that found something once. A line has layer and seed, and then what it was;
-/// `#` begins a comment.
+/// Reads the seeds for `layer` from a file of seeds that have found bugs.
+///
+/// Each line contains a layer, a seed and a description. Lines that start with `#` are comments.
 pub(crate) fn regressions(path: &Path, layer: &str) -> anyhow::Result<Vec<u64>> {
     let text = fs::read_to_string(path).with_context(|| path.display().to_string())?;
     let mut seeds = Vec::new();
@@ -44,7 +47,7 @@ pub(crate) fn regressions(path: &Path, layer: &str) -> anyhow::Result<Vec<u64>> 
             (None, ..) => {}
             (Some(of), Some(seed), Some(_)) if of == layer => seeds.push(seed.parse()?),
             (Some(_), Some(_), Some(_)) => {}
-            _ => anyhow::bail!("not of the form LAYER SEED WHAT: {line}"),
+            _ => anyhow::bail!("expected a line of the form LAYER SEED DESCRIPTION: {line}"),
         }
     }
     Ok(seeds)

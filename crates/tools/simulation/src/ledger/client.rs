@@ -1,4 +1,4 @@
-//! Clients of the ledgers.
+//! Simulated clients that write to and read from the ledgers.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::world::NODE_NAMES;
 
 const CLIENTS: u64 = 6;
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Between two tries of what has to succeed at last.
+/// Delay between retries of the final proposals, which must eventually succeed.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 struct Client {
@@ -23,12 +23,13 @@ struct Client {
     random: Random,
     trace: Trace,
     number: u64,
-    /// Who led each group when it was last found out.
+    /// The node that this client currently assumes to be the leader of each group.
     leaders: [usize; GROUPS.len()],
     next: u64,
 }
 
-/// Runs until the troubles are over and every group took one more entry through its leader.
+/// Runs the clients until all faults have been healed and each client has committed one more entry
+/// to every group.
 pub(super) async fn run(shared: Shared, seed: u64, trace: Trace) -> turmoil::Result {
     let mut random = Random::new(seed);
     let mut clients = JoinSet::new();
@@ -72,7 +73,7 @@ impl Client {
         }
     }
 
-    /// True if the entry was acknowledged.
+    /// Proposes an entry. Returns `true` if the entry was acknowledged.
     async fn propose(&mut self, group: usize) -> bool {
         self.next += 1;
         let number = self.next * CLIENTS + self.number;
@@ -119,7 +120,7 @@ impl Client {
             note(
                 &self.trace,
                 ended_ms,
-                format_args!("group {group} is at {index}, local: {is_local}"),
+                format_args!("read of group {group} returned index {index}, local: {is_local}"),
             );
             self.shared.ledgers.lock().reads.push(Read {
                 group,
@@ -139,7 +140,7 @@ impl Client {
         note(
             &self.trace,
             at_ms,
-            format_args!("group {group} asked to move to {to}: {answer:?}"),
+            format_args!("leadership transfer of group {group} to node {to}: {answer:?}"),
         );
     }
 }

@@ -1,4 +1,4 @@
-//! What a ledger promises.
+//! Checks the correctness of a ledger run.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use super::{GROUPS, LedgerError, Ledgers, Proposed, entry};
 use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 
-/// Checks what clients saw against each other, and against what the machines have at the end, when
-/// all are at the same position.
+/// Checks the clients' observations against each other and against the final state of each machine.
+/// All replicas must be at the same log position.
 pub(super) fn judge(ledgers: &Ledgers, machines: &[Machine]) -> Vec<Violation> {
     let mut violations = stale_reads(ledgers);
     for machine in machines {
@@ -29,7 +29,7 @@ pub(super) fn judge(ledgers: &Ledgers, machines: &[Machine]) -> Vec<Violation> {
     violations
 }
 
-/// A read that began after an entry was acknowledged has that entry.
+/// Finds reads that began after an entry was acknowledged but did not include that entry.
 fn stale_reads(ledgers: &Ledgers) -> Vec<Violation> {
     let stale = ledgers.reads.iter().filter_map(|read| {
         let missed = ledgers.proposals.iter().find(|proposed| {
@@ -46,7 +46,8 @@ fn stale_reads(ledgers: &Ledgers) -> Vec<Violation> {
                 Rule::StaleQuorumRead
             },
             text: format!(
-                "group {} was said to be at {} at {} ms, {:?} was acknowledged at {} ms",
+                "a read of group {} returned index {} at {} ms, but {:?} was acknowledged \
+                 at {} ms",
                 read.group, read.index, read.ended_ms, missed.result, missed.ended_ms
             ),
         })
@@ -54,10 +55,10 @@ fn stale_reads(ledgers: &Ledgers) -> Vec<Violation> {
     stale.collect()
 }
 
-/// The entries that a machine has, by index.
+/// Returns the entries of a group that a machine has applied, keyed by index.
 fn rows(machine: &Machine, group: usize) -> Result<BTreeMap<u64, Bytes>, String> {
     let range = group_key_range(GROUPS[group]);
-    // Table 1 of a ledger: see `squorum_consensus::testing::Ledger`.
+    // The entries are in table 1 of the ledger. See `squorum_consensus::testing::Ledger`.
     let start = [&range.start[..], &[squorum_consensus::FIRST_STATE_BYTE + 1]].concat();
     let store = machine.store();
     let mut rows = BTreeMap::new();
@@ -88,10 +89,14 @@ fn against(
         let body = entry(proposed.number);
         let count = counts.get(&body).copied().unwrap_or(0);
         let (rule, what) = match proposed.result {
-            Ok(outcome) if rows.get(&outcome.index) != Some(&body) => (Rule::Lost, "is not there"),
-            Ok(_) if count != 1 => (Rule::Duplicated, "is there more than once"),
-            Err(LedgerError::Nowhere) if count > 0 => (Rule::Invented, "was refused and is there"),
-            Err(LedgerError::Unknown) if count > 1 => (Rule::Duplicated, "is there more than once"),
+            Ok(outcome) if rows.get(&outcome.index) != Some(&body) => (Rule::Lost, "is missing"),
+            Ok(_) if count != 1 => (Rule::Duplicated, "was applied more than once"),
+            Err(LedgerError::Nowhere) if count > 0 => {
+                (Rule::Invented, "was rejected but has been applied")
+            }
+            Err(LedgerError::Unknown) if count > 1 => {
+                (Rule::Duplicated, "was applied more than once")
+            }
             _ => return None,
         };
         Some(Violation {

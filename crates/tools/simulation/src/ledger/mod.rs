@@ -1,6 +1,8 @@
-//! Consensus alone: groups of three replicate ledgers, over the real log, transport and snapshots.
+//! Simulates the consensus layer on its own. Groups of three nodes replicate ledgers using the real
+//! write-ahead log, transport and snapshots.
 //!
-//! A ledger shows every mistake: each entry is a row of its own, and all are chained into one digest.
+//! A ledger exposes any replication error, because it stores each entry as a separate row and
+//! chains all entries into one digest.
 
 mod client;
 mod judge;
@@ -22,12 +24,12 @@ use crate::trace::event;
 use crate::world::{self, World};
 
 const GROUPS: [GroupId; 2] = [GroupId(1), GroupId(2)];
-/// Until the first fault, so that the groups have leaders.
+/// Delay before the first fault, which gives the groups time to elect leaders.
 const QUIET_MS: u64 = 500;
-/// How long the groups may take to agree again.
+/// Maximum time for the replicas to converge after all faults have been healed.
 const HEALING_MS_MAX: u64 = 10_000;
 
-/// What a client asks of a node.
+/// A request from a client to a node.
 #[derive(Debug)]
 enum Call {
     Propose {
@@ -35,12 +37,12 @@ enum Call {
         number: u64,
         answer: oneshot::Sender<Result<Outcome, LedgerError>>,
     },
-    /// The applied index, if the node may answer from its own state.
+    /// Returns the applied index if the node is allowed to serve reads from its local state.
     ReadLocally {
         group: usize,
         answer: oneshot::Sender<Option<u64>>,
     },
-    /// The index that a quorum confirms.
+    /// Returns a read index that a quorum has confirmed.
     ReadByQuorum {
         group: usize,
         answer: oneshot::Sender<Option<u64>>,
@@ -54,12 +56,12 @@ enum Call {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LedgerError {
-    /// The entry is nowhere, and will be nowhere.
+    /// The entry was not appended to any log and never will be.
     Nowhere,
     Unknown,
 }
 
-/// What clients did and saw.
+/// All client operations of one run.
 #[derive(Clone, Debug, Default)]
 struct Ledgers {
     proposals: Vec<Proposed>,
@@ -84,16 +86,17 @@ struct Read {
     is_local: bool,
 }
 
-/// What the clients share with the run.
+/// State that is shared between the clients and the simulation driver.
 #[derive(Clone, Debug, Default)]
 struct Shared {
     doors: [Door<Call>; 3],
     ledgers: Arc<Mutex<Ledgers>>,
-    /// The troubles are over: one more entry of each group through each node, then the end.
+    /// Set when all faults have been healed. Each client then commits one more entry to every group
+    /// and exits.
     is_healed: Arc<std::sync::atomic::AtomicBool>,
 }
 
-/// Runs a seed.
+/// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
     let shared = Shared::default();
@@ -146,31 +149,32 @@ fn drive(
                 .store(true, std::sync::atomic::Ordering::Relaxed);
             healed_ms = Some(now_ms);
         }
-        // Level now, not before the last entry.
+        // Check at every step, because the replicas must agree after the last entry rather than at
+        // some earlier point.
         let is_level = replicas.are_level(world.machines(), now_ms)?;
         if done && is_level {
             return Ok(());
         }
         if healed_ms.is_some_and(|at_ms| now_ms > at_ms + HEALING_MS_MAX) {
             let what = if done {
-                "the replicas are not at the same position"
+                "the replicas have not converged"
             } else {
-                "not every group takes entries through every node"
+                "some clients still cannot commit an entry to every group"
             };
-            let text = format!("{HEALING_MS_MAX} ms after everything was well again, {what}");
+            let text = format!("{HEALING_MS_MAX} ms after all faults were healed, {what}");
             return Err(Violation::new(Rule::Liveness, text));
         }
     }
 }
 
-/// The entry that a number stands for: of any length, and never twice the same.
+/// Returns the payload of the entry with the given number. Payloads are unique and vary in length.
 fn entry(number: u64) -> bytes::Bytes {
     let mut body = number.to_le_bytes().to_vec();
     body.resize(8 + (number % 4_001) as usize, number as u8);
     body.into()
 }
 
-/// A line of the trace for what a client saw.
+/// Records a client event in the trace.
 fn note(trace: &Trace, at_ms: u64, what: std::fmt::Arguments<'_>) {
     event!(trace, at_ms, "client: {what}");
 }

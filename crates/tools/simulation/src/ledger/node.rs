@@ -1,4 +1,4 @@
-//! A node that hosts ledgers.
+//! A simulated node that replicates ledgers.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -20,11 +20,12 @@ use crate::machine::{Machine, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
 
 const READ_PATIENCE: Duration = Duration::from_secs(2);
-/// Between two checkpoints: often, so that logs are purged and followers need snapshots.
+/// Minimum delay between checkpoints. Checkpoints are frequent so that logs are purged and
+/// followers need snapshots.
 const CHECKPOINT_PAUSE_MS_MIN: u64 = 200;
 const CHECKPOINT_PAUSE_MS_MAX: u64 = 2_000;
 
-/// Runs until the process is ended.
+/// Runs the node until the simulation kills its process.
 pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     let number = machine.number();
     let mut process = machine.boot()?;
@@ -105,7 +106,8 @@ async fn take(mut calls: mpsc::Receiver<Call>, groups: Vec<Group<Outcome>>) {
             } => {
                 let group = groups[group].clone();
                 tokio::spawn(answer(done, async move {
-                    // Fails where this node does not lead, which is all the same here.
+                    // The transfer fails if this node is not the leader, which does not matter for
+                    // this test.
                     let _ = group.transfer_leadership(node_id(to)).await;
                 }));
             }
@@ -120,7 +122,7 @@ fn rejection(error: ProposeError) -> LedgerError {
     }
 }
 
-/// What a node's checkpointer does, without its schedule.
+/// Performs the same steps as a real node's checkpointer, but at random intervals.
 async fn checkpoint<S: Store>(groups: Vec<Group<Outcome>>, store: S, mut random: Random) {
     loop {
         let spread_ms = CHECKPOINT_PAUSE_MS_MAX - CHECKPOINT_PAUSE_MS_MIN;

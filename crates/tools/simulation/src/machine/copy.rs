@@ -3,7 +3,8 @@ use squorum_types::GroupId;
 use super::{Death, Inner, Machine, Random, SimClock, SlowSyncs, buffered};
 
 impl Machine {
-    /// Another machine, with what is on the disks of this one now: as a backup of its volumes has it.
+    /// Creates a new machine with a copy of this machine's disks, as if restored from a volume
+    /// backup.
     pub fn copy(&self, name: &'static str) -> Machine {
         let mut inner = self.inner.lock();
         let seed = inner.random.next_u64();
@@ -29,7 +30,7 @@ impl Machine {
         }
     }
 
-    /// Where the logs of these groups end on a machine without a process.
+    /// Returns the last log index of each group. The machine must not have a running process.
     pub fn log_ends(&self, groups: impl Iterator<Item = GroupId>) -> Vec<(GroupId, u64)> {
         let Ok(process) = self.boot() else {
             return Vec::new();

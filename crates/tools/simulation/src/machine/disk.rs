@@ -1,4 +1,4 @@
-//! A disk that works and is no good: slow, or full.
+//! Simulates slow and full disks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,10 +8,10 @@ use squorum_log::Space;
 
 use super::Machine;
 
-/// More than the marker of a new log takes.
+/// Minimum disk capacity. It is more than a new log needs for its sync marker.
 const LOG_BYTES_MIN: u64 = 1 << 20;
 
-/// The shortest time that a sync takes now. Clones are the same disk's.
+/// The current minimum duration of a sync. Clones refer to the same disk.
 #[derive(Clone, Debug, Default)]
 pub struct SlowSyncs {
     ms: Arc<AtomicU64>,
@@ -24,13 +24,15 @@ impl SlowSyncs {
 }
 
 impl Machine {
-    /// From now on a sync takes so long at least.
+    /// Makes every subsequent sync take at least `sync_ms`.
     pub fn slow_syncs(&self, sync_ms: u64) {
         self.slow_syncs.ms.store(sync_ms, Ordering::Relaxed);
     }
 
-    /// From now on the log's disk has room for so many bytes more, and for a log to begin with: a new node that
-    /// has not even that ends, and says why.
+    /// Limits the log's disk to `usable_bytes` of free space.
+    ///
+    /// The capacity is always large enough to create a log, because a new node exits with an error
+    /// if it cannot create one.
     pub fn fill_disk(&self, usable_bytes: u64) {
         let inner = self.inner.lock();
         let used_bytes = inner.disk.used_bytes();
@@ -38,12 +40,12 @@ impl Machine {
         inner.disk.set_capacity(capacity_bytes);
     }
 
-    /// There is room for everything again.
+    /// Removes the limit on the disk's capacity.
     pub fn clear_disk(&self) {
         self.inner.lock().disk.set_capacity(u64::MAX);
     }
 
-    /// `None` while there is room for everything.
+    /// Returns the free and total space, or `None` if the capacity is unlimited.
     pub fn disk_space(&self) -> Option<Space> {
         let space = self.inner.lock().disk.space();
         (space.total_bytes < u64::MAX).then_some(space)

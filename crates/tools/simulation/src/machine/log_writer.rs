@@ -6,15 +6,16 @@ use tokio::time::sleep;
 
 use super::SlowSyncs;
 
-/// How long a sync takes at most: a fast disk, a good one, and one that others use as well. While a
-/// sync lasts, an entry that was acknowledged too early is on no disk.
+/// Maximum sync durations for a fast disk, a typical disk and a shared disk. The duration of a sync
+/// is the window in which a prematurely acknowledged entry can be lost.
 const SYNC_MS_MAX: [u64; 3] = [1, 5, 25];
-/// And now and then much longer.
+/// On average, one in this many syncs is much slower than usual.
 const SLOW_SYNC_ONCE_IN: u64 = 200;
 const SLOW_SYNC_MS_MAX: u64 = 80;
 const MARKER_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The log's writer thread, as a task: writes and syncs one batch a time. Ends with its process.
+/// Runs the log's writer as a task instead of a thread. The task writes and syncs one batch at a
+/// time until its process stops.
 pub async fn write_log(mut stepper: Stepper, slow_syncs: SlowSyncs, mut random: Random) {
     let sync_ms_max = SYNC_MS_MAX[random.below(SYNC_MS_MAX.len() as u64) as usize];
     let mut since_marker = Duration::ZERO;

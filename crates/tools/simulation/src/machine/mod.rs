@@ -1,11 +1,13 @@
-//! A simulated machine: what survives the process on it.
+//! A simulated machine, which holds the state that outlives a process.
 //!
-//! Invariants:
-//! 1. What a process wrote and synced is there for the next one. Of the rest, a killed process
-//!    leaves all of its log's bytes and any prefix of its state's batches; a power cut takes any of
-//!    the log's unsynced sectors as well.
-//! 2. A disk that is lost takes all of it along, the id of the node too: the next process is another node.
-//! 3. The handles of a process that has ended fail from then on, whoever still holds them.
+//! A machine maintains these invariants:
+//!
+//! 1. Data that a process has synced is available to the next process. A kill also preserves all
+//!    unsynced log data and an arbitrary prefix of the unflushed state batches. A power cut can
+//!    additionally lose any of the log's unsynced sectors.
+//! 2. Losing the disk destroys all data, including the node ID. The next process starts as a new
+//!    node.
+//! 3. After a process stops, all of its handles return errors, even if they are still referenced.
 
 mod copy;
 mod disk;
@@ -30,19 +32,20 @@ pub use self::power_cut::Moment;
 use crate::oracle::{Rule, Violation};
 use crate::seams::{SimClock, SimEntropy};
 
-/// How a process ends.
+/// The way in which a process crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Death {
-    /// The page cache survives it.
+    /// The process is killed, and the page cache survives.
     Kill,
-    /// Only what was synced survives.
+    /// The machine loses power, and only synced data survives.
     PowerCut,
 }
 
-/// Bytes of a segment of the simulated log: small, so that runs rotate and recycle segments.
+/// Size of a segment of the simulated log. Segments are small so that runs exercise rotation and
+/// recycling.
 const SEGMENT_BYTES: u64 = 256 << 10;
 
-/// A machine. Clones are the same machine.
+/// A simulated machine. Clones refer to the same machine.
 #[derive(Clone)]
 pub struct Machine {
     pub name: &'static str,
@@ -55,26 +58,27 @@ pub struct Machine {
 struct Inner {
     random: Random,
     node: NodeId,
-    /// The node that was here before its disk was lost.
+    /// The ID of the node that ran on this machine before its disk was lost.
     replaces: Option<NodeId>,
-    /// How often a process was started from the disk.
+    /// Number of times that a process has started from this disk.
     starts: u64,
     disk: SimDisk,
     store: SimStore,
-    /// The power goes when a fault strikes the store.
+    /// Whether the machine loses power when the injected store fault triggers.
     is_store_doomed: bool,
-    /// Failures that a process told of before it ended.
+    /// The fatal errors that processes on this machine have reported.
     failures: Vec<Violation>,
 }
 
 pub type SimStore = Buffered<MemoryStore>;
 
-/// Machines spill always, often and seldom. Their replicas must have the same rows all the same.
+/// Wraps a store in a write buffer. The three machines use different buffer sizes, to check that
+/// replicas stay identical however often they spill.
 fn buffered(base: MemoryStore, machine: usize) -> SimStore {
     Buffered::new(base, [0, 8 << 10, 1 << 20][machine % 3], SpillOn::Caller)
 }
 
-/// What a process on a machine has from its start to its end.
+/// The resources of one process, from its start until it stops.
 pub struct Process {
     pub log: Log,
     pub stepper: Stepper,
@@ -85,7 +89,7 @@ pub struct Process {
 }
 
 impl Machine {
-    /// The machine at place `number` of its world. The seed decides its node's id, too.
+    /// Creates the machine with index `number`. The seed also determines its node ID.
     pub fn new(name: &'static str, number: usize, seed: u64) -> Machine {
         let mut random = Random::new(seed);
         let node = NodeId(random.next_u64());
@@ -108,12 +112,12 @@ impl Machine {
         }
     }
 
-    /// Its place in the world.
+    /// Returns the index of the machine in the simulated world.
     pub fn number(&self) -> usize {
         self.number
     }
 
-    /// What a node mints into its data directory once.
+    /// Returns the node ID, which a real node generates once and stores in its data directory.
     pub fn node_id(&self) -> NodeId {
         self.inner.lock().node
     }
@@ -122,7 +126,7 @@ impl Machine {
         self.inner.lock().replaces
     }
 
-    /// Counts a start, as a process does before it speaks to others.
+    /// Starts a new incarnation, as a real process does before it contacts other nodes.
     pub fn count_start(&self) -> Incarnation {
         let mut inner = self.inner.lock();
         inner.starts += 1;
@@ -132,7 +136,7 @@ impl Machine {
         }
     }
 
-    /// The process has ended, and nothing of what was on disk is left.
+    /// Erases the disk. The process must already have stopped.
     pub fn lose_disk(&self) {
         let mut inner = self.inner.lock();
         let seed = inner.random.next_u64();
@@ -143,7 +147,7 @@ impl Machine {
         inner.node = node;
     }
 
-    /// Starts a process on what the one before left.
+    /// Starts a process from the data that the previous process left on disk.
     pub fn boot(&self) -> Result<Process, OpenError> {
         let mut inner = self.inner.lock();
         let seed = inner.random.next_u64();
@@ -163,7 +167,8 @@ impl Machine {
         })
     }
 
-    /// Ends the process: its handles fail, and what it had not made durable is lost.
+    /// Crashes the process. Its handles start to return errors, and data that was not durable may
+    /// be lost.
     pub fn end(&self, death: Death) {
         let mut inner = self.inner.lock();
         match death {
@@ -175,24 +180,25 @@ impl Machine {
         inner.is_store_doomed = false;
     }
 
-    /// The state of the process that runs, or that the next one will find.
+    /// Returns the state store of the running process, or the store that the next process will
+    /// open.
     pub fn store(&self) -> SimStore {
         self.inner.lock().store.clone()
     }
 
-    /// Where a process may put files under construction; nobody does in a simulation.
+    /// Returns the directory for temporary files. Simulated nodes never write to it.
     pub fn scratch(&self) -> PathBuf {
         PathBuf::from("/scratch")
     }
 
-    /// The process here cannot go on, for this reason.
+    /// Records that the process hit a fatal error.
     pub fn fail(&self, reason: String) {
         self.report(Rule::Process, "failed", &reason);
     }
 
-    /// The process here cannot even start.
+    /// Records that the process failed to start.
     pub fn fail_to_start(&self, reason: String) {
-        self.report(Rule::Start, "cannot start", &reason);
+        self.report(Rule::Start, "could not start", &reason);
     }
 
     fn report(&self, rule: Rule, what: &str, reason: &str) {
@@ -200,7 +206,7 @@ impl Machine {
         self.inner.lock().failures.push(violation);
     }
 
-    /// The failures of processes since the last call.
+    /// Returns the failures that have been recorded since the previous call.
     pub fn take_failures(&self) -> Vec<Violation> {
         std::mem::take(&mut self.inner.lock().failures)
     }

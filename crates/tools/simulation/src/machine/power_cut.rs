@@ -3,12 +3,12 @@ use squorum_store::memory::{Fault as StoreFault, Operation};
 
 use super::Machine;
 
-/// When the power goes, if not at any time.
+/// The disk operation during which a machine loses power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
-    /// In an operation of the log's disk, after so many others.
+    /// During an operation on the log's disk, after `operations` others have completed.
     Log { operations: u64 },
-    /// In one of the store's operations, before it has done anything or when it is done.
+    /// During a store operation, either before it has any effect or just after it completes.
     Store {
         operation: Operation,
         after: u32,
@@ -17,7 +17,7 @@ pub enum Moment {
 }
 
 impl Machine {
-    /// Cuts the power at a later moment; without a process on the machine, while the next one runs.
+    /// Schedules a power cut. If no process is running, the power cut affects the next process.
     pub fn cut_power_at(&self, moment: Moment) {
         let mut inner = self.inner.lock();
         match moment {
@@ -37,7 +37,7 @@ impl Machine {
         }
     }
 
-    /// Takes back what [`cut_power_at`](Self::cut_power_at) planned.
+    /// Cancels a power cut scheduled by [`cut_power_at`](Self::cut_power_at).
     pub fn keep_power(&self) {
         let mut inner = self.inner.lock();
         inner.disk.clear_faults();
@@ -45,7 +45,7 @@ impl Machine {
         inner.is_store_doomed = false;
     }
 
-    /// False without a process, and when the power has gone under one.
+    /// Returns `false` if no process is running or if a scheduled power cut has occurred.
     pub fn is_powered(&self) -> bool {
         let inner = self.inner.lock();
         let has_struck = inner.is_store_doomed && !inner.store.base().has_fault();

@@ -1,4 +1,5 @@
-//! Deliveries of one message: none after its delete, no two at a time.
+//! Checks that a message is never delivered after it was deleted, or to two consumers at the same
+//! time.
 
 use super::{Rule, Rules, Violation, earliest_end_ms};
 use crate::history::{Message, QueueNumber, Tag};
@@ -15,7 +16,8 @@ pub(super) fn check(
             && deleted_ms < later.during.began_ms
         {
             let text = format!(
-                "message {tag} of queue {queue} came at {later_ms} ms, deleted at {deleted_ms} ms"
+                "message {tag} of queue {queue} was received at {later_ms} ms but had been \
+                 deleted at {deleted_ms} ms"
             );
             violations.push(Violation {
                 rule: Rule::Returned,
@@ -24,7 +26,8 @@ pub(super) fn check(
         }
         for earlier in &message.receives[..position] {
             if earlier.handle == later.handle {
-                // A repeated call may answer the same delivery; two calls may not share one.
+                // A retry of the same call may return the same delivery, but two different calls
+                // must not.
                 if earlier.call != later.call {
                     let text = format!(
                         "one delivery of message {tag} of queue {queue} went to two consumers, the \
@@ -37,15 +40,15 @@ pub(super) fn check(
                 }
                 continue;
             }
-            // Calls that overlap may have been answered in either order.
+            // Overlapping calls may have been executed in either order.
             let earlier_ms = earlier.during.ended_ms;
             let end_ms = earliest_end_ms(earlier, message, later_ms);
             let other_end_ms = earliest_end_ms(later, message, earlier_ms);
             let is_early = later_ms + rules.clock_skew_ms < end_ms;
             if is_early && earlier_ms + rules.clock_skew_ms < other_end_ms {
                 let text = format!(
-                    "message {tag} of queue {queue} came at {} ms and again at {later_ms} ms, before \
-                     {end_ms} ms",
+                    "message {tag} of queue {queue} was received at {} ms and again at \
+                     {later_ms} ms, but should have been invisible until {end_ms} ms",
                     earlier_ms
                 );
                 violations.push(Violation {

@@ -1,4 +1,4 @@
-//! Messages that are lost, invented or doubled.
+//! Checks that messages are not lost, invented or duplicated.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub(super) fn check(
             let at_ms = received.during.ended_ms;
             violation(
                 Rule::Invented,
-                format!("came at {at_ms} ms, its send was refused"),
+                format!("was received at {at_ms} ms, but its send was rejected"),
             );
         }
     }
@@ -40,7 +40,10 @@ pub(super) fn check(
         false => ids.len() > 1,
     };
     if is_duplicated {
-        violation(Rule::Duplicated, format!("has the identities {ids:?}"));
+        violation(
+            Rule::Duplicated,
+            format!("has more than one ID or sequence number: {ids:?}"),
+        );
     }
     if rules.is_drained
         && let Some(at_ms) = message.existed_ms()
@@ -49,16 +52,21 @@ pub(super) fn check(
         let received = message.receives.len();
         violation(
             Rule::Lost,
-            format!("existed at {at_ms} ms, was received {received} times and never deleted"),
+            format!(
+                "existed at {at_ms} ms and was received {received} times, but disappeared \
+                 without being deleted"
+            ),
         );
     }
     violations
 }
 
-/// Whether two ids of a message were each seen before the other. A move task replaces the id, so that
-/// is only possible if there are two copies. The id returned by the send precedes all others.
+/// Returns `true` if the lifetimes of two IDs of the same message overlap.
+///
+/// A move task replaces the ID, so an overlap proves that there are two copies. The ID returned by
+/// the send is treated as the earliest.
 fn has_concurrent_ids(message: &Message<'_>) -> bool {
-    // For each id: when it was first known to exist, and when it was last known to still exist.
+    // Maps each ID to the earliest and latest times at which it is known to have existed.
     let mut lifetimes = BTreeMap::new();
     for sent in &message.sends {
         if let SendOutcome::Acknowledged { id, .. } = sent.outcome {
@@ -76,13 +84,13 @@ fn has_concurrent_ids(message: &Message<'_>) -> bool {
     })
 }
 
-/// Id and sequence number, as each answer had them.
+/// Returns the message ID and sequence number from every response that included the message.
 fn identities(message: &Message<'_>) -> Vec<(MessageId, Option<u128>)> {
     let sent = message.sends.iter().filter_map(|sent| match sent.outcome {
         SendOutcome::Acknowledged { id, sequence } => Some((id, sequence)),
         _ => None,
     });
-    // A dead letter has another number in its queue.
+    // A dead-letter queue assigns its own sequence numbers, so substitute the original one.
     let received = message.receives.iter().map(|r| match r.is_dead_letter() {
         true => (r.id, message.sequence()),
         false => (r.id, r.sequence),

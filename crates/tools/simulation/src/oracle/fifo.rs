@@ -1,4 +1,4 @@
-//! Order within FIFO message groups.
+//! Checks the order of messages within each FIFO message group.
 
 use std::collections::BTreeMap;
 
@@ -38,20 +38,20 @@ pub(super) fn check(messages: &Messages<'_>) -> Vec<Violation> {
     violations
 }
 
-/// A send that began after another was acknowledged has the higher number.
+/// Checks that a send that began after another was acknowledged has a higher sequence number.
 fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule, String)> {
     let mut latest_begin: Option<(u64, u64)> = None;
     let mut found = Vec::new();
     for member in members {
-        // Members come by sequence number: none may have been acknowledged before an earlier one
-        // was first sent.
+        // The messages are sorted by sequence number. A message must not have been acknowledged
+        // before one of its predecessors was first sent.
         if let (Some((tag, began_ms)), Some(acknowledged_ms)) =
             (latest_begin, member.message.acknowledged_ms())
             && acknowledged_ms < began_ms
         {
             let text = format!(
-                "message {} was acknowledged at {acknowledged_ms} ms, message {tag} sent only at \
-                 {began_ms} ms has a lower number",
+                "message {} was acknowledged at {acknowledged_ms} ms, but message {tag} \
+                 was not sent until {began_ms} ms and has a lower sequence number",
                 member.tag
             );
             found.push((Rule::Order, text));
@@ -64,7 +64,8 @@ fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule,
     found.into_iter()
 }
 
-/// When a message is given, all before it have been deleted, or come before it in the same answer.
+/// Checks that when a message is delivered, each of its predecessors has been deleted or appears
+/// earlier in the same response.
 fn gave_out_of_order<'m>(
     members: &'m [Member<'_, '_>],
 ) -> impl Iterator<Item = (Rule, String)> + 'm {
@@ -75,7 +76,7 @@ fn gave_out_of_order<'m>(
         receives.filter_map(move |received| {
             let skipped = earlier.iter().find(|before| is_skipped(before, received))?;
             let text = format!(
-                "message {} came at {} ms, message {} before it was not deleted",
+                "message {} was received at {} ms, before its predecessor {} had been deleted",
                 member.tag, received.during.ended_ms, skipped.tag
             );
             Some((Rule::Order, text))
@@ -97,6 +98,6 @@ fn is_skipped(before: &Member<'_, '_>, received: &Received) -> bool {
         .receives
         .iter()
         .any(|other| other.call == received.call && other.place < received.place);
-    // A dead letter keeps nothing of its group from coming.
+    // A dead-lettered message no longer blocks its message group.
     existed && !may_be_deleted && !precedes && !before.message.has_died()
 }

@@ -1,7 +1,7 @@
-//! Judges a history by what a queue promises, whatever happened to the nodes.
+//! Checks a history against the guarantees that a queue must provide regardless of faults.
 //!
-//! [`Rule`] names the promises. Where an outcome is unknown, every check gives the service the
-//! benefit of the doubt: each violation is certain.
+//! Each guarantee is a [`Rule`]. When the outcome of an operation is unknown, the checks accept
+//! every possible outcome, so there are no false positives.
 
 mod delivery;
 mod existence;
@@ -18,7 +18,7 @@ use std::fmt;
 pub use self::rule::Rule;
 use crate::history::{Change, ChangeOutcome, History, Message, QueueNumber, Received};
 
-/// A broken promise.
+/// A violation of a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub rule: Rule,
@@ -38,22 +38,23 @@ impl fmt::Display for Violation {
     }
 }
 
-/// What the oracle has to know of a run.
+/// The parameters of a run that the oracle needs.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
-    /// By how much delays and timeouts may be off.
+    /// Maximum error that is tolerated in delays and timeouts.
     pub clock_skew_ms: u64,
-    /// How long it may take until a message that can be received is found by those who ask.
+    /// Maximum time that a waiting receive may take to find an available message.
     pub find_ms: u64,
-    /// The longest visibility timeout of the run.
+    /// The longest visibility timeout used in the run.
     pub visibility_timeout_ms_max: u64,
-    /// The queues were drained at the end: what was not deleted by then is lost.
+    /// Whether the queues were drained at the end of the run. If so, any message that was never
+    /// deleted has been lost.
     pub is_drained: bool,
-    /// The queue to which move tasks return dead letters, which then get new ids.
+    /// The queue to which move tasks return dead-lettered messages. Those messages get new IDs.
     pub redriven_queue: Option<QueueNumber>,
 }
 
-/// Every violation in the history, up to a number that anybody would read.
+/// Checks a history and returns up to `VIOLATIONS_MAX` violations.
 pub fn judge(history: &History, rules: &Rules) -> Vec<Violation> {
     let messages = history.messages();
     let mut violations = Vec::new();
@@ -76,11 +77,11 @@ pub fn judge(history: &History, rules: &Rules) -> Vec<Violation> {
 
 const VIOLATIONS_MAX: usize = 20;
 
-/// When a delivery ends at the earliest if nobody deletes the message: the visibility timeout, and
-/// the changes of it that may have happened by `until_ms`.
+/// Returns the earliest time at which a delivery's visibility timeout can expire. This accounts for
+/// all visibility changes that may have been applied by `until_ms`.
 fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> u64 {
     let mut end_ms = received.during.began_ms + received.visibility_timeout_ms;
-    // A change of unknown outcome may come into force after those that were made after it.
+    // A change with an unknown outcome may take effect after changes that were requested later.
     let mut doubtful_end_ms = u64::MAX;
     let changes = message.changes.get(received.handle.as_str());
     for changed in changes.into_iter().flatten() {
@@ -103,8 +104,9 @@ fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) ->
     end_ms.min(doubtful_end_ms).min(others.unwrap_or(u64::MAX))
 }
 
-/// A standard queue takes the handles of earlier deliveries, too: whoever had the message before may end the
-/// timeout of who has it now.
+/// Returns the earliest expiry that another consumer may have caused. A standard queue accepts
+/// receipt handles from earlier deliveries, so a previous consumer can shorten the current
+/// visibility timeout.
 fn end_by_others_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> Option<u64> {
     let changes = message.changes.iter();
     let others = changes.filter(|(handle, _)| **handle != received.handle);

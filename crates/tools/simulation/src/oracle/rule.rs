@@ -2,46 +2,46 @@ use std::fmt;
 
 use clap::ValueEnum;
 
-/// A promise, by the name under which a report says that it was broken.
+/// A guarantee that the simulation checks. Reports identify a violation by the name of its rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Rule {
-    /// What was acknowledged, or seen once, is there until somebody deletes it
+    /// A message that was acknowledged or received exists until it is deleted
     Lost,
-    /// Nothing comes that was never sent, or whose send was refused
+    /// A message is never delivered if it was not sent or if its send was rejected
     Invented,
-    /// One send, or all sends of one deduplication id, are one message
+    /// A send creates one message, and so do all sends with the same deduplication ID
     Duplicated,
-    /// What was deleted stays deleted
+    /// A deleted message is never delivered again
     Returned,
-    /// A message is with one consumer until its visibility timeout is over
+    /// A message is not redelivered before its visibility timeout expires
     Early,
-    /// A FIFO group comes in the order of its sequence numbers, which is that of its sends
+    /// Messages in a FIFO group are numbered and delivered in the order they were sent
     Order,
-    /// "There is nothing" is not said while there is something
+    /// A receive does not return an empty response while a message is available
     Hidden,
-    /// Counters count what was acknowledged
+    /// Message counts reflect all acknowledged operations
     Miscounted,
-    /// Clients get the answers that the interface has, and get them in time
+    /// Clients receive valid responses within the timeout
     Client,
-    /// A leader answers from its own state only what nobody has overtaken
+    /// A leader's local read includes every entry that was acknowledged before it
     StaleLocalRead,
-    /// A read that a quorum confirms has everything that was acknowledged before
+    /// A quorum read includes every entry that was acknowledged before it
     StaleQuorumRead,
-    /// Replicas at the same position have the same rows
+    /// Replicas at the same log position have identical state
     Replicas,
-    /// Once all is well again, everything is delivered and all replicas come level
+    /// After faults are healed, all messages are delivered and all replicas converge
     Liveness,
-    /// A process starts on whatever the one before it left
+    /// A node can restart from any state that a crash leaves on disk
     Start,
-    /// A process ends only when it is made to
+    /// A node never exits unless the simulation stops it
     Process,
-    /// A simulated node starts no thread, so that its run can be replayed
+    /// A simulated node never starts a thread, which would make the run nondeterministic
     Threads,
-    /// What the code asserts of itself holds
+    /// No assertion in the code under test fails
     Assertion,
 }
 
-/// The name, as `--expect` takes it.
+/// Formats the rule as the name that `--expect` accepts.
 impl fmt::Display for Rule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let value = self.to_possible_value();

@@ -1,4 +1,5 @@
-//! Each rule: a history that breaks it, and the same with the doubt that excuses it.
+//! Tests each rule with a history that violates it, and with a similar history that is valid
+//! because an outcome is uncertain.
 
 use squorum_types::MessageId;
 
@@ -38,7 +39,7 @@ fn sent(tag: u64, at_ms: u64, group: Option<&str>) -> Sent {
     }
 }
 
-/// Call `call` gives message `tag` alone.
+/// Builds a record of call `call` returning only the message `tag`.
 fn received(tag: u64, call: u64, at_ms: u64, group: Option<&str>) -> Received {
     Received {
         queue: 0,
@@ -77,7 +78,7 @@ fn history(sends: Vec<Sent>, receives: Vec<Received>, changes: Vec<Changed>) -> 
     }
 }
 
-/// The rules that the history breaks.
+/// Returns the rules that the history violates.
 fn broken(history: &History) -> Vec<Rule> {
     let mut rules: Vec<_> = judge(history, &RULES).iter().map(|v| v.rule).collect();
     rules.dedup();
@@ -195,7 +196,8 @@ fn a_message_is_with_one_consumer_at_a_time() {
     history.receives[1].during = during(2_070);
     assert_eq!(broken(&history), NONE);
 
-    // A change of the timeout that was made counts in full, one that may have been made excuses.
+    // A successful visibility change must be honoured. A change with an unknown outcome allows
+    // either timeout.
     let longer = Change::VisibilityTimeout { ms: 5_000 };
     let change = changed(&first, 500, longer, ChangeOutcome::Done);
     history.changes.push(change);
@@ -224,7 +226,7 @@ fn who_had_a_message_before_may_end_its_timeout() {
 
 #[test]
 fn calls_that_overlap_may_be_answered_in_either_order() {
-    // The first call waits until the delivery to the second one is over.
+    // The first call waits until the visibility timeout of the second call has expired.
     let (mut first, second) = (received(1, 1, 100, None), received(1, 2, 500, None));
     first.during.ended_ms = 2_600;
     let delete = deleted(&first, 2_700);
@@ -240,7 +242,7 @@ fn two_calls_do_not_share_a_delivery() {
     let delete = deleted(&first, 2_600);
     let mut history = history(vec![sent(1, 0, None)], vec![first, second], vec![delete]);
     assert_eq!(broken(&history), [Rule::Early]);
-    // The same call, made again.
+    // A retry of the same call may return the same delivery.
     history.receives[1].call = CallNumber(1);
     assert_eq!(broken(&history), NONE);
 }
@@ -267,14 +269,14 @@ fn a_group_comes_in_order() {
     let sends = vec![sent(1, 0, group), sent(2, 100, group)];
     let mut history = history(sends, vec![first, second], deletes);
     assert_eq!(broken(&history), [Rule::Order]);
-    // In one answer, the first one first.
+    // Both messages may arrive in one response if they are in order.
     history.receives[0].call = CallNumber(2);
     history.receives[0].during = during(300);
     history.receives[1].place = 1;
     assert_eq!(broken(&history), NONE);
     history.receives[0].place = 2;
     assert_eq!(broken(&history), [Rule::Order]);
-    // Nobody knows whether the first one existed.
+    // The first message may never have existed.
     history.receives.remove(0);
     history.sends[0].outcome = SendOutcome::Unknown;
     assert_eq!(broken(&history), NONE);
@@ -293,7 +295,7 @@ fn nothing_is_said_only_where_nothing_is() {
     assert_eq!(broken(&history), [Rule::Hidden]);
     history.found_nothing[0].during = during(5);
     assert_eq!(broken(&history), NONE);
-    // A call that waited has to find what came while it did.
+    // A long poll must find a message that arrives while it is waiting.
     history.found_nothing[0].during.ended_ms = 800;
     assert_eq!(broken(&history), [Rule::Hidden]);
     let unknown = ReceiveUnknown {
@@ -339,14 +341,15 @@ fn a_dead_letter_is_its_message_still() {
     let mut history = history(sends, vec![first, next, dead], deletes);
     history.mortal = [0].into();
     assert_eq!(broken(&history), NONE);
-    // Moved while somebody had it.
+    // The message was dead-lettered while it was still in flight.
     history.receives[2].during = during(1_000);
     assert_eq!(broken(&history), [Rule::Early]);
-    // In both queues.
+    // The message exists in both queues.
     history.receives[2].during = during(2_500);
     history.receives.push(received(1, 4, 5_000, group));
     assert_eq!(broken(&history), [Rule::Returned]);
-    // A delete that came too late for the first handle ended nothing.
+    // A delete with the first receipt handle has no effect after the message has been
+    // dead-lettered.
     history.receives.pop();
     let late = deleted(&history.receives[0], 2_450);
     history.changes.push(late);

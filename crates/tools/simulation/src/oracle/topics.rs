@@ -1,4 +1,5 @@
-//! What topics promise beyond queues: all recipients or none, and the topic's order in each.
+//! Checks the additional guarantees of topics. A message must reach all subscribed queues or none,
+//! and each queue must preserve the topic's order.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +8,8 @@ use crate::history::{History, Message, Published, QueueNumber, SendOutcome, Tag}
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
-/// Copies that nobody has received, although their publish was acknowledged or another queue has had its own.
+/// Returns the copies that must be delivered but have not been received. A copy must be delivered
+/// if its publish was acknowledged or if another queue received the message.
 pub(crate) fn owed(history: &History, messages: &Messages<'_>) -> Vec<(QueueNumber, Tag)> {
     let is_missing = |copy: &_| {
         messages
@@ -36,7 +38,8 @@ pub(crate) fn owed(history: &History, messages: &Messages<'_>) -> Vec<(QueueNumb
 pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation> {
     let mut violations = Vec::new();
     let mut identities = BTreeMap::new();
-    // For each group of each queue: the queue's sequence numbers by the topic's.
+    // For each queue and message group, maps the topic's sequence numbers to the queue's sequence
+    // numbers.
     let mut orders = BTreeMap::<_, BTreeMap<_, _>>::new();
     for Published {
         tag,
@@ -50,7 +53,10 @@ pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation
         if *identities.entry(tag).or_insert(outcome) != outcome {
             violations.push(Violation::new(
                 Rule::Duplicated,
-                format!("publication {} has two identities", tag.0),
+                format!(
+                    "publication {} has more than one ID or sequence number",
+                    tag.0
+                ),
             ));
         }
         for queue in queues {
@@ -70,7 +76,7 @@ pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation
     {
         violations.push(Violation::new(
             Rule::Order,
-            format!("{group:?} of queue {queue} is not in the topic's order"),
+            format!("message group {group:?} of queue {queue} does not follow the topic's order"),
         ));
     }
     violations

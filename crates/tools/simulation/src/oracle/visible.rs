@@ -1,4 +1,4 @@
-//! Answers about what there is: "nothing", and counters.
+//! Checks empty receives and message counts.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use crate::history::{
     Counted, During, FoundNothing, History, Message, QueueNumber, SendOutcome, Tag,
 };
 
-/// How long a call whose client was told nothing may still be under way.
+/// Maximum time that a call may keep running on a node after its client has stopped waiting.
 const PENDING_MS_MAX: u64 = 10_000;
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
@@ -24,8 +24,9 @@ pub(super) fn check(history: &History, messages: &Messages<'_>, rules: &Rules) -
     hidden.chain(miscounted).collect()
 }
 
-/// A message that nobody can have had by then, and that was there when the call was made (or, for a
-/// call that waited, long enough before it ended).
+/// Checks an empty receive. It is a violation if some message had not been received by any other
+/// consumer and already existed when the call began. For a long poll, it is enough that the message
+/// existed `find_ms` before the call ended.
 fn hidden(
     nothing: &FoundNothing,
     history: &History,
@@ -34,7 +35,7 @@ fn hidden(
 ) -> Option<Violation> {
     let During { began_ms, ended_ms } = nothing.during;
     let known_ms = began_ms.max(ended_ms.saturating_sub(rules.find_ms));
-    // A receive of which nobody knows what it took may hold any message.
+    // A receive with an unknown outcome may be holding any of the messages.
     let doubt_ms = rules.visibility_timeout_ms_max + rules.clock_skew_ms + PENDING_MS_MAX;
     let in_doubt = history.unknown_receives.iter().any(|unknown| {
         unknown.queue == nothing.queue
@@ -58,7 +59,7 @@ fn hidden(
                 .is_some_and(|at_ms| at_ms < known_ms)
     })?;
     let text = format!(
-        "queue {} said at {ended_ms} ms that it has nothing, message {} was there",
+        "queue {} returned no messages at {ended_ms} ms, but message {} was available",
         nothing.queue, key.1.0
     );
     Some(Violation {
@@ -75,7 +76,7 @@ fn miscounted(
 ) -> Option<Violation> {
     let During { began_ms, ended_ms } = counted.during;
     let of_queue = (counted.queue, Tag(0))..(counted.queue + 1, Tag(0));
-    // Receives of which nobody knows what they took may have made dead letters of any.
+    // A receive with an unknown outcome may have dead-lettered any of the messages.
     let in_doubt = history
         .unknown_receives
         .iter()
@@ -101,7 +102,8 @@ fn miscounted(
         return None;
     }
     let text = format!(
-        "queue {} counted {} messages at {ended_ms} ms, there were {least} to {most}",
+        "queue {} reported {} messages at {ended_ms} ms, but should have had {least} to \
+         {most}",
         counted.queue, counted.messages
     );
     Some(Violation {

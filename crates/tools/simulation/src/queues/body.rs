@@ -1,10 +1,11 @@
-//! Bodies of messages: each says which message it is.
+//! Generates message bodies that identify their message.
 
 use bytes::Bytes;
 
 use crate::history::Tag;
 
-/// The tag, and filling of a length that depends on it.
+/// Returns the body for `tag`, which consists of the tag followed by padding of a length derived
+/// from it.
 pub(super) fn of(tag: Tag) -> Bytes {
     let mut body = format!("{} ", tag.0);
     let filling = (tag.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 53) as usize;
@@ -12,15 +13,15 @@ pub(super) fn of(tag: Tag) -> Bytes {
     body.into()
 }
 
-/// The tag of a body, if it is whole.
+/// Extracts the tag from a body. Returns `None` if the body is corrupt.
 pub(super) fn tag(body: &Bytes) -> Option<Tag> {
     let text = std::str::from_utf8(body).ok()?;
     let tag = Tag(text.split(' ').next()?.parse().ok()?);
     (of(tag) == *body).then_some(tag)
 }
 
-/// The message group that a message is sent with to a standard queue: most are of one tenant, some of
-/// others, some of none.
+/// Returns the message group ID to use on a standard queue. Most messages belong to one noisy
+/// tenant, some belong to quiet tenants, and the rest have no tenant.
 pub(super) fn tenant(tag: Tag) -> String {
     let number = tag.0 / 100;
     match number % 5 {

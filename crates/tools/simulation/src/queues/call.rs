@@ -1,4 +1,5 @@
-//! What clients ask of a node, in a front end's place.
+//! The requests that simulated clients send to a node. This module takes the place of the AWS front
+//! end.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -31,7 +32,7 @@ pub(super) enum Call {
     },
     Publish {
         topic_id: u128,
-        /// Without its recipients.
+        /// The publication. Its recipients are filled in from `queues` on the node.
         publication: Box<Publication>,
         queues: Vec<QueueName>,
         answer: To<Vec<SentMessage>>,
@@ -39,7 +40,8 @@ pub(super) enum Call {
     Receive {
         queue: QueueName,
         request: ReceiveRequest,
-        /// The client's connection breaks in the midst of the answer: the client gets nothing.
+        /// Whether the connection breaks while the response is being written, so that the client
+        /// receives nothing.
         is_torn: bool,
         answer: To<Vec<ReceivedMessage>>,
     },
@@ -53,16 +55,17 @@ pub(super) enum Call {
         entry: ChangeVisibilityEntry,
         answer: To<PerMessage<()>>,
     },
-    /// Sends a dead-letter queue's messages back to where they came from, unless that is under way.
+    /// Starts moving a dead-letter queue's messages back to their source, unless a move task is
+    /// already running.
     StartMove { queue: QueueName, answer: To<()> },
-    /// The cluster is to use all that the new program knows.
+    /// Raises the cluster's feature level to the level of the new version.
     FinishUpgrade { answer: To<()> },
-    /// Messages of the queue in any state.
+    /// Returns the total number of messages in the queue, in all states.
     Count { queue: QueueName, answer: To<u64> },
 }
 
-/// Works on a call until it is answered or its client has gone.
-#[allow(clippy::too_many_lines, reason = "a few lines for each call")]
+/// Serves a call. The call is cancelled if its client stops waiting.
+#[allow(clippy::too_many_lines, reason = "one short match arm per call")]
 pub(super) async fn serve(node: Node<SimStore>, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
@@ -174,7 +177,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                     Ok(_) => Ok(()),
                     Err(UpgradeError::Service(error)) => Err(error),
                     Err(UpgradeError::Straggler(_)) => Err(ServiceError::Unavailable {
-                        reason: "not every member is heard with the new program",
+                        reason: "not every member has reported the new version",
                     }),
                 }
             })
@@ -211,7 +214,7 @@ async fn receive(
     tokio::select! {
         biased;
         result = received => match result {
-            // Dropped without a confirmation: the messages go back.
+            // Dropping the delivery without confirming it returns the messages to the queue.
             Ok(_) if is_torn => {}
             Ok(delivery) => {
                 if to.send(Ok(delivery.messages.clone())).is_ok() {
@@ -219,7 +222,7 @@ async fn receive(
                 }
             }
             Err(error) => {
-                // The client may have gone.
+                // The client may have stopped waiting.
                 let _ = to.send(Err(error));
             }
         },

@@ -1,4 +1,5 @@
-//! Copies of nodes that start beside them, as restored backups and cloned machines do.
+//! Simulates a copy of a node that starts alongside the original, such as a restored backup or a
+//! cloned machine.
 
 use squorum_consensus::testing::Position;
 use squorum_types::GroupId;
@@ -7,21 +8,22 @@ use super::{SHARDS, Shared, node};
 use crate::machine::Machine;
 use crate::world::World;
 
-/// A copy starts so long after its member has gone on from it: by then the others have noted that
-/// on disk. Earlier, nobody could tell the two apart once the member is down.
+/// Delay between the original advancing past its copy and the copy starting. By then the other
+/// members have recorded the original's progress on disk. Before that, they could not distinguish
+/// the two if the original were down.
 const KNOWN_MS: u64 = 4_000;
-/// Within this time the member tells the others that it has gone on, and they note it. If it dies
-/// earlier, nobody can tell its copy from it, so no copy starts.
+/// Time that the original needs to report its progress to the other members. If it crashes sooner,
+/// the copy is indistinguishable from it, so the simulation does not start the copy.
 const TOLD_MS: u64 = 1_500;
 
-/// A copy of a machine's disks.
+/// The time at which to copy a machine's disks, and the machine to copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CopyPlan {
     pub(super) at_ms: u64,
     pub(super) node: usize,
 }
 
-/// What becomes of a copy.
+/// The state of a simulated copy.
 #[derive(Debug)]
 pub(super) enum Copy {
     Planned(CopyPlan),
@@ -29,17 +31,17 @@ pub(super) enum Copy {
         machine: Machine,
         log_ends: Vec<(GroupId, u64)>,
     },
-    /// The member has gone on.
+    /// The original has applied entries that the copy does not have.
     Old {
         machine: Machine,
         since_ms: u64,
     },
-    /// It runs, or there is none.
+    /// The copy has been started, or the run has no copy.
     Done,
 }
 
 impl Copy {
-    /// A millisecond has passed.
+    /// Advances the state by one simulation step.
     pub(super) fn step(self, world: &mut World, shared: &Shared) -> Copy {
         let now_ms = world.now_ms();
         match self {
@@ -51,7 +53,7 @@ impl Copy {
             }
             Copy::Taken { machine, log_ends } => {
                 let member = &world.machines()[machine.number()];
-                // Its disk was lost.
+                // The original has lost its disk and is now a different node.
                 if member.node_id() != machine.node_id() {
                     return Copy::Done;
                 }

@@ -1,4 +1,4 @@
-//! Who is a member of the cluster, as the machines' disks have it.
+//! Reads the cluster membership directly from the machines' state stores.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,8 @@ use squorum_meta::{MemberState, read};
 
 use crate::machine::Machine;
 
-/// Whether the nodes on all machines, and no others, are active members: each has everything then.
+/// Returns `true` if the members are exactly the nodes on `machines` and all of them are active. In
+/// that case every node has a full replica.
 pub(super) fn are_whole(machines: &[Machine]) -> bool {
     let memberships = machines
         .iter()

@@ -1,4 +1,4 @@
-//! The whole node: clients send to queues and receive from them through every node.
+//! Simulates complete nodes, with clients that send and receive messages through every node.
 
 mod body;
 mod call;
@@ -28,22 +28,22 @@ use crate::report::Report;
 use crate::trace::event;
 use crate::world::World;
 
-/// Shards of the cluster: few, so that each has much to do.
+/// Number of shards. It is small so that every shard is busy.
 const SHARDS: u16 = 3;
-/// How long a cluster may take to found itself and create the queues.
+/// Maximum time for the cluster to bootstrap and create the queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-/// After everything is well again, at least one message is deleted in every such period until none
-/// is left, the visibility timeouts of earlier deliveries aside.
+/// Maximum time without a delete while the queues drain after faults are healed. The longest
+/// visibility timeout is added to this limit.
 const DELIVERY_MS_MAX: u64 = 10_000;
-/// Draining may take this many times the longest period in which nothing happens.
+/// Maximum total time to drain the queues, as a multiple of the limit on time without progress.
 const DRAIN_LIMITS_MAX: u64 = 5;
-/// The queues have to be silent for so long until they count as empty.
+/// Time for which the queues must stay empty before they are considered drained.
 const SILENCE_MS: u64 = 2_000;
 const DRAINED_INTERVAL_MS: u64 = 100;
-/// Replicas that get no commands have to be at the same position within this time.
+/// Maximum time for idle replicas to converge.
 const LEVEL_MS_MAX: u64 = 10_000;
 
-/// What the clients share with the run.
+/// State that is shared between the clients and the simulation driver.
 #[derive(Clone, Debug)]
 struct Shared {
     plan: Arc<Plan>,
@@ -51,17 +51,18 @@ struct Shared {
     doors: [Door<Call>; 3],
     recorder: Recorder,
     trace: Trace,
-    /// The queues exist.
+    /// Set once the queues have been created.
     is_ready: Arc<AtomicBool>,
-    /// Nothing goes wrong any more: send a little, receive and delete everything.
+    /// Set once all faults have been healed. The clients then send a few final messages and drain
+    /// the queues.
     is_healed: Arc<AtomicBool>,
-    /// All sends are done.
+    /// Set once all producers have finished.
     is_sent: Arc<AtomicBool>,
-    /// All is delivered and deleted: the end.
+    /// Set once every message has been received and deleted. The clients then exit.
     is_drained: Arc<AtomicBool>,
 }
 
-/// Runs a seed.
+/// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
     let plan = Arc::new(Plan::new(&mut Random::new(random.next_u64())));
@@ -122,12 +123,12 @@ fn facts(history: &History) -> Vec<(&'static str, u64)> {
         ),
         ("deleted", deleted.count() as u64),
         ("unknown receives", history.unknown_receives.len() as u64),
-        ("found nothing", history.found_nothing.len() as u64),
+        ("empty receives", history.found_nothing.len() as u64),
         ("counts", history.counts.len() as u64),
     ]
 }
 
-/// Where a run stands.
+/// The current phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     Founding,
@@ -136,11 +137,12 @@ enum Phase {
     Comparing { since_ms: u64 },
 }
 
-/// How far the queues are drained.
+/// The progress of draining the queues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Drain {
     since_ms: u64,
-    /// The fewest messages that were left so far, and since when there are no fewer.
+    /// The lowest number of remaining messages seen so far. `stuck_since_ms` is the time at which
+    /// it was reached.
     left: usize,
     stuck_since_ms: u64,
     empty_since_ms: Option<u64>,
@@ -163,7 +165,8 @@ impl Drain {
         self.empty_since_ms = is_empty.then(|| self.empty_since_ms.unwrap_or(now_ms));
     }
 
-    /// Slow clients need time for what has gathered, but something has to happen all the time.
+    /// Returns `true` if draining has stalled or is taking too long overall. Slow clients need time
+    /// to clear the backlog, but they must make steady progress.
     fn is_stuck(&self, now_ms: u64, limit_ms: u64) -> bool {
         let is_stuck = now_ms > self.stuck_since_ms + limit_ms;
         let is_endless = now_ms > self.since_ms + DRAIN_LIMITS_MAX * limit_ms;
@@ -191,7 +194,7 @@ fn drive(
         match phase {
             Phase::Comparing { .. } if done && is_level => return Ok(()),
             Phase::Comparing { since_ms } if now_ms > since_ms + LEVEL_MS_MAX => {
-                let text = format!("the replicas are not at the same position at {now_ms} ms");
+                let text = format!("the replicas have not converged at {now_ms} ms");
                 return Err(Violation::new(Rule::Liveness, text));
             }
             Phase::Founding => {
@@ -207,7 +210,8 @@ fn drive(
     }
 }
 
-/// Only while all members are whole: two of three disks are one too many.
+/// Injects the next disk loss that is due. It waits until every member has a full replica, because
+/// the cluster cannot survive losing two of three disks.
 fn lose_disks(world: &mut World, losses: &mut VecDeque<DiskLoss>) {
     let now_ms = world.now_ms();
     let Some(loss) = losses.front().filter(|loss| loss.at_ms <= now_ms) else {
@@ -233,9 +237,9 @@ fn next_phase(
             world.plan(shared.plan.faults(random, now_ms, until_ms));
             Ok(Phase::Trouble { until_ms })
         }
-        Phase::Founding if now_ms > BOOTSTRAP_MS_MAX => {
-            Err(liveness(format!("no cluster after {now_ms} ms")))
-        }
+        Phase::Founding if now_ms > BOOTSTRAP_MS_MAX => Err(liveness(format!(
+            "the cluster has not bootstrapped after {now_ms} ms"
+        ))),
         Phase::Trouble { until_ms } if now_ms >= until_ms => {
             for node in shared.programs.settle() {
                 world.restart(node);
@@ -251,7 +255,7 @@ fn next_phase(
             drain.look(left.len(), is_empty, now_ms);
             if drain.is_stuck(now_ms, limit_ms) {
                 let text = format!(
-                    "{} ms after all was well again, {}",
+                    "{} ms after all faults were healed, {}",
                     now_ms - drain.since_ms,
                     describe(&left)
                 );
@@ -269,7 +273,7 @@ fn next_phase(
     }
 }
 
-/// Messages that exist for sure and that nobody has deleted, by queue and tag.
+/// Returns the queue and tag of every message that certainly exists and has not been deleted.
 fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
     shared.recorder.read(|history| {
         let messages = history.messages();
@@ -285,8 +289,8 @@ fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
 
 fn describe(left: &[(usize, u64)]) -> String {
     if left.is_empty() {
-        return "not every node takes messages for every queue".to_owned();
+        return "some nodes still do not accept messages for every queue".to_owned();
     }
     let shown = &left[..left.len().min(8)];
-    format!("{} messages are not delivered: {shown:?}", left.len())
+    format!("{} messages have not been delivered: {shown:?}", left.len())
 }

@@ -1,4 +1,4 @@
-//! A node on a simulated machine.
+//! Runs a complete node on a simulated machine.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
 
-/// The log's disk, as a node tells others of it.
+/// Reports the free space on the simulated log disk, which the node gossips to other members.
 struct LogDisk(Machine);
 
 impl Disk for LogDisk {
@@ -28,7 +28,7 @@ impl Disk for LogDisk {
     }
 }
 
-/// Runs until the process is ended.
+/// Runs the node until the simulation kills its process.
 pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     let feature_level = shared.programs.start(machine.number());
     let node = start(&machine, &shared, feature_level).await?;
@@ -39,7 +39,8 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     Ok(())
 }
 
-/// Runs a copy of a member until it is ended. It should not come far.
+/// Runs a copy of a member until the simulation kills it. The cluster is expected to reject the
+/// copy during startup.
 pub(super) async fn run_copy(machine: Machine, shared: Shared) -> turmoil::Result {
     let _node = start(&machine, &shared, FEATURE_LEVEL).await;
     std::future::pending().await
@@ -61,7 +62,7 @@ async fn start(
         seeds: NODE_NAMES.map(address_of).into(),
         advertise: address_of(machine.name),
         replaces: machine.replaces(),
-        // The first release does not count.
+        // The first release does not track incarnations.
         start: Feature::Incarnations
             .is_enabled_at(feature_level)
             .then(|| machine.count_start()),

@@ -1,4 +1,4 @@
-//! What a run is made of: pure, from the seed.
+//! Derives the configuration of a run from its seed.
 
 use std::time::Duration;
 
@@ -12,15 +12,15 @@ use crate::history::QueueNumber;
 use crate::oracle::Rules;
 use crate::world::{self, NODE_NAMES, Planned};
 
-/// A duration may be off by so much where clocks step: the bar for users.
+/// Maximum error that users should see in a delay or timeout when wall clocks jump.
 const DURATION_OFF_MS_MAX: u64 = 1_000;
 
-/// A queue of the run.
+/// The configuration of one queue in a run.
 #[derive(Clone, Debug)]
 pub(super) struct QueuePlan {
     pub(super) name: QueueName,
     pub(super) attributes: QueueAttributes,
-    /// Of a dead-letter queue: the queue whose messages come here, and nobody else's.
+    /// For a dead-letter queue, its only source queue.
     pub(super) source: Option<QueueNumber>,
 }
 
@@ -29,23 +29,23 @@ pub(super) struct Plan {
     pub(super) queues: Vec<QueuePlan>,
     pub(super) producers: u64,
     pub(super) consumers: u64,
-    /// The longest pause of a producer between two sends.
+    /// Maximum delay between two sends of one producer.
     pub(super) send_pause_ms_max: u64,
     pub(super) checkpoint_interval: Duration,
-    /// Log of all groups that stays behind a checkpoint: mostly none, so that members that were away
-    /// need snapshots.
+    /// Amount of log that all groups together retain before a checkpoint. It is usually zero, so
+    /// that lagging members need snapshots.
     pub(super) log_bytes_kept: u64,
-    /// How long things go wrong.
+    /// Duration of the phase in which faults are injected.
     pub(super) trouble_ms: u64,
     has_clock_steps: bool,
-    /// The cluster is founded by the program before this one.
+    /// Whether the cluster is bootstrapped with the previous version.
     pub(super) begins_older: bool,
-    /// How many times a disk may be lost.
+    /// Maximum number of disk losses in the run.
     disk_losses: u64,
     has_copy: bool,
 }
 
-/// A disk that will be lost, as soon as no other is missing.
+/// A planned disk loss. It is postponed while another member is still recovering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct DiskLoss {
     pub(super) at_ms: u64,
@@ -53,7 +53,7 @@ pub(super) struct DiskLoss {
     pub(super) down_ms: u64,
 }
 
-/// Bounds of the visibility timeouts of a run, those that receives bring along too.
+/// The range of visibility timeouts, both for queue defaults and for individual receives.
 pub(super) const VISIBILITY_TIMEOUT_SECONDS: std::ops::RangeInclusive<u64> = 1..=4;
 
 impl Plan {
@@ -117,7 +117,9 @@ impl Plan {
         losses
     }
 
-    /// Early, because a copy has to grow old. The older program takes a copy for the member.
+    /// Plans a copy of a node early in the run, so that the copy has time to become stale. Runs
+    /// that start with the previous version have no copy, because that version may mistake a copy
+    /// for the original.
     pub(super) fn copy(&self, random: &mut Random, begin_ms: u64) -> Option<CopyPlan> {
         let is_known = self.has_copy && !self.begins_older;
         is_known.then(|| CopyPlan {
@@ -164,13 +166,14 @@ fn queue(random: &mut Random, name: &str, scope: Option<DeduplicationScope>) -> 
     }
     attributes.visibility_timeout_seconds = visibility_timeout_seconds(random);
     QueuePlan {
-        name: QueueName::parse(name).expect("a valid name"),
+        name: QueueName::parse(name).expect("the queue name should be valid"),
         attributes,
         source: None,
     }
 }
 
-/// A dead-letter queue, to which the source's messages go after few receives.
+/// Plans a dead-letter queue for `source` and gives `source` a redrive policy with a low receive
+/// limit.
 fn dead_letters_of(random: &mut Random, number: QueueNumber, source: &mut QueuePlan) -> QueuePlan {
     let scope = source.attributes.fifo.as_ref();
     let scope = scope.map(|fifo| fifo.deduplication_scope);
@@ -184,7 +187,7 @@ fn dead_letters_of(random: &mut Random, number: QueueNumber, source: &mut QueueP
     dead
 }
 
-/// In the account and region of all clients.
+/// Returns the ARN of a queue in the default account and region, which all clients use.
 pub(super) fn arn_of(queue: &QueueName) -> QueueArn {
     QueueArn {
         region: Region::default(),

@@ -1,5 +1,5 @@
-//! Which version of the program each machine runs: a cluster is updated node by node, and back, while
-//! other things go wrong.
+//! Chooses the version that each machine runs. This simulates rolling upgrades and rollbacks
+//! concurrently with other faults.
 
 use std::sync::Arc;
 
@@ -8,10 +8,10 @@ use squorum_types::{FEATURE_LEVEL, Random};
 
 use crate::world::NODE_NAMES;
 
-/// The feature level of the program before this one.
+/// The feature level of the previous version.
 const OLDER: u32 = FEATURE_LEVEL - 1;
 
-/// Clones are the same programs.
+/// The versions running on the machines. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Programs {
     inner: Arc<Mutex<Inner>>,
@@ -20,11 +20,11 @@ pub(super) struct Programs {
 #[derive(Debug)]
 struct Inner {
     random: Random,
-    /// The feature level of the program on each machine; nothing until the first start.
+    /// The feature level of the binary on each machine, or `None` before its first start.
     levels: [Option<u32>; NODE_NAMES.len()],
-    /// The cluster is founded by the older program.
+    /// Whether the cluster is bootstrapped with the previous version.
     begins_older: bool,
-    /// Every process that starts has the new program.
+    /// Whether every process now starts with the new version.
     is_settled: bool,
     changes: u64,
     finished: u64,
@@ -45,14 +45,15 @@ impl Programs {
         }
     }
 
-    /// The feature level of the program that starts on a machine now.
+    /// Chooses the version for a process that is starting on `machine`, and returns its feature
+    /// level.
     pub(super) fn start(&self, machine: usize) -> u32 {
         let mut inner = self.inner.lock();
         let before = inner.levels[machine];
         let level = match before {
             _ if inner.is_settled => FEATURE_LEVEL,
             None => OLDER,
-            // More go over than back.
+            // Upgrades are twice as likely as rollbacks.
             Some(_) if inner.random.once_in(3) => OLDER,
             Some(_) => FEATURE_LEVEL,
         };
@@ -61,20 +62,21 @@ impl Programs {
         level
     }
 
-    /// Whether an update is under way.
+    /// Returns `true` if an upgrade is in progress.
     pub(super) fn are_updated(&self) -> bool {
         let inner = self.inner.lock();
         inner.begins_older && inner.finished == 0
     }
 
-    /// If every machine runs the new program, none goes back from now on.
+    /// Disallows rollbacks if every machine runs the new version. Returns `true` if rollbacks are
+    /// disallowed.
     pub(super) fn settle_if_new(&self) -> bool {
         let mut inner = self.inner.lock();
         inner.is_settled |= inner.levels == [Some(FEATURE_LEVEL); NODE_NAMES.len()];
         inner.is_settled
     }
 
-    /// The older program is not started any more. Answers the machines that still run it.
+    /// Disallows rollbacks and returns the machines that still run the previous version.
     pub(super) fn settle(&self) -> Vec<usize> {
         let mut inner = self.inner.lock();
         inner.is_settled = true;
@@ -83,7 +85,7 @@ impl Programs {
         older.map(|(machine, _)| machine).collect()
     }
 
-    /// The cluster uses all that the new program knows.
+    /// Records that the cluster has raised its feature level.
     pub(super) fn finish(&self) {
         self.inner.lock().finished += 1;
     }
@@ -91,8 +93,8 @@ impl Programs {
     pub(super) fn facts(&self) -> [(&'static str, u64); 2] {
         let inner = self.inner.lock();
         [
-            ("changed programs", inner.changes),
-            ("finished updates", inner.finished),
+            ("version changes", inner.changes),
+            ("finished upgrades", inner.finished),
         ]
     }
 }

@@ -1,4 +1,4 @@
-//! The disks that are slow or full, and until when.
+//! Tracks the active disk faults and their end times.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,8 @@ pub(super) struct Disks {
 }
 
 impl Disks {
-    /// False if the disk has this trouble already.
+    /// Starts a fault on a machine's disk. Returns `false` if the disk already has a fault of the
+    /// same type.
     pub(super) fn begin(&mut self, machine: &Machine, trouble: DiskTrouble, until_ms: u64) -> bool {
         let troubled = match trouble {
             DiskTrouble::Slow { .. } => &mut self.slow,
@@ -29,7 +30,7 @@ impl Disks {
         true
     }
 
-    /// Ends the troubles whose time is over.
+    /// Heals the faults that have expired.
     pub(super) fn end(&mut self, machines: &[Machine], now_ms: u64) {
         for (node, _) in self.slow.extract_if(.., |_, until_ms| *until_ms <= now_ms) {
             machines[node].slow_syncs(0);

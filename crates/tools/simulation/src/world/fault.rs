@@ -1,25 +1,27 @@
-//! What goes wrong in a run, and when: pure, from the seed. Lost disks and copied machines are in
-//! `queues/plan.rs`: groups alone do not survive them.
+//! Derives the schedule of faults from the seed.
+//!
+//! Disk losses and copied machines are planned in `queues/plan.rs`, because the consensus layer
+//! cannot survive them on its own.
 
 use squorum_store::memory::Operation;
 use squorum_types::Random;
 
 use crate::machine::{Death, Moment};
 
-/// A node of the world, by its place.
+/// The index of a node in the simulated world.
 pub(super) type NodeNumber = usize;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The process ends and starts again after a while.
+    /// One process crashes and restarts after `down_ms`.
     Restart {
         node: NodeNumber,
         death: Death,
         down_ms: u64,
     },
-    /// All processes end at once.
+    /// All processes crash at the same time.
     RestartAll { death: Death, down_ms: u64 },
-    /// The power goes in the middle of something.
+    /// A machine loses power in the middle of a disk operation.
     PowerCutSoon {
         node: NodeNumber,
         moment: Moment,
@@ -31,78 +33,80 @@ pub enum Fault {
         trouble: Trouble,
         for_ms: u64,
     },
-    /// The same trouble on all links of a node.
+    /// All links of one node have the same fault.
     Isolate {
         node: NodeNumber,
         trouble: Trouble,
         for_ms: u64,
     },
-    /// A disk works badly.
+    /// One disk becomes slow or full.
     Disk {
         node: NodeNumber,
         trouble: DiskTrouble,
         for_ms: u64,
     },
-    /// All disks work badly: they have the same load, and the same entries fill them.
+    /// All disks become slow or full. This is realistic because they have the same load and store
+    /// the same entries.
     AllDisks { trouble: DiskTrouble, for_ms: u64 },
-    /// The wall clock steps to true time plus this. It is always the same node's, so that the median of
-    /// three is right.
+    /// A wall clock jumps to the simulated time plus `offset_ms`. Only one node's clock ever jumps,
+    /// so the median of the three clocks stays correct.
     ClockStep { node: NodeNumber, offset_ms: i64 },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// Nothing gets through, in either direction.
+    /// Messages are dropped in both directions.
     Cut,
-    /// Nothing gets through from the first node to the other.
+    /// Messages from the first node to the second are dropped.
     CutTo,
-    /// Nothing gets through to the first node from the other.
+    /// Messages from the second node to the first are dropped.
     CutFrom,
-    /// What is sent arrives when the trouble is over, all at once.
+    /// Messages are held back and then delivered together when the fault ends.
     Hold,
-    /// Every message takes so long.
+    /// Every message is delayed by `latency_ms`.
     Slow { latency_ms: u64 },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskTrouble {
-    /// A sync of the log takes so long at least.
+    /// Every sync of the log takes at least `sync_ms`.
     Slow { sync_ms: u64 },
-    /// There is room for so many bytes more.
+    /// The disk has only `usable_bytes` of free space.
     Full { usable_bytes: u64 },
 }
 
-/// A fault and its moment.
+/// A fault and the time at which it is injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Planned {
     pub at_ms: u64,
     pub fault: Fault,
 }
 
-/// How far a clock steps.
+/// Maximum size of a clock jump.
 const CLOCK_OFFSET_MS_MAX: i64 = 3_600_000;
-/// How far it steps about every other time: near enough for the cluster to follow.
+/// Maximum size of a small clock jump. About half of all jumps are small enough for the cluster to
+/// follow.
 const SMALL_CLOCK_OFFSET_MS_MAX: i64 = 400;
 
-/// The slowest disk that groups have to live with.
+/// The slowest sync that the groups are required to tolerate.
 const SYNC_MS_MAX: u64 = 500;
-/// Some segments of the log.
+/// Maximum free space on a full disk. It is enough for a few log segments.
 const ROOM_BYTES_MAX: u64 = 1 << 20;
 
-/// How long things go wrong in a run: many short runs find more than few long ones, but some bugs
-/// need one fault after the other.
+/// Chooses the duration of the fault phase. Many short runs find more bugs than a few long ones,
+/// but some bugs need a sequence of faults.
 pub fn trouble_ms(random: &mut Random) -> u64 {
     4_000 + random.below(12_000)
 }
 
-/// What goes wrong between `begin_ms` and `end_ms` in a world of `nodes`.
+/// Plans the faults between `begin_ms` and `end_ms` for a cluster of `nodes` nodes.
 pub fn plan(random: &mut Random, nodes: usize, begin_ms: u64, end_ms: u64) -> Vec<Planned> {
     let mut plan = Vec::new();
     let mut at_ms = begin_ms + random.below(500);
     while at_ms < end_ms {
         let fault = fault(random, nodes);
         plan.push(Planned { at_ms, fault });
-        // Mostly one trouble after the other, now and then the next one in the midst of it.
+        // Most faults are spaced apart, but some start while the previous fault is still active.
         at_ms += if random.once_in(3) {
             random.below(600)
         } else {
@@ -212,7 +216,8 @@ fn disk_trouble(random: &mut Random) -> DiskTrouble {
     }
 }
 
-/// Short durations, ones about as long as an election, and ones longer than every timeout.
+/// Chooses a duration that is either short, about as long as an election, or longer than any
+/// timeout.
 fn duration(random: &mut Random) -> u64 {
     match random.below(3) {
         0 => 10 + random.below(200),

@@ -1,4 +1,4 @@
-//! The links between nodes and what is wrong with them. A link has one trouble at a time, because
+//! Tracks the faults on the links between nodes. A link has at most one fault at a time, because
 //! turmoil cannot combine them.
 
 use std::collections::BTreeMap;
@@ -8,12 +8,12 @@ use turmoil::Sim;
 
 use super::fault::{NodeNumber, Trouble};
 
-/// Milliseconds that a message takes where nothing is wrong, at most.
+/// Maximum latency of a healthy link.
 pub(super) const LATENCY_MS_MAX: u64 = 3;
 
 #[derive(Debug, Default)]
 pub(super) struct Links {
-    /// By the two ends, in the order in which the trouble names them.
+    /// The active faults, keyed by the `(from, to)` pair with which they were started.
     troubled: BTreeMap<(NodeNumber, NodeNumber), Troubled>,
 }
 
@@ -28,7 +28,7 @@ impl Links {
         self.troubled.contains_key(&(a, b)) || self.troubled.contains_key(&(b, a))
     }
 
-    /// False if there is trouble with the link already.
+    /// Starts a fault on a link. Returns `false` if the link already has a fault.
     pub(super) fn begin(
         &mut self,
         sim: &Sim<'_>,
@@ -55,7 +55,7 @@ impl Links {
         true
     }
 
-    /// Ends the troubles whose time is over. Answers the links.
+    /// Heals the faults that have expired and returns their links.
     pub(super) fn end(
         &mut self,
         sim: &Sim<'_>,
@@ -69,7 +69,8 @@ impl Links {
         for ((from, to), troubled) in &over {
             let (a, b) = (names[*from], names[*to]);
             match troubled.trouble {
-                // Both directions: a power cut may have silenced the other one meanwhile.
+                // Repair both directions, because a power cut may have cut the other direction in
+                // the meantime.
                 Trouble::Cut | Trouble::CutTo | Trouble::CutFrom => sim.repair(a, b),
                 Trouble::Hold => sim.release(a, b),
                 Trouble::Slow { .. } => {
@@ -81,7 +82,7 @@ impl Links {
         over.into_iter().map(|(link, _)| link).collect()
     }
 
-    /// Ends all of them, and leaves no link cut.
+    /// Heals all faults and repairs every link.
     pub(super) fn end_all(&mut self, sim: &Sim<'_>, names: &[&'static str]) {
         self.end(sim, names, u64::MAX);
         for (position, a) in names.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! Three machines, a network between them, and what goes wrong with both.
+//! The simulated world, which consists of three machines, the network between them and the faults
+//! injected into both.
 
 mod disks;
 mod fault;
@@ -27,13 +28,13 @@ use crate::trace::event;
 
 pub const NODE_NAMES: [&str; 3] = ["node1", "node2", "node3"];
 
-/// How long simulations may take at most, in simulated time.
+/// Maximum duration of a run, in simulated time.
 const SIMULATED_MAX: Duration = Duration::from_secs(600);
 
-/// After a node has ended by itself, until it is started again.
+/// Delay before restarting a node that lost power without a planned downtime.
 const RESTART_PAUSE_MS: u64 = 100;
 
-/// How the process on a machine ends.
+/// The exit result of a simulated process.
 pub type Outcome = turmoil::Result;
 
 pub struct World {
@@ -41,20 +42,20 @@ pub struct World {
     machines: Vec<Machine>,
     links: Links,
     disks: Disks,
-    /// Nodes that are down, and when they start again.
+    /// The restart time of each node that is down.
     down: Vec<Option<u64>>,
-    /// Nodes whose power goes in the middle of something, and how long they are down then.
+    /// The planned downtime of each node that has a power cut scheduled.
     doomed: Vec<Option<u64>>,
-    /// To come, by their time.
+    /// The faults that have not been injected yet, in time order.
     faults: VecDeque<Planned>,
-    /// Hosts beside the machines.
+    /// The host names of the running node copies.
     copies: Vec<&'static str>,
     trace: Trace,
     tally: Tally,
 }
 
 impl World {
-    /// A world in which every machine runs `software`, and `clients` use it.
+    /// Creates a world in which every machine runs `software` and a separate host runs `clients`.
     pub fn new<S, R>(
         random: &mut Random,
         trace: Trace,
@@ -70,7 +71,7 @@ impl World {
             .simulation_duration(SIMULATED_MAX)
             .min_message_latency(Duration::from_millis(1))
             .max_message_latency(Duration::from_millis(LATENCY_MS_MAX))
-            // A full buffer would be an error, not backpressure.
+            // Turmoil reports a full buffer as an error instead of applying backpressure.
             .tcp_capacity(1 << 16)
             .enable_random_order()
             .build();
@@ -88,7 +89,8 @@ impl World {
                     let Err(error) = process.await else {
                         return Ok(());
                     };
-                    // The machine's power may be gone: whoever looks after it finds out.
+                    // The error may be caused by a power cut. `check_node` determines whether it is
+                    // a real failure.
                     machine.fail_to_start(error.to_string());
                     pending().await
                 }
@@ -109,7 +111,7 @@ impl World {
         }
     }
 
-    /// What will go wrong from now on.
+    /// Replaces the schedule of future faults.
     pub fn plan(&mut self, faults: Vec<Planned>) {
         self.faults = faults.into();
     }
@@ -122,22 +124,23 @@ impl World {
         &self.machines
     }
 
-    /// Whether there is no process on the machine now.
+    /// Returns `true` if no process is running on the machine.
     pub fn is_down(&self, node: usize) -> bool {
         self.down[node].is_some()
     }
 
-    /// What went wrong so far.
+    /// Returns the number of faults of each type that have been injected so far.
     pub fn facts(&self) -> impl Iterator<Item = (&'static str, u64)> + use<> {
         self.tally.facts().into_iter()
     }
 
-    /// How many times [`lose_disk`](Self::lose_disk) struck.
+    /// Returns the number of disks erased by [`lose_disk`](Self::lose_disk).
     pub fn lost_disks(&self) -> u64 {
         self.tally.lost_disks()
     }
 
-    /// Starts `software` on a copy of a machine, beside the machine itself, until all is well again.
+    /// Starts `software` on a copy of a machine. The copy runs alongside the original until the
+    /// faults are healed.
     pub fn start_copy<R>(&mut self, copy: Machine, software: impl Fn(Machine) -> R + 'static)
     where
         R: Future<Output = Outcome> + 'static,
@@ -145,7 +148,7 @@ impl World {
         event!(
             self.trace,
             self.now_ms(),
-            "a copy of {} starts",
+            "starting a copy of {}",
             NODE_NAMES[copy.number()]
         );
         self.tally.copy();
@@ -153,16 +156,16 @@ impl World {
         self.sim.host(copy.name, move || software(copy.clone()));
     }
 
-    /// How many copies were started.
+    /// Returns the number of copies that have been started.
     pub fn copies(&self) -> u64 {
         self.tally.copies()
     }
 
-    /// One millisecond. True when the clients are done.
+    /// Advances the simulation by one millisecond. Returns `true` once the clients have finished.
     ///
     /// # Errors
     ///
-    /// A process that failed, or ended in another way than planned.
+    /// Returns a violation if a process failed or exited unexpectedly.
     pub fn step(&mut self) -> Result<bool, Violation> {
         let now_ms = self.now_ms();
         while let Some(planned) = self.faults.pop_front_if(|planned| planned.at_ms <= now_ms) {
@@ -170,7 +173,7 @@ impl World {
         }
         for (from, to) in self.links.end(&self.sim, &NODE_NAMES, now_ms) {
             let (from, to) = (NODE_NAMES[from], NODE_NAMES[to]);
-            event!(self.trace, now_ms, "link {from}-{to} is well again");
+            event!(self.trace, now_ms, "healed link {from}-{to}");
         }
         self.disks.end(&self.machines, now_ms);
         for node in 0..self.machines.len() {
@@ -186,7 +189,8 @@ impl World {
         Ok(done)
     }
 
-    /// Ends the process on a machine; when it starts again, it has nothing on disk.
+    /// Kills the process on a machine and erases its disk. Does nothing if the machine is already
+    /// down.
     pub fn lose_disk(&mut self, node: usize, down_ms: u64) {
         if self.down[node].is_some() {
             return;
@@ -194,7 +198,7 @@ impl World {
         event!(
             self.trace,
             self.now_ms(),
-            "{} loses its disk",
+            "{} lost its disk",
             NODE_NAMES[node]
         );
         self.end(node, Death::Kill, down_ms);
@@ -202,9 +206,9 @@ impl World {
         self.tally.lost_disk();
     }
 
-    /// Ends everything that is wrong, now.
+    /// Heals all faults immediately and cancels the remaining ones.
     pub fn heal(&mut self) {
-        event!(self.trace, self.now_ms(), "all is well again");
+        event!(self.trace, self.now_ms(), "healing all faults");
         self.faults.clear();
         for copy in self.copies.drain(..) {
             self.sim.crash(copy);
@@ -242,7 +246,7 @@ impl World {
                 moment,
                 down_ms,
             } => {
-                // If it is down: while the next process starts.
+                // If the node is down, the power cut happens while its next process is starting.
                 if self.doomed[node].is_none() {
                     self.machines[node].cut_power_at(moment);
                     self.doomed[node] = Some(down_ms);
@@ -294,18 +298,18 @@ impl World {
         }
     }
 
-    /// Ends the process on a machine, which starts again at once.
+    /// Kills the process on a machine and restarts it immediately.
     pub fn restart(&mut self, node: NodeNumber) {
         self.end(node, Death::Kill, 0);
     }
 
-    /// Ends the process on a machine.
+    /// Crashes the process on a machine and schedules its restart.
     fn end(&mut self, node: NodeNumber, death: Death, down_ms: u64) {
         if self.down[node].is_some() {
             return;
         }
         let machine = &self.machines[node];
-        // First the disk: destructors of the process must not write any more.
+        // Stop the disk first, so that the destructors of the process cannot write to it.
         machine.end(death);
         self.doomed[node] = None;
         if death == Death::PowerCut {
@@ -316,7 +320,8 @@ impl World {
         self.tally.death(death);
     }
 
-    /// Cuts off a machine whose power is gone: its connections end without a packet.
+    /// Partitions a machine that has lost power, so that its connections die without sending any
+    /// packets.
     fn silence(&self, node: NodeNumber) {
         let others = (0..self.machines.len()).filter(|other| *other != node);
         for other in others.filter(|other| !self.links.is_troubled(node, *other)) {
@@ -326,7 +331,7 @@ impl World {
     }
 
     fn start(&mut self, node: NodeNumber) {
-        event!(self.trace, self.now_ms(), "{} starts", NODE_NAMES[node]);
+        event!(self.trace, self.now_ms(), "starting {}", NODE_NAMES[node]);
         let others = (0..self.machines.len()).filter(|other| *other != node);
         for other in others.filter(|other| !self.links.is_troubled(node, *other)) {
             self.sim.repair(NODE_NAMES[node], NODE_NAMES[other]);
@@ -335,17 +340,18 @@ impl World {
         self.sim.bounce(NODE_NAMES[node]);
     }
 
-    /// Ends the process of a machine whose power has gone, and reports one that failed.
+    /// Crashes the process if its machine has lost power. Returns a violation if the process failed
+    /// for any other reason.
     fn look_after(&mut self, node: NodeNumber) -> Result<(), Violation> {
         let name = NODE_NAMES[node];
         if self.down[node].is_some() {
-            // These failures come from ending the process.
+            // Discard the failures caused by crashing the process.
             self.machines[node].take_failures();
             return Ok(());
         }
         if !self.machines[node].is_powered() {
             let down_ms = self.doomed[node].take().unwrap_or(RESTART_PAUSE_MS);
-            event!(self.trace, self.now_ms(), "{name} lost its power");
+            event!(self.trace, self.now_ms(), "{name} lost power");
             self.end(node, Death::PowerCut, down_ms);
             self.tally.power_cut_within_operation();
             self.machines[node].take_failures();
@@ -354,9 +360,10 @@ impl World {
         let failure = self.machines[node].take_failures().into_iter().next();
         match failure {
             Some(failure) => Err(failure),
-            None if !self.sim.is_host_running(name) => {
-                Err(Violation::new(Rule::Process, format!("{name} ended")))
-            }
+            None if !self.sim.is_host_running(name) => Err(Violation::new(
+                Rule::Process,
+                format!("{name} exited unexpectedly"),
+            )),
             None => Ok(()),
         }
     }

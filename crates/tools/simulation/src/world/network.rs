@@ -1,4 +1,4 @@
-//! The simulated network behind the seams of `squorum-peer`.
+//! Implements the network interfaces of `squorum-peer` on the simulated network.
 
 use std::io;
 
@@ -8,10 +8,10 @@ use futures::stream::{self, Stream};
 use squorum_peer::{BoxedIo, Dialer};
 use turmoil::net::{TcpListener, TcpStream};
 
-/// Where every node listens for its peers.
+/// The port on which every node listens for peer connections.
 pub const PEER_PORT: u16 = 9326;
 
-/// Dials other hosts of the simulation.
+/// A dialer that connects to other simulated hosts.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SimDialer;
 
@@ -26,7 +26,7 @@ impl Dialer for SimDialer {
     }
 }
 
-/// The connections that other hosts make to this one.
+/// Listens on the peer port and returns the stream of incoming connections.
 pub async fn listen() -> io::Result<impl Stream<Item = io::Result<BoxedIo>> + Send> {
     let listener = TcpListener::bind(("0.0.0.0", PEER_PORT)).await?;
     Ok(stream::unfold(listener, async |listener| {
@@ -36,7 +36,7 @@ pub async fn listen() -> io::Result<impl Stream<Item = io::Result<BoxedIo>> + Se
     }))
 }
 
-/// How others reach a host's node.
+/// Returns the peer address of a host.
 pub fn address_of(host: &str) -> String {
     format!("{host}:{PEER_PORT}")
 }

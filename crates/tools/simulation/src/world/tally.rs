@@ -1,7 +1,7 @@
 use super::fault::{DiskTrouble, Trouble};
 use crate::machine::Death;
 
-/// What went wrong in a run, counted when it struck.
+/// The number of faults of each type that were injected in a run.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     kills: u64,
@@ -72,7 +72,7 @@ impl Tally {
         self.copies
     }
 
-    /// What can go wrong in every world.
+    /// Returns the counts of the fault types that both simulation layers use.
     pub(super) fn facts(&self) -> [(&'static str, u64); 11] {
         [
             ("kills", self.kills),
@@ -81,7 +81,7 @@ impl Tally {
                 "power cuts within operations",
                 self.power_cuts_within_operations,
             ),
-            ("ends of all", self.ends_of_all),
+            ("cluster crashes", self.ends_of_all),
             ("cut links", self.cuts),
             ("one-way cuts", self.one_way_cuts),
             ("held links", self.holds),

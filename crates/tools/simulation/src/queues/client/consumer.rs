@@ -1,5 +1,5 @@
-//! Receives messages; deletes most of them, gives some back early or keeps them longer, forgets
-//! others, and now and then hangs up.
+//! A simulated consumer. It deletes most of the messages it receives, changes the visibility
+//! timeout of some, and abandons others. Occasionally it disconnects during a receive.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::history::{
 use crate::queues::body;
 use crate::queues::plan::{arn_of, visibility_timeout_seconds};
 
-/// How often a receive is made again under its attempt id.
+/// Maximum number of attempts for a delete, or for a receive that has an attempt ID.
 const ATTEMPTS_MAX: u64 = 4;
 const WAIT_SECONDS_MAX: u64 = 3;
 
@@ -26,7 +26,7 @@ pub(super) struct Consumer {
     next_call: u64,
 }
 
-/// A receive as it is about to be made.
+/// The parameters of a receive call.
 struct Intent {
     queue: QueueNumber,
     request: ReceiveRequest,
@@ -109,7 +109,8 @@ impl Consumer {
         }
     }
 
-    /// One receive. `None` if nobody knows what it took.
+    /// Makes one receive attempt. Returns `None` if the attempt was rejected or its outcome is
+    /// unknown.
     async fn receive(&mut self, intent: &Intent) -> Option<Vec<Received>> {
         let queue = intent.queue;
         let name = self.client.queue_name(queue);
@@ -125,7 +126,7 @@ impl Consumer {
         match seen {
             Seen::Done(messages) if messages.is_empty() => {
                 self.client.note(format_args!(
-                    "consumer {number}: call {call} to queue {queue} finds nothing"
+                    "consumer {number}: call {call} to queue {queue} returned no messages"
                 ));
                 recorder.record(|history| {
                     history.found_nothing.push(FoundNothing { queue, during });
@@ -148,7 +149,7 @@ impl Consumer {
         }
     }
 
-    /// Writes down what an answer has.
+    /// Validates the messages in a response and records them in the history.
     fn take(
         &mut self,
         intent: &Intent,
@@ -165,19 +166,22 @@ impl Consumer {
         let mut received = Vec::new();
         for (place, message) in messages.into_iter().enumerate() {
             let Some(tag) = body::tag(&message.body) else {
-                self.client
-                    .fault("the body of a message was changed".to_owned());
+                self.client.fault("a message body was corrupted".to_owned());
                 continue;
             };
             self.client.note(format_args!(
-                "consumer {}: call {} to queue {queue} gives {} for {seconds} s, {}",
+                "consumer {}: call {} to queue {queue} returned message {} for {seconds} \
+                 s, handle {}",
                 self.number, intent.call.0, tag.0, message.receipt_handle
             ));
             if let Some(wrong) = self.wrong_source(queue, &message) {
                 self.client.fault(wrong);
             }
             if !is_fifo && message.group_id != body::tenant(tag) {
-                let fault = format!("{} has the tenant {:?}", tag.0, message.group_id);
+                let fault = format!(
+                    "message {} has the wrong tenant {:?}",
+                    tag.0, message.group_id
+                );
                 self.client.fault(fault);
             }
             received.push(Received {
@@ -201,7 +205,8 @@ impl Consumer {
         received
     }
 
-    /// A message bears the queue that it was moved from, and none if it was not.
+    /// Checks the dead-letter source of a message, which must be set only if the message was
+    /// dead-lettered. Returns a description of any mismatch.
     fn wrong_source(&self, queue: QueueNumber, message: &ReceivedMessage) -> Option<String> {
         let plan = &self.client.shared.plan;
         let expected = plan.queues[queue]
@@ -210,18 +215,20 @@ impl Consumer {
                 arn_of(&plan.queues[source].name).to_string()
             });
         let found = &message.dead_letter_source;
-        (*found != expected).then(|| format!("a message of queue {queue} comes from {found:?}"))
+        (*found != expected).then(|| {
+            format!("a message in queue {queue} has the wrong dead-letter source {found:?}")
+        })
     }
 
-    /// Does something with a message.
+    /// Processes a message in a randomly chosen way.
     async fn treat(&mut self, received: Received) {
         if self.client.is_healed() {
             return self.delete(&received).await;
         }
         match self.client.random.below(20) {
-            // Forgotten: it comes back.
+            // Abandon the message so that it is redelivered.
             0 | 1 => {}
-            // Worked at for too long.
+            // Delete the message only after its visibility timeout has expired.
             2 => {
                 let late_ms = received.visibility_timeout_ms + self.client.random.below(500);
                 sleep(Duration::from_millis(late_ms)).await;
@@ -243,7 +250,7 @@ impl Consumer {
     }
 
     async fn delete(&mut self, received: &Received) {
-        // On a FIFO queue nothing else of the group comes before it is gone: try until it is.
+        // Retry, because an undeleted message blocks the rest of its group in a FIFO queue.
         for _ in 0..ATTEMPTS_MAX {
             let (queue, handle) = (
                 self.client.queue_name(received.queue),
@@ -290,7 +297,7 @@ impl Consumer {
             Seen::Rejected => ChangeOutcome::Rejected,
         };
         self.client.note(format_args!(
-            "consumer {}: {change:?} of {} of queue {}: {outcome:?}",
+            "consumer {}: {change:?} for message {} of queue {}: {outcome:?}",
             self.number, received.tag.0, received.queue
         ));
         self.client.shared.recorder.record(|history| {
@@ -316,8 +323,9 @@ impl Consumer {
                 ),
             ] => ChangeOutcome::Rejected,
             other => {
-                self.client
-                    .fault(format!("a change was answered {other:?}"));
+                self.client.fault(format!(
+                    "unexpected response to a delete or visibility change: {other:?}"
+                ));
                 ChangeOutcome::Unknown
             }
         }

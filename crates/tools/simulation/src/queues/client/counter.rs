@@ -1,4 +1,4 @@
-//! Asks for the queues' counters now and then.
+//! A simulated client that periodically reads the message counts of the queues.
 
 use std::time::Duration;
 
@@ -22,7 +22,8 @@ impl Counter {
     pub(super) async fn run(mut self) {
         while !self.client.is_over() {
             sleep(INTERVAL).await;
-            // Every node has to tell the truth, the one that is cut off too.
+            // Pick a random node each time, because even a partitioned node must never return a
+            // stale count.
             self.client.node = self.client.random.below(NODE_NAMES.len() as u64) as usize;
             let queue = self.client.any_source();
             let name = self.client.queue_name(queue);

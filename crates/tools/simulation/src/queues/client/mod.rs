@@ -1,4 +1,5 @@
-//! Clients: they create the queues, then send, receive, delete and count, through any node.
+//! The simulated clients. They create the queues and then send, receive, delete and count messages
+//! through randomly chosen nodes.
 
 mod consumer;
 mod counter;
@@ -30,21 +31,22 @@ use crate::seams::elapsed_ms;
 use crate::trace::event;
 use crate::world::NODE_NAMES;
 
-/// A node answers within its hold time; nobody has to wait longer.
+/// Timeout for a call. A node must respond within its own proposal timeout, so reaching this
+/// timeout is a violation.
 const PATIENCE: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 100;
 
-/// What became of a call, as its client sees it.
+/// The outcome of a call from the client's point of view.
 #[derive(Clone, Debug)]
 enum Seen<T> {
     Done(T),
-    /// It may have happened, or may yet.
+    /// The call may have taken effect already, or may still take effect later.
     Unknown,
-    /// It did not happen.
+    /// The call had no effect.
     Rejected,
 }
 
-/// Runs until the run is over.
+/// Runs all clients until the queues have been drained.
 pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     let mut random = Random::new(seed);
     let mut base = |number| Client {
@@ -53,7 +55,8 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
         node: number as usize % NODE_NAMES.len(),
     };
     let mut creator = base(0);
-    // Dead-letter queues come after those whose messages they get, and have to be there before.
+    // Create the queues in reverse order. Dead-letter queues are last in the plan but must exist
+    // before their source queues.
     for queue in shared.plan.queues.iter().rev() {
         creator.create(queue).await;
     }
@@ -83,11 +86,11 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     Ok(())
 }
 
-/// What all kinds of clients have.
+/// The state that all types of client have in common.
 struct Client {
     shared: Shared,
     random: Random,
-    /// Whom it talks to until a call fails.
+    /// The node that this client sends to. The client picks a node again when a call fails.
     node: usize,
 }
 
@@ -104,7 +107,7 @@ impl Client {
         self.random.below(self.shared.plan.queues.len() as u64) as usize
     }
 
-    /// A queue that messages are sent to.
+    /// Picks a random queue that is not a dead-letter queue.
     fn any_source(&mut self) -> QueueNumber {
         let sources = self.sources();
         sources[self.random.below(sources.len() as u64) as usize]
@@ -133,7 +136,7 @@ impl Client {
         event!(self.shared.trace, elapsed_ms(), "{what}");
     }
 
-    /// Something that no client may ever see.
+    /// Records an invalid response, which fails the run.
     fn fault(&self, what: String) {
         self.note(format_args!("{what}"));
         self.shared.recorder.record(|history| {
@@ -142,8 +145,8 @@ impl Client {
         });
     }
 
-    /// Makes a call to the client's node, and says when that was. After a failure the client waits
-    /// a little and tries another one next.
+    /// Sends a call to the client's current node and returns its outcome and timing. After a
+    /// failure, the client pauses briefly and picks a random node for the next call.
     async fn call<T>(
         &mut self,
         patience: Duration,
@@ -170,12 +173,12 @@ impl Client {
             Answer::Answered(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
             | Answer::Rejected => Seen::Rejected,
             Answer::Answered(Err(error)) => {
-                self.fault(format!("a call that is right was refused: {error}"));
+                self.fault(format!("a valid request was rejected: {error}"));
                 Seen::Unknown
             }
             Answer::Silent => {
                 if patience >= PATIENCE {
-                    self.fault(format!("no answer within {} s", patience.as_secs()));
+                    self.fault(format!("no response within {} s", patience.as_secs()));
                 }
                 Seen::Unknown
             }
@@ -193,7 +196,7 @@ impl Client {
             };
             if let (Seen::Done(()), _) = self.call(PATIENCE, make).await {
                 let name = queue.name.as_str();
-                return self.note(format_args!("queue {name} is there"));
+                return self.note(format_args!("created queue {name}"));
             }
         }
     }

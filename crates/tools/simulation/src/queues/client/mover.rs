@@ -1,5 +1,5 @@
-//! Sends the messages of a standard dead-letter queue back, now and then. (A FIFO message would have
-//! another sequence number then.)
+//! A simulated client that periodically redrives a standard dead-letter queue. FIFO queues are
+//! excluded because a redriven message would get a new sequence number.
 
 use super::{Call, Client, PATIENCE};
 

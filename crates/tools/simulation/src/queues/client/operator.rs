@@ -1,4 +1,4 @@
-//! Ends the update of a cluster once every machine runs the new program.
+//! A simulated operator that finishes the upgrade once every machine runs the new version.
 
 use super::{Call, Client, PATIENCE, Seen};
 
@@ -23,7 +23,7 @@ impl Operator {
             let make = |answer| Call::FinishUpgrade { answer };
             let (seen, _) = self.client.call(PATIENCE, make).await;
             self.client
-                .note(format_args!("finishing the update: {seen:?}"));
+                .note(format_args!("finishing the upgrade: {seen:?}"));
             if let Seen::Done(()) = seen {
                 programs.finish();
             }

@@ -1,5 +1,5 @@
-//! Sends messages. On a FIFO queue a send of unknown outcome is made again under its deduplication
-//! id, and now and then one that was acknowledged, too.
+//! A simulated producer. On FIFO queues, it retries sends whose outcome is unknown with the same
+//! deduplication ID. Occasionally it also repeats an acknowledged send.
 
 use squorum_types::service::{MessageError, SendEntry};
 
@@ -21,7 +21,8 @@ pub(super) struct Producer {
 #[derive(Clone, Debug)]
 struct Letter {
     tag: Tag,
-    /// Of a FIFO queue's message; that of others is the tenant that the tag says.
+    /// The FIFO message group. For standard queues this is `None`, and the group ID is derived from
+    /// the tag.
     group: Option<String>,
 }
 
@@ -42,7 +43,7 @@ impl Producer {
             let letters = self.letters(queue);
             self.send(queue, letters).await;
         }
-        // Every node has to take messages for every queue again.
+        // After the faults are healed, every node must accept messages for every queue.
         for queue in self.client.sources() {
             for node in 0..NODE_NAMES.len() {
                 loop {
@@ -78,7 +79,7 @@ impl Producer {
         if !self.client.is_fifo(queue) {
             return;
         }
-        // Most clients try again until they know; some give up.
+        // Usually retry until the send is acknowledged, but sometimes give up.
         while !left.is_empty() && !self.client.random.once_in(6) {
             self.client.pause(500).await;
             left = self.attempt(queue, &left).await;
@@ -88,7 +89,7 @@ impl Producer {
         }
     }
 
-    /// Sends a batch once. Answers what was not acknowledged.
+    /// Sends a batch once and returns the messages that were not acknowledged.
     async fn attempt(&mut self, queue: QueueNumber, letters: &[Letter]) -> Vec<Letter> {
         let entries: Vec<SendEntry> = letters.iter().map(entry).collect();
         let name = self.client.queue_name(queue);
@@ -105,8 +106,10 @@ impl Producer {
                 .collect(),
             Seen::Done(results) => {
                 let count = results.len();
-                self.client
-                    .fault(format!("{count} answers to {} messages", letters.len()));
+                self.client.fault(format!(
+                    "received {count} results for {} messages",
+                    letters.len()
+                ));
                 return Vec::new();
             }
             Seen::Unknown => vec![SendOutcome::Unknown; letters.len()],
@@ -115,7 +118,7 @@ impl Producer {
         let mut left = Vec::new();
         for (letter, outcome) in letters.iter().zip(outcomes) {
             self.client.note(format_args!(
-                "producer {}: {} of queue {queue}: {outcome:?}",
+                "producer {}: sent message {} to queue {queue}: {outcome:?}",
                 self.number, letter.tag.0
             ));
             if !matches!(outcome, SendOutcome::Acknowledged { .. }) {
@@ -146,7 +149,8 @@ impl Producer {
             Err(MessageError::Throttled) => SendOutcome::Rejected,
             Err(MessageError::Unavailable) => SendOutcome::Unknown,
             Err(error) => {
-                self.client.fault(format!("a message was refused: {error}"));
+                self.client
+                    .fault(format!("a valid message was rejected: {error}"));
                 SendOutcome::Unknown
             }
         }

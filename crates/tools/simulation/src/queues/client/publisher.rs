@@ -1,5 +1,8 @@
-//! Publishes to a FIFO topic, which all queues subscribe to, and to a standard one. A FIFO publish of unknown
-//! outcome is made again under its deduplication id, and now and then one that was acknowledged, too.
+//! A simulated publisher that uses one FIFO topic and one standard topic. All queues subscribe to
+//! the FIFO topic.
+//!
+//! On the FIFO topic, it retries publishes whose outcome is unknown with the same deduplication ID.
+//! Occasionally it also repeats an acknowledged publish.
 
 use squorum_proto::topic::Notification;
 use squorum_topics::Publication;
@@ -9,7 +12,8 @@ use super::{Call, Client, PATIENCE, Seen};
 use crate::history::{Published, SendOutcome, Sent, Tag};
 use crate::queues::body;
 
-/// No producer has these tags, and they name no tenant.
+/// The first tag that the publisher uses. Its tags never collide with those of a producer and do
+/// not map to a tenant.
 const FIRST_TAG: u64 = 99;
 const TAG_STEP: usize = 500;
 const GROUPS: u64 = 4;
@@ -45,7 +49,8 @@ impl Publisher {
         }
     }
 
-    /// Publishes once; with a group, to the FIFO topic. True if it was acknowledged.
+    /// Publishes a message once, using the FIFO topic if `group` is set. Returns `true` if the
+    /// publish was acknowledged.
     async fn attempt(&mut self, tag: Tag, group: Option<&str>) -> bool {
         let client = &mut self.client;
         let mut queues = client.sources();
