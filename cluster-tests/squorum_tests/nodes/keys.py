@@ -47,7 +47,10 @@ def use_cluster_certificate(node: Node, directory: Path, name: str) -> None:
 def wait_until_plain_connections_end(cluster: Cluster) -> None:
     deadline = time.monotonic() + 2 * DEADLINE_SECONDS
     # Released binaries log the second text.
-    texts = ("TLS is now required for all connections between nodes", "nodes speak only TLS to each other")
+    texts = (
+        "TLS is now required for all connections between nodes",
+        "nodes speak only TLS to each other",
+    )
     for node in cluster.nodes:
         while not any(text in node.log_path.read_text() for text in texts):
             assert time.monotonic() < deadline, node.log_tail()

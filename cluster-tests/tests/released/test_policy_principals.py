@@ -44,7 +44,7 @@ def test_only_unused_records_are_deleted_after_an_upgrade(make_node, monkeypatch
     assert finished.returncode == 0, finished.stderr
 
     def deleted():
-        counts = re.findall(r"deleted unused policy principal records.* count=(\d+)", node.log_tail(1000))
+        counts = re.findall(r"deleted unused policy principal .* count=(\d+)", node.log_tail(1000))
         return sum(map(int, counts)) == REJECTED + 1 or None
 
     settled(deleted, "the unused records were not deleted", seconds=90)

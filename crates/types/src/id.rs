@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn partitions_of_a_queue_lie_on_different_shards() {
+    fn partitions_of_a_queue_map_to_different_shards() {
         for queue in 0..1000 {
             let shards: std::collections::BTreeSet<_> = (0..8)
                 .map(|index| {

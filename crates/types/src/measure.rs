@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bound_belongs_to_its_own_bucket() {
+    fn upper_bounds_are_inclusive() {
         let histogram = DurationHistogram::default();
         let micros = [0, 100, 101, 250, 30_000_000, 30_000_001];
         for micros in micros {

@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn only_whole_output_keeps_its_line_feeds() {
+    fn only_multi_line_output_preserves_line_feeds() {
         assert_eq!(line("a\nb"), r"a\nb");
         assert_eq!(lines("a\nb"), "a\nb");
         assert_eq!(metrics("m{a=\"\u{1b}\"} 1\n"), "m{a=\"\\\\u001b\"} 1\n");

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn takes_what_aws_takes() {
+    fn accepts_the_same_names_as_aws() {
         for name in ["a", "A-b_9", "orders.fifo", &"x".repeat(80)] {
             assert!(QueueName::parse(name).is_ok(), "{name}");
         }

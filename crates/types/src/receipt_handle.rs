@@ -34,29 +34,29 @@ pub struct ReceiptHandleError;
 
 const VERSION: u8 = 1;
 const FIELDS_BYTES: usize = 1 + 8 + 2 + 8 + 8;
-const CHECK_BYTES: usize = 12;
+const CHECKSUM_BYTES: usize = 12;
 
 impl ReceiptHandle {
     /// Encodes the handle as a string of 52 characters.
     pub fn encode(&self, key: &ReceiptHandleKey) -> String {
-        let mut bytes = [0; FIELDS_BYTES + CHECK_BYTES];
+        let mut bytes = [0; FIELDS_BYTES + CHECKSUM_BYTES];
         bytes[0] = VERSION;
         bytes[1..9].copy_from_slice(&self.partition.queue.0.to_be_bytes());
         bytes[9..11].copy_from_slice(&self.partition.index.to_be_bytes());
         bytes[11..19].copy_from_slice(&self.seq.to_be_bytes());
         bytes[19..27].copy_from_slice(&self.delivery_number.to_be_bytes());
-        let check = check(key, &bytes[..FIELDS_BYTES]);
-        bytes[FIELDS_BYTES..].copy_from_slice(&check);
+        let checksum = checksum(key, &bytes[..FIELDS_BYTES]);
+        bytes[FIELDS_BYTES..].copy_from_slice(&checksum);
         URL_SAFE_NO_PAD.encode(bytes)
     }
 
     pub fn decode(text: &str, key: &ReceiptHandleKey) -> Result<ReceiptHandle, ReceiptHandleError> {
-        let mut bytes = [0; FIELDS_BYTES + CHECK_BYTES];
+        let mut bytes = [0; FIELDS_BYTES + CHECKSUM_BYTES];
         let length = URL_SAFE_NO_PAD
             .decode_slice(text, &mut bytes)
             .map_err(|_| ReceiptHandleError)?;
-        let whole = length == bytes.len() && bytes[0] == VERSION;
-        if !whole || bytes[FIELDS_BYTES..] != check(key, &bytes[..FIELDS_BYTES]) {
+        let has_valid_format = length == bytes.len() && bytes[0] == VERSION;
+        if !has_valid_format || bytes[FIELDS_BYTES..] != checksum(key, &bytes[..FIELDS_BYTES]) {
             return Err(ReceiptHandleError);
         }
         let u64_at = |start: usize| {
@@ -76,14 +76,14 @@ impl ReceiptHandle {
 
 /// Returns the truncated SHA-256 hash of the key and the fields. Both have a fixed length, so
 /// length extension attacks do not apply.
-fn check(key: &ReceiptHandleKey, fields: &[u8]) -> [u8; CHECK_BYTES] {
+fn checksum(key: &ReceiptHandleKey, fields: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let digest = Sha256::new()
         .chain_update(key.0)
         .chain_update(fields)
         .finalize();
-    let mut check = [0; CHECK_BYTES];
-    check.copy_from_slice(&digest[..CHECK_BYTES]);
-    check
+    let mut checksum = [0; CHECKSUM_BYTES];
+    checksum.copy_from_slice(&digest[..CHECKSUM_BYTES]);
+    checksum
 }
 
 #[cfg(test)]
@@ -100,26 +100,29 @@ mod tests {
     };
 
     #[test]
-    fn golden() {
+    fn encoding_is_stable() {
         let text = HANDLE.encode(&ReceiptHandleKey([5; 32]));
         assert_eq!(text, "AQAAAAAAAAAHAAMAAAAAAAAAKgAAAAAAAABjBOCshV0q22O6JUkz");
     }
 
     #[test]
-    fn comes_back_and_refuses_what_was_touched() {
+    fn handles_round_trip_and_tampering_is_detected() {
         let key = ReceiptHandleKey([5; 32]);
         let text = HANDLE.encode(&key);
         assert_eq!(ReceiptHandle::decode(&text, &key), Ok(HANDLE));
         assert!(ReceiptHandle::decode(&text, &ReceiptHandleKey([6; 32])).is_err());
         for position in 0..text.len() {
-            let mut touched = text.clone().into_bytes();
-            touched[position] = if touched[position] == b'A' {
+            let mut tampered = text.clone().into_bytes();
+            tampered[position] = if tampered[position] == b'A' {
                 b'B'
             } else {
                 b'A'
             };
-            let touched = String::from_utf8_lossy(&touched).into_owned();
-            assert!(ReceiptHandle::decode(&touched, &key).is_err(), "{position}");
+            let tampered = String::from_utf8_lossy(&tampered).into_owned();
+            assert!(
+                ReceiptHandle::decode(&tampered, &key).is_err(),
+                "{position}"
+            );
         }
         for garbage in ["", "garbage", &text[1..], &format!("{text}A")] {
             assert!(ReceiptHandle::decode(garbage, &key).is_err());

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn arns_are_read_as_they_are_written() {
+    fn valid_arns_round_trip_and_invalid_arns_are_rejected() {
         for text in [
             "arn:aws:sqs:us-east-1:000000000000:orders.fifo",
             "arn:aws-cn:sqs:cn-north-1:000000000000:orders",

@@ -11,7 +11,7 @@ pub(crate) type Batch = SubmitRequest;
 
 /// The leader's response to one command.
 #[derive(Debug)]
-pub(crate) enum Submitted {
+pub(crate) enum CommandResponse {
     Applied(CommandResult),
     /// The receive was applied, but its messages did not fit in the response. The gateway can fetch
     /// them by resubmitting the command with the same sequence number.
@@ -25,14 +25,14 @@ pub(crate) enum Submitted {
     },
 }
 
-impl Submitted {
+impl CommandResponse {
     pub(crate) fn is_applied(&self) -> bool {
-        matches!(self, Submitted::Applied(_) | Submitted::LeftOut)
+        matches!(self, CommandResponse::Applied(_) | CommandResponse::LeftOut)
     }
 }
 
 /// The responses to a batch, in the same order as its commands.
-pub(crate) type SubmittedBatch = Result<Vec<Submitted>, SubmitError>;
+pub(crate) type SubmittedBatch = Result<Vec<CommandResponse>, SubmitError>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(crate) enum SubmitError {

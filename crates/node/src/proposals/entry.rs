@@ -39,12 +39,12 @@ pub(super) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> Entr
     let total = entry_head.encoded_len() + fields.sum::<usize>();
 
     let mut buffer = EntryBuffer::with_capacity(total);
-    let room = "encoding into a growable buffer cannot fail";
-    entry_head.encode(&mut *buffer).expect(room);
+    let infallible = "encoding into a growable buffer cannot fail";
+    entry_head.encode(&mut *buffer).expect(infallible);
     for ((head, length), batch) in heads.iter().zip(lengths).zip(batches) {
         encode_key(ENTRY_BATCHES, WireType::LengthDelimited, &mut *buffer);
         encode_varint(length as u64, &mut *buffer);
-        head.encode(&mut *buffer).expect(room);
+        head.encode(&mut *buffer).expect(infallible);
         for command in &batch.commands {
             encode_key(BATCH_COMMANDS, WireType::LengthDelimited, &mut *buffer);
             encode_varint(command.len() as u64, &mut *buffer);
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn writes_what_the_generated_code_reads() {
+    fn encoding_matches_the_generated_protobuf_code() {
         let ranges = vec![NumberRange { first: 2, last: 3 }];
         let batches = vec![batch(9, ranges), batch(10, Vec::new())];
         let encoded = |command: &Command| command.encode_to_vec().into();

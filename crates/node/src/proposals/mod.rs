@@ -6,11 +6,11 @@
 //! ```
 
 mod batch;
-mod draft;
 mod entry;
-mod gathering;
+mod entry_builder;
 pub(crate) mod leader;
 mod levels;
+mod linger;
 mod meta;
 mod numbers;
 mod outcome;

@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_shard_has_room_again_once_it_has_answered() {
+    fn capacity_is_freed_when_a_send_completes() {
         let sends = PendingSends::default();
         let small = sends.enter(1, 1000);
         let large = sends.enter(1, FULL_BYTES);

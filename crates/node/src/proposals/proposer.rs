@@ -19,9 +19,9 @@ use squorum_types::{PartitionId, Timestamp};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 
-use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
-use super::draft::{Admitted, Draft, is_large};
-use super::gathering::Gathering;
+use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
+use super::entry_builder::{AdmittedBatch, EntryBuilder, is_large};
+use super::linger::Linger;
 use super::outcome::CommandResult;
 use crate::metrics::NodeMetrics;
 use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
@@ -35,7 +35,7 @@ const BATCHES_MAX: usize = 256;
 /// A shard's clock advances only with its entries, and an ordinary entry advances it by at most
 /// twice this value. If the clock could not catch up, a message sent after an idle hour would
 /// appear to be an hour old, and timers would fire late.
-const SILENCE_MS: u64 = 30_000;
+const IDLE_MS: u64 = 30_000;
 
 /// Maximum time that the response to a publish waits for its fan-out batches to be delivered. The
 /// wait also delays the gateway's subsequent publishes, including those whose target shards have a
@@ -59,21 +59,21 @@ impl ProposerHandle {
     /// Proposes the commands in `batch`. Fails if this node is not the leader. Dropping the future
     /// does not cancel the commands.
     pub(crate) async fn submit(&self, batch: Batch) -> SubmittedBatch {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let submission = Submission { batch, reply };
-        let handed_over = self.submissions.send(submission).await;
-        handed_over.map_err(|_| SubmitError::Stopped)?;
+        let sent = self.submissions.send(submission).await;
+        sent.map_err(|_| SubmitError::Stopped)?;
         // If the proposer stopped without responding, it may already have proposed the batch.
-        let mut answers = answer.await.unwrap_or(Err(SubmitError::OutcomeUnknown))?;
-        let _ = timeout(ARRIVAL_TIMEOUT, self.await_fan_out_batches(&mut answers)).await;
-        Ok(answers)
+        let mut responses = response.await.unwrap_or(Err(SubmitError::OutcomeUnknown))?;
+        let _ = timeout(ARRIVAL_TIMEOUT, self.await_fan_out_batches(&mut responses)).await;
+        Ok(responses)
     }
 
     /// Waits for the transfers of each publish to reach their targets, and removes them from the
     /// response. The leader does this because it learns of their arrival before any other node.
-    async fn await_fan_out_batches(&self, answers: &mut [Submitted]) {
-        for answer in answers {
-            if let Submitted::Applied(applied) = answer
+    async fn await_fan_out_batches(&self, responses: &mut [CommandResponse]) {
+        for response in responses {
+            if let CommandResponse::Applied(applied) = response
                 && let Kind::Published(published) = &mut applied.kind
             {
                 self.arrivals.of(&published.transfers).await;
@@ -107,13 +107,13 @@ struct TermTime {
 impl TermTime {
     /// Returns `true` if the log clock may advance from `self` to `next` without the usual bound.
     fn may_jump_to(self, next: TermTime) -> bool {
-        self.term != next.term || next.at.ms_since(self.at) >= SILENCE_MS
+        self.term != next.term || next.at.ms_since(self.at) >= IDLE_MS
     }
 }
 
 /// An entry that has been proposed but not yet applied.
 struct PendingEntry {
-    admitted: Vec<Admitted>,
+    admitted: Vec<AdmittedBatch>,
     at: TermTime,
     proposed_at: Instant,
 }
@@ -152,54 +152,54 @@ impl Proposer {
             () = stopped(&mut shutdown) => return,
         }
         let mut pending = FuturesUnordered::new();
-        let mut draft = Draft::default();
-        let mut gathering = Gathering::of_proposer();
+        let mut builder = EntryBuilder::default();
+        let mut linger = Linger::for_proposer();
         loop {
-            let waits = pending.is_empty() && !draft.is_empty();
+            let waits = pending.is_empty() && !builder.is_empty();
             tokio::select! {
                 biased;
                 Some((entry, result)) = pending.next() => {
                     let entry: PendingEntry = entry;
-                    let commands = entry.admitted.iter().map(|batch| batch.answers.len());
-                    gathering.answered(commands.sum(), draft.commands(), entry.proposed_at);
+                    let commands = entry.admitted.iter().map(|batch| batch.responses.len());
+                    linger.record_round(commands.sum(), builder.commands(), entry.proposed_at);
                     self.finish(entry, result);
                 }
-                submission = self.submissions.recv(), if self.has_room(&draft) => {
+                submission = self.submissions.recv(), if self.can_add_batch(&builder) => {
                     let Some(submission) = submission else { return };
-                    self.take(submission, &mut draft);
+                    self.enqueue(submission, &mut builder);
                 }
-                () = gathering.over(), if waits => {}
+                () = linger.expired(), if waits => {}
                 () = stopped(&mut shutdown) => return,
             }
-            while self.has_room(&draft)
+            while self.can_add_batch(&builder)
                 && let Ok(submission) = self.submissions.try_recv()
             {
-                self.take(submission, &mut draft);
+                self.enqueue(submission, &mut builder);
             }
-            let may_wait = pending.is_empty() && draft.has_room();
-            if may_wait && gathering.awaited(draft.commands()).is_some() {
+            let may_wait = pending.is_empty() && builder.can_add_batch();
+            if may_wait && linger.target(builder.commands()).is_some() {
                 continue;
             }
-            while draft.may_go_beside(pending.len()) {
-                pending.push(self.propose(std::mem::take(&mut draft)));
-                while draft.has_room()
+            while builder.should_propose(pending.len()) {
+                pending.push(self.propose(std::mem::take(&mut builder)));
+                while builder.can_add_batch()
                     && let Some(submission) = self.bulk.pop_front()
                 {
-                    self.admit(submission, &mut draft);
+                    self.admit(submission, &mut builder);
                 }
             }
         }
     }
 
-    fn has_room(&self, draft: &Draft) -> bool {
-        draft.has_room_for_commands() && self.bulk.len() < BATCHES_MAX
+    fn can_add_batch(&self, builder: &EntryBuilder) -> bool {
+        builder.can_add_commands() && self.bulk.len() < BATCHES_MAX
     }
 
     /// Adds a batch to the entry being built. A large batch that does not fit is queued, and
     /// smaller batches can overtake it.
-    fn take(&mut self, submission: Submission, draft: &mut Draft) {
-        if draft.has_room() || !is_large(&submission.batch) {
-            self.admit(submission, draft);
+    fn enqueue(&mut self, submission: Submission, builder: &mut EntryBuilder) {
+        if builder.can_add_batch() || !is_large(&submission.batch) {
+            self.admit(submission, builder);
         } else {
             self.bulk.push_back(submission);
         }
@@ -208,14 +208,14 @@ impl Proposer {
     /// Proposes the entry immediately, without waiting for the returned future to be polled.
     fn propose(
         &self,
-        draft: Draft,
+        builder: EntryBuilder,
     ) -> impl Future<Output = (PendingEntry, Result<Outcomes, ProposeError>)> + Send + use<> {
         let stamp = self.log_clock.stamp();
         let at = TermTime {
             term: self.group.leadership().term,
             at: stamp.now,
         };
-        let (entry, admitted) = draft.encode(stamp, self.last.may_jump_to(at));
+        let (entry, admitted) = builder.encode(stamp, self.last.may_jump_to(at));
         let proposed = PendingEntry {
             admitted,
             at,
@@ -228,7 +228,7 @@ impl Proposer {
 
     /// Adds a batch to the entry being built, or responds immediately if there is nothing to
     /// propose.
-    fn admit(&self, submission: Submission, draft: &mut Draft) {
+    fn admit(&self, submission: Submission, builder: &mut EntryBuilder) {
         let Submission { mut batch, reply } = submission;
         let fresh_receives = std::mem::take(&mut batch.fresh_receives);
         // The readiness index can prove that a partition is empty only on a leader that is up to
@@ -239,9 +239,9 @@ impl Proposer {
             let _ = reply.send(Err(SubmitError::NotLeader { leader }));
             return;
         }
-        let mut answers: Vec<Option<Submitted>> = Vec::new();
-        answers.resize_with(batch.commands.len(), || None);
-        let mut claims = Vec::new();
+        let mut responses: Vec<Option<CommandResponse>> = Vec::new();
+        responses.resize_with(batch.commands.len(), || None);
+        let mut permits = Vec::new();
         let now = self.log_clock.now();
         for fresh in fresh_receives {
             let partition = fresh.partition.as_ref().map(PartitionId::try_from);
@@ -250,29 +250,31 @@ impl Proposer {
                 continue;
             };
             match self.readiness.claim(partition, now) {
-                Some(claim) => claims.push(claim),
+                Some(permit) => permits.push(permit),
                 None => {
                     let log_index = self.group.last_log_index().unwrap_or(0);
-                    if let Some(answer) = answers.get_mut(fresh.position as usize) {
-                        *answer = Some(Submitted::NothingThere { log_index });
+                    if let Some(response) = responses.get_mut(fresh.position as usize) {
+                        *response = Some(CommandResponse::NothingThere { log_index });
                     }
                 }
             }
         }
-        let mut answered = answers.iter().map(Option::is_some);
-        batch.commands.retain(|_| !answered.next().unwrap_or(false));
+        let mut has_response = responses.iter().map(Option::is_some);
+        batch
+            .commands
+            .retain(|_| !has_response.next().unwrap_or(false));
         if batch.commands.is_empty() {
-            let _ = reply.send(Ok(answers.into_iter().flatten().collect()));
+            let _ = reply.send(Ok(responses.into_iter().flatten().collect()));
             return;
         }
         let count = batch.commands.len() as u64;
         self.metrics.commands_proposed.add(count);
-        let admitted = Admitted {
-            answers,
+        let admitted = AdmittedBatch {
+            responses,
             reply,
-            _claims: claims,
+            _permits: permits,
         };
-        draft.push(batch, admitted);
+        builder.push(batch, admitted);
     }
 
     fn finish(&mut self, entry: PendingEntry, result: Result<Outcomes, ProposeError>) {
@@ -290,20 +292,22 @@ impl Proposer {
         self.last = self.last.max(entry.at);
         let mut outcomes = outcomes.into_iter();
         for admitted in entry.admitted {
-            let Admitted { answers, reply, .. } = admitted;
-            let answers = answers
+            let AdmittedBatch {
+                responses, reply, ..
+            } = admitted;
+            let responses = responses
                 .into_iter()
-                .map(|answer| answer.or_else(|| outcomes.next().map(applied)))
+                .map(|response| response.or_else(|| outcomes.next().map(applied)))
                 .collect::<Option<Vec<_>>>();
-            let answers = answers.expect("every command in an entry should have an outcome");
+            let responses = responses.expect("every command in an entry should have an outcome");
             // If the receiver has been dropped, the gateway will either resubmit the commands or
             // abandon them.
-            let _ = reply.send(Ok(answers));
+            let _ = reply.send(Ok(responses));
         }
     }
 }
 
-fn applied(outcome: CommandOutcome) -> Submitted {
+fn applied(outcome: CommandOutcome) -> CommandResponse {
     let CommandOutcome {
         outcome,
         messages,
@@ -312,9 +316,9 @@ fn applied(outcome: CommandOutcome) -> Submitted {
         ..
     } = outcome;
     if left_out {
-        return Submitted::LeftOut;
+        return CommandResponse::LeftOut;
     }
-    Submitted::Applied(CommandResult {
+    CommandResponse::Applied(CommandResult {
         kind: outcome
             .kind
             .expect("the shard should set the kind of every outcome"),

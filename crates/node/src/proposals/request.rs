@@ -9,7 +9,7 @@ use squorum_types::PartitionId;
 use squorum_types::service::PendingReceive;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
-use super::numbers::{Numbers, OpenNumber};
+use super::numbers::{OpenNumber, SequenceNumbers};
 use super::outcome::{CommandResult, OperationError};
 
 /// An operation and the channel on which its outcome is returned.
@@ -87,7 +87,7 @@ impl PendingRelease {
     }
 
     /// Returns `true` if the receive belongs to the session that owns `numbers`.
-    pub(crate) fn is_of(&self, numbers: &Arc<Mutex<Numbers>>) -> bool {
+    pub(crate) fn is_of(&self, numbers: &Arc<Mutex<SequenceNumbers>>) -> bool {
         Arc::ptr_eq(&self.number.numbers, numbers)
     }
 }

@@ -9,7 +9,7 @@ use squorum_types::{GroupId, ShardId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
+use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use super::proposer::ProposerHandle;
 use crate::metrics::NodeMetrics;
 use crate::proposals::LeaderClient;
@@ -32,7 +32,7 @@ pub(crate) struct Route {
 /// The reason that a batch was abandoned. Its commands may have been applied already, or may still
 /// be applied later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum GaveUp {
+pub(crate) enum RouteError {
     /// The shard had no reachable leader before the deadline.
     NoLeader,
     /// This node cannot reach a majority, so it is unlikely to find a leader soon.
@@ -40,12 +40,12 @@ pub(crate) enum GaveUp {
     Stopped,
 }
 
-impl GaveUp {
+impl RouteError {
     pub(crate) fn reason(self) -> &'static str {
         match self {
-            GaveUp::NoLeader => "no leader could be reached",
-            GaveUp::CutOff => "this node cannot reach a majority of the cluster",
-            GaveUp::Stopped => "node is stopping",
+            RouteError::NoLeader => "no leader could be reached",
+            RouteError::CutOff => "this node cannot reach a majority of the cluster",
+            RouteError::Stopped => "node is stopping",
         }
     }
 }
@@ -66,12 +66,12 @@ impl Route {
         &self,
         mut batch: Batch,
         deadline: Instant,
-    ) -> Result<(Vec<Submitted>, bool), GaveUp> {
+    ) -> Result<(Vec<CommandResponse>, bool), RouteError> {
         let mut may_be_applied = false;
         loop {
             let error = match self.submit_once(&batch, deadline).await {
-                Ok(answers) => return Ok((answers, !may_be_applied)),
-                Err(SubmitError::Stopped) => return Err(GaveUp::Stopped),
+                Ok(responses) => return Ok((responses, !may_be_applied)),
+                Err(SubmitError::Stopped) => return Err(RouteError::Stopped),
                 Err(error) => error,
             };
             if error == SubmitError::OutcomeUnknown {
@@ -82,12 +82,12 @@ impl Route {
             }
             if self.view.is_cut_off() {
                 self.metrics.batches_given_up.increment();
-                return Err(GaveUp::CutOff);
+                return Err(RouteError::CutOff);
             }
             if Instant::now() + RETRY_PAUSE >= deadline {
                 tracing::warn!(group = %self.group.id(), %error, "could not submit commands to the shard leader before the timeout");
                 self.metrics.batches_given_up.increment();
-                return Err(GaveUp::NoLeader);
+                return Err(RouteError::NoLeader);
             }
             tracing::debug!(group = %self.group.id(), %error, "resubmitting commands");
             let resubmitted = match error {
@@ -114,7 +114,7 @@ impl Route {
             }
         };
         tokio::select! {
-            answer = submit => answer,
+            response = submit => response,
             () = deposed(&mut watch, leadership.term) => Err(SubmitError::OutcomeUnknown),
             () = self.view.cut_off() => Err(SubmitError::OutcomeUnknown),
             () = tokio::time::sleep_until(deadline) => Err(SubmitError::OutcomeUnknown),

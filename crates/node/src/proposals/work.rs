@@ -21,26 +21,26 @@ use super::{MetaHandle, OperationError, ShardHandle};
 use crate::error::unavailable;
 
 /// The set of work items that tasks on this node are currently driving.
-type Driven = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
+type ActiveItems = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
 
 /// A guard that marks a work item as being driven. It removes the mark when dropped, even if the
 /// request is cancelled partway through.
-struct Driving {
-    driven: Driven,
+struct ActiveItemGuard {
+    driven: ActiveItems,
     item: (QueueId, WorkKind),
 }
 
-impl Driving {
-    fn begin(driven: &Driven, item: (QueueId, WorkKind)) -> Driving {
+impl ActiveItemGuard {
+    fn begin(driven: &ActiveItems, item: (QueueId, WorkKind)) -> ActiveItemGuard {
         driven.lock().insert(item);
-        Driving {
+        ActiveItemGuard {
             driven: Arc::clone(driven),
             item,
         }
     }
 }
 
-impl Drop for Driving {
+impl Drop for ActiveItemGuard {
     fn drop(&mut self) {
         self.driven.lock().remove(&self.item);
     }
@@ -51,7 +51,7 @@ impl Drop for Driving {
 pub(crate) struct WorkDriver<S> {
     meta: MetaHandle<S>,
     shards: Arc<[ShardHandle]>,
-    driven: Driven,
+    driven: ActiveItems,
 }
 
 impl<S: Store> WorkDriver<S> {
@@ -70,14 +70,14 @@ impl<S: Store> WorkDriver<S> {
 
     /// Completes all outstanding work of the given kind for a queue.
     pub(crate) async fn drive(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
-        let _driving = Driving::begin(&self.driven, (queue, kind));
+        let _driving = ActiveItemGuard::begin(&self.driven, (queue, kind));
         self.drive_items(queue, kind).await
     }
 
     async fn drive_items(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
         while let Some(item) = self.meta.work_of(queue, kind)? {
             for shard in &item.pending_shards {
-                self.tell(&item, *shard).await?;
+                self.apply_to_shard(&item, *shard).await?;
             }
             let done = WorkDone {
                 queue,
@@ -90,7 +90,7 @@ impl<S: Store> WorkDriver<S> {
         Ok(())
     }
 
-    async fn tell(&self, item: &WorkItem, shard: ShardId) -> Result<(), ServiceError> {
+    async fn apply_to_shard(&self, item: &WorkItem, shard: ShardId) -> Result<(), ServiceError> {
         let handle = self.shards.get(usize::from(shard.0));
         let handle = handle.ok_or(unavailable("the shard does not exist"))?;
         let operation = match item.kind {

@@ -17,7 +17,7 @@ pub(crate) struct Arrivals {
 
 impl Arrivals {
     /// Records that `target` has acknowledged all transfers below `number`.
-    pub(crate) fn note(&self, target: ShardId, number: u64) {
+    pub(crate) fn record(&self, target: ShardId, number: u64) {
         self.below.send_if_modified(|below| {
             let known = below.entry(target.0.into()).or_default();
             std::mem::replace(known, number.max(*known)) < number
@@ -44,19 +44,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_target_has_to_answer_and_late_news_takes_nothing_back() {
+    fn waits_for_every_target_and_ignores_stale_updates() {
         let arrivals = Arrivals::default();
         let transfers = [1, 2].map(|target_shard| TransferReference {
             target_shard,
             number: 7,
         });
         let have_arrived = || arrivals.of(&transfers).now_or_never().is_some();
-        arrivals.note(ShardId(1), 8);
+        arrivals.record(ShardId(1), 8);
         assert!(!have_arrived());
-        arrivals.note(ShardId(2), 7);
+        arrivals.record(ShardId(2), 7);
         assert!(!have_arrived());
-        arrivals.note(ShardId(2), 8);
-        arrivals.note(ShardId(1), 3);
+        arrivals.record(ShardId(2), 8);
+        arrivals.record(ShardId(1), 3);
         assert!(have_arrived());
     }
 }

@@ -28,23 +28,23 @@ struct Inner {
 /// A token returned by a cache miss. Pass it to [`Directory::insert`] along with the value read
 /// from the store.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Missing {
+pub(crate) struct CacheMiss {
     changes: u64,
 }
 
 impl Directory {
-    pub(crate) fn get(&self, key: &QueueKey) -> Result<Arc<QueueInfo>, Missing> {
+    pub(crate) fn get(&self, key: &QueueKey) -> Result<Arc<QueueInfo>, CacheMiss> {
         let inner = self.inner.lock();
-        inner.queues.get(key).cloned().ok_or(Missing {
+        inner.queues.get(key).cloned().ok_or(CacheMiss {
             changes: inner.changes,
         })
     }
 
     /// Caches a value that was read after a cache miss. Does nothing if there has been an
     /// invalidation since the miss, because the value may be stale.
-    pub(crate) fn insert(&self, key: QueueKey, info: &Arc<QueueInfo>, missing: Missing) {
+    pub(crate) fn insert(&self, key: QueueKey, info: &Arc<QueueInfo>, miss: CacheMiss) {
         let mut inner = self.inner.lock();
-        if inner.changes != missing.changes {
+        if inner.changes != miss.changes {
             return;
         }
         if inner.queues.len() >= CACHED_MAX {

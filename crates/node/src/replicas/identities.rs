@@ -21,14 +21,14 @@ pub(crate) struct IdentityCache {
 #[derive(Debug, Default)]
 struct Shared {
     // The lock is held only for a single lookup or insertion.
-    known: Mutex<Known>,
+    entries: Mutex<Entries>,
     /// The revision of the last identity change that the replica applied. It increases with every
     /// change.
     revision: AtomicU64,
 }
 
 #[derive(Debug, Default)]
-struct Known {
+struct Entries {
     /// Cached credentials, keyed by access key ID.
     credentials: HashMap<String, Cached>,
     access: Option<AccessState>,
@@ -49,65 +49,65 @@ impl IdentityCache {
     }
 
     pub(crate) fn credential(&self, id: &str, token: &str) -> Option<Arc<Credential>> {
-        let known = self.shared.known.lock();
-        let cached = known.credentials.get(id)?;
+        let entries = self.shared.entries.lock();
+        let cached = entries.credentials.get(id)?;
         (cached.token == token).then(|| Arc::clone(&cached.credential))
     }
 
     /// Caches a credential that was read at `revision`, unless the identities have changed since
     /// then.
     pub(crate) fn insert(&self, token: &str, credential: &Arc<Credential>, revision: u64) {
-        let mut known = self.shared.known.lock();
+        let mut entries = self.shared.entries.lock();
         if self.revision() != revision {
             return;
         }
-        if known.credentials.len() >= CACHED_MAX {
-            known.forget();
+        if entries.credentials.len() >= CACHED_MAX {
+            entries.forget();
         }
         let cached = Cached {
             token: token.to_owned(),
             credential: Arc::clone(credential),
         };
         let id = credential.access_key_id.clone();
-        known.credentials.insert(id, cached);
+        entries.credentials.insert(id, cached);
     }
 
     pub(crate) fn access(&self) -> Option<AccessState> {
-        self.shared.known.lock().access
+        self.shared.entries.lock().access
     }
 
     /// Caches the authentication state that was read at `revision`, unless the identities have
     /// changed since then.
     pub(crate) fn set_access(&self, access: AccessState, revision: u64) {
-        let mut known = self.shared.known.lock();
+        let mut entries = self.shared.entries.lock();
         if self.revision() == revision {
-            known.access = Some(access);
+            entries.access = Some(access);
         }
     }
 
     /// Invalidates the cache because the identities have changed to `revision`.
     pub(crate) fn forget(&self, revision: u64) {
-        let mut known = self.shared.known.lock();
+        let mut entries = self.shared.entries.lock();
         self.shared.revision.store(revision, Ordering::Release);
-        known.access = None;
-        known.forget();
+        entries.access = None;
+        entries.forget();
     }
 
     /// Returns the last use of each access key that has been used since the previous call.
     pub(crate) fn take_uses(&self) -> BTreeMap<String, KeyUsed> {
-        let mut known = self.shared.known.lock();
-        known.note_uses();
-        mem::take(&mut known.uses)
+        let mut entries = self.shared.entries.lock();
+        entries.record_uses();
+        mem::take(&mut entries.uses)
     }
 }
 
-impl Known {
+impl Entries {
     fn forget(&mut self) {
-        self.note_uses();
+        self.record_uses();
         self.credentials.clear();
     }
 
-    fn note_uses(&mut self) {
+    fn record_uses(&mut self) {
         for Cached { credential, .. } in self.credentials.values() {
             // Skip temporary credentials, because no API reports when they were last used.
             let used = credential
@@ -128,25 +128,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_read_before_a_change_is_not_kept() {
+    fn values_read_before_an_invalidation_are_not_cached() {
         let cache = IdentityCache::default();
-        let nobody = Arc::new(Credential::of_nobody());
+        let placeholder = Arc::new(Credential::of_nobody());
         let read_at = cache.revision();
         cache.forget(7);
-        cache.insert("", &nobody, read_at);
+        cache.insert("", &placeholder, read_at);
         cache.set_access(AccessState::Open, read_at);
         assert!(cache.credential("", "").is_none() && cache.access().is_none());
-        cache.insert("", &nobody, 7);
+        cache.insert("", &placeholder, 7);
         cache.set_access(AccessState::Closed, 7);
         assert!(cache.credential("", "").is_some() && cache.access() == Some(AccessState::Closed));
     }
 
     #[test]
-    fn uses_outlive_what_is_forgotten() {
+    fn key_uses_survive_invalidation() {
         let cache = IdentityCache::default();
-        let nobody = Arc::new(Credential::of_nobody());
-        cache.insert("", &nobody, 0);
-        let key = nobody.signing_key("20260102", "us-east-1", "sqs");
+        let placeholder = Arc::new(Credential::of_nobody());
+        cache.insert("", &placeholder, 0);
+        let key = placeholder.signing_key("20260102", "us-east-1", "sqs");
         key.note_use(squorum_types::Timestamp(5));
         cache.forget(1);
         assert_eq!(cache.take_uses().len(), 1);

@@ -32,7 +32,7 @@ pub(crate) struct MetaState {
     meta: Meta,
     directory: Directory,
     identities: IdentityCache,
-    news: News,
+    notifiers: TaskNotifiers,
     recent: RecentOutcomes,
     membership: MembershipSender,
     feature_level: watch::Sender<u32>,
@@ -48,7 +48,7 @@ pub(crate) struct MetaState {
 
 /// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct News {
+pub(crate) struct TaskNotifiers {
     /// Wakes the controller when there are new work items.
     pub(crate) work: Arc<Notify>,
     /// Wakes the mover when move tasks change.
@@ -59,7 +59,7 @@ impl MetaState {
     pub(crate) fn open<S: Store>(
         store: &S,
         (directory, identities): (Directory, IdentityCache),
-        news: News,
+        notifiers: TaskNotifiers,
         recent: RecentOutcomes,
         membership: MembershipSender,
         log_clock: LogClock,
@@ -72,7 +72,7 @@ impl MetaState {
             meta,
             directory,
             identities,
-            news,
+            notifiers,
             recent,
             membership,
             log_clock,
@@ -155,10 +155,10 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             self.directory.forget(&change.key);
         }
         if std::mem::take(&mut self.has_new_work) {
-            self.news.work.notify_one();
+            self.notifiers.work.notify_one();
         }
         if std::mem::take(&mut self.moves_changed) {
-            self.news.moves.notify_one();
+            self.notifiers.moves.notify_one();
         }
         if let Some(membership) = self.new_membership.take() {
             self.membership.publish(membership);
@@ -177,8 +177,8 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.directory.clear();
         self.identities.forget(read::identity_revision(store)?);
         self.recent.clear();
-        self.news.work.notify_one();
-        self.news.moves.notify_one();
+        self.notifiers.work.notify_one();
+        self.notifiers.moves.notify_one();
         Ok(())
     }
 }

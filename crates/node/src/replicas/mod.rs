@@ -24,7 +24,7 @@ pub(crate) use self::arrivals::Arrivals;
 pub(crate) use self::digests::Digests;
 pub(crate) use self::directory::Directory;
 pub(crate) use self::identities::IdentityCache;
-pub(crate) use self::meta_state::{AppliedCommand, MetaState, News};
+pub(crate) use self::meta_state::{AppliedCommand, MetaState, TaskNotifiers};
 pub(crate) use self::parts::GroupParts;
 pub(crate) use self::readiness::{ReadinessIndex, ReadinessTotals, ReceivePermit};
 pub(crate) use self::recent_outcomes::RecentOutcomes;

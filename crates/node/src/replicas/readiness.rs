@@ -74,7 +74,7 @@ const WALK_STEP: usize = 1024;
 struct Slot {
     status: PartitionStatus,
     waiters: VecDeque<mpsc::Sender<ReceivePermit>>,
-    claims: u64,
+    permits: u64,
 }
 
 /// A permit to propose a receive on a partition.
@@ -89,7 +89,7 @@ pub(crate) struct ReceivePermit {
 impl Drop for ReceivePermit {
     fn drop(&mut self) {
         if let Some(readiness) = self.readiness.take() {
-            readiness.end_claim(self.partition);
+            readiness.release_permit(self.partition);
         }
     }
 }
@@ -149,9 +149,9 @@ impl ReadinessIndex {
         let mut inner = self.shared.inner.lock();
         let slot = inner.partitions.get_mut(&partition)?;
         let due = slot.status.next_due.is_some_and(|due| due <= now);
-        let free = slot.status.deliverable > slot.claims && slot.waiters.is_empty();
-        if free || (due && slot.claims == 0) {
-            slot.claims += 1;
+        let free = slot.status.deliverable > slot.permits && slot.waiters.is_empty();
+        if free || (due && slot.permits == 0) {
+            slot.permits += 1;
             return Some(ReceivePermit {
                 readiness: Some(self.clone()),
                 partition,
@@ -178,38 +178,38 @@ impl ReadinessIndex {
         if let Some(slot) = inner.partitions.get_mut(&partition) {
             slot.waiters.retain(|waiter| !waiter.is_closed());
         }
-        inner.tidy(partition);
+        inner.remove_if_idle(partition);
     }
 
-    fn end_claim(&self, partition: PartitionId) {
+    fn release_permit(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
-            slot.claims -= 1;
+            slot.permits -= 1;
         }
         self.wake(&mut inner, partition);
-        inner.tidy(partition);
+        inner.remove_if_idle(partition);
     }
 
     fn wake(&self, inner: &mut Inner, partition: PartitionId) {
         let Some(slot) = inner.partitions.get_mut(&partition) else {
             return;
         };
-        while slot.claims < slot.status.deliverable {
+        while slot.permits < slot.status.deliverable {
             let Some(waiter) = slot.waiters.pop_front() else {
                 return;
             };
-            slot.claims += 1;
-            let claim = ReceivePermit {
+            slot.permits += 1;
+            let permit = ReceivePermit {
                 readiness: Some(self.clone()),
                 partition,
             };
-            if let Err(rejected) = waiter.try_send(claim) {
+            if let Err(rejected) = waiter.try_send(permit) {
                 // The waiter was cancelled or already holds a permit for another partition. Return
                 // the permit manually, because its destructor would deadlock on the index lock.
-                let (mpsc::error::TrySendError::Full(mut claim)
-                | mpsc::error::TrySendError::Closed(mut claim)) = rejected;
-                claim.readiness = None;
-                slot.claims -= 1;
+                let (mpsc::error::TrySendError::Full(mut permit)
+                | mpsc::error::TrySendError::Closed(mut permit)) = rejected;
+                permit.readiness = None;
+                slot.permits -= 1;
             }
         }
     }
@@ -261,14 +261,14 @@ impl ReadinessIndex {
 
     /// Visits every partition in order. The lock is released after every [`WALK_STEP`] partitions,
     /// so the result is not a consistent snapshot.
-    fn walk(&self, mut look: impl FnMut(PartitionId, &PartitionStatus)) {
+    fn walk(&self, mut visit: impl FnMut(PartitionId, &PartitionStatus)) {
         let mut after = Bound::Unbounded;
         loop {
             let inner = self.shared.inner.lock();
             let partitions = inner.partitions.range((after, Bound::Unbounded));
             let mut last = None;
             for (partition, slot) in partitions.take(WALK_STEP) {
-                look(*partition, &slot.status);
+                visit(*partition, &slot.status);
                 last = Some(*partition);
             }
             match last {
@@ -304,13 +304,15 @@ impl Inner {
                 self.due.insert((due, partition));
             }
         }
-        self.tidy(partition);
+        self.remove_if_idle(partition);
     }
 
     /// Removes the partition from the index if it has no messages, permits or waiters.
-    fn tidy(&mut self, partition: PartitionId) {
+    fn remove_if_idle(&mut self, partition: PartitionId) {
         let idle = |slot: &Slot| {
-            slot.status == PartitionStatus::default() && slot.claims == 0 && slot.waiters.is_empty()
+            slot.status == PartitionStatus::default()
+                && slot.permits == 0
+                && slot.waiters.is_empty()
         };
         if self.partitions.get(&partition).is_some_and(idle) {
             self.partitions.remove(&partition);
@@ -346,22 +348,22 @@ mod tests {
     }
 
     #[test]
-    fn wakes_in_order_and_no_more_than_there_are_messages() {
+    fn wakes_one_waiter_per_message_in_fifo_order() {
         let readiness = ReadinessIndex::default();
         let (mut first, mut second, mut third) =
             (waiter(&readiness), waiter(&readiness), waiter(&readiness));
         visible(&readiness, 2);
-        let claims = (first.try_recv().unwrap(), second.try_recv().unwrap());
+        let permits = (first.try_recv().unwrap(), second.try_recv().unwrap());
         assert!(third.try_recv().is_err());
         visible(&readiness, 0);
-        drop(claims);
+        drop(permits);
         assert!(third.try_recv().is_err());
         visible(&readiness, 1);
         assert!(third.try_recv().is_ok());
     }
 
     #[test]
-    fn a_waiter_that_has_gone_passes_its_claim_on() {
+    fn a_cancelled_waiter_passes_its_permit_to_the_next() {
         let readiness = ReadinessIndex::default();
         let (first, second) = (waiter(&readiness), waiter(&readiness));
         let mut third = waiter(&readiness);
@@ -373,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_later_does_not_overtake() {
+    fn new_receives_do_not_overtake_waiters() {
         let readiness = ReadinessIndex::default();
         let mut first = waiter(&readiness);
         visible(&readiness, 1);
@@ -402,27 +404,27 @@ mod tests {
     }
 
     #[test]
-    fn what_a_snapshot_does_not_bring_is_gone() {
+    fn partitions_missing_from_a_snapshot_become_empty() {
         let readiness = ReadinessIndex::default();
         visible(&readiness, 3);
         let other = PartitionId {
             index: 1,
             ..PARTITION
         };
-        let brought = PartitionStatus {
+        let from_snapshot = PartitionStatus {
             visible: 2,
             ..PartitionStatus::default()
         };
-        readiness.replace(vec![(other, brought)], false);
+        readiness.replace(vec![(other, from_snapshot)], false);
         assert_eq!(readiness.status(PARTITION), PartitionStatus::default());
-        assert_eq!(readiness.status(other), brought);
+        assert_eq!(readiness.status(other), from_snapshot);
         assert_eq!(readiness.totals().visible, 2);
-        readiness.replace(vec![(other, brought)], false);
-        assert_eq!(readiness.status(other), brought);
+        readiness.replace(vec![(other, from_snapshot)], false);
+        assert_eq!(readiness.status(other), from_snapshot);
     }
 
     #[test]
-    fn totals_are_of_all_partitions() {
+    fn totals_cover_all_partitions() {
         let readiness = ReadinessIndex::default();
         let count = 2 * WALK_STEP as u64 + 1;
         for number in 0..count {
@@ -460,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn forgets_what_is_idle() {
+    fn idle_partitions_are_removed() {
         let readiness = ReadinessIndex::default();
         drop(waiter(&readiness));
         readiness.forget_waiters(PARTITION);

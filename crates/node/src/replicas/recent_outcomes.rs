@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keeps_the_latest() {
+    fn retains_only_the_latest_outcomes() {
         let recent = RecentOutcomes::default();
         let applied = |index| AppliedCommand {
             index,

@@ -96,7 +96,7 @@ impl ShardState {
         self.feature_level.subscribe()
     }
 
-    fn publish_metrics(&self) {
+    fn publish_state(&self) {
         let stamp = Stamp {
             now: self.shard.clock(),
             wall_ahead_ms: self.shard.wall_ahead_ms(),
@@ -109,7 +109,7 @@ impl ShardState {
         self.transfers
             .send_if_modified(|known| std::mem::replace(known, waiting) != waiting);
         for (target, below) in self.shard.transfers_settled() {
-            self.arrivals.note(target, below);
+            self.arrivals.record(target, below);
         }
         self.feature_level
             .send_if_modified(|known| std::mem::replace(known, level) != level);
@@ -179,7 +179,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         let statuses = std::mem::take(&mut self.statuses);
         self.readiness
             .update(statuses, self.shard.has_background_work());
-        self.publish_metrics();
+        self.publish_state();
     }
 
     fn reload(&mut self, store: &S) -> Result<(), StoreError> {
@@ -188,7 +188,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         if let Some(meter) = &mut self.meter {
             meter.restart(store)?;
         }
-        self.publish_metrics();
+        self.publish_state();
         publish_stored(store, self.id, &self.shard, &self.readiness)
     }
 }

@@ -20,10 +20,10 @@ pub(crate) struct Confirmer<S> {
 impl<S: Store> Confirmer<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let confirm = async {
-            let mut turns = interval(INTERVAL);
-            turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            let mut ticks = interval(INTERVAL);
+            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
             loop {
-                turns.tick().await;
+                ticks.tick().await;
                 // Ignore failures and try again at the next tick. Requests that need a confirmation
                 // report their own errors.
                 let _ = self.meta.confirm().await;

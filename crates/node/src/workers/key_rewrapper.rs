@@ -17,10 +17,10 @@ use crate::operations::encryption::encrypted_by;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of rows to read at a time.
 const ROWS_MAX: usize = 256;
-const CHANGED: RecordError = RecordError::Unavailable {
+const CONCURRENT_CHANGE: RecordError = RecordError::Unavailable {
     reason: "a record was modified concurrently",
 };
-const UNDECIDED: RecordError = RecordError::Unavailable {
+const META_UNAVAILABLE: RecordError = RecordError::Unavailable {
     reason: "the metadata group is unavailable",
 };
 
@@ -90,7 +90,7 @@ impl<S: Store> KeyRewrapper<S> {
         // A node that lacks the current key cannot determine whether its own key is newer or simply
         // wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
-        if has_current && current != newest && self.all_have(newest) {
+        if has_current && current != newest && self.all_members_have(newest) {
             let (now, level) = (gateway.now(), gateway.feature_level());
             let changed = with_master_key(encryption.as_ref(), newest, now, level);
             let change = Change::default().put(&RecordKey::encryption(), &changed);
@@ -119,7 +119,7 @@ impl<S: Store> KeyRewrapper<S> {
         Ok(())
     }
 
-    fn all_have(&self, name: &str) -> bool {
+    fn all_members_have(&self, name: &str) -> bool {
         let has = |node: NodeId| {
             let report = self.view.report(node);
             report.is_some_and(|report| report.master_keys.iter().any(|key| key == name))
@@ -153,10 +153,10 @@ impl<S: Store> KeyRewrapper<S> {
             for rows in stale.chunks(IDENTITY_ROWS_MAX) {
                 let mut change = ChangeIdentities::default();
                 for row in rows {
-                    let readable = gateway.encryptor.decrypt_row(&row.key, row.value.clone())?;
+                    let plaintext = gateway.encryptor.decrypt_row(&row.key, row.value.clone())?;
                     let (encryptor, entropy) = (&gateway.encryptor, &*gateway.entropy);
                     let encrypted =
-                        encryptor.encrypt_row(master_key, entropy, &row.key, &readable)?;
+                        encryptor.encrypt_row(master_key, entropy, &row.key, &plaintext)?;
                     change.expected.push((row.key.clone(), row.revision));
                     change.puts.push((row.key.clone(), encrypted));
                 }
@@ -165,8 +165,8 @@ impl<S: Store> KeyRewrapper<S> {
                     Ok(Outcome::Identities(IdentitiesOutcome::Changed { .. })) => {}
                     // A record changed concurrently. The next round starts again from the
                     // beginning.
-                    Ok(_) => return Err(CHANGED),
-                    Err(_) => return Err(UNDECIDED),
+                    Ok(_) => return Err(CONCURRENT_CHANGE),
+                    Err(_) => return Err(META_UNAVAILABLE),
                 }
             }
         }

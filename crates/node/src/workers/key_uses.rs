@@ -28,10 +28,10 @@ pub(crate) struct KeyUses<S> {
 impl<S: Store> KeyUses<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let write = async {
-            let mut turns = interval(INTERVAL);
-            turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
+            let mut ticks = interval(INTERVAL);
+            ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
             loop {
-                turns.tick().await;
+                ticks.tick().await;
                 if let Err(error) = self.write().await {
                     tracing::debug!(%error, "could not record the last use of access keys");
                 }
@@ -46,7 +46,7 @@ impl<S: Store> KeyUses<S> {
     async fn write(&self) -> Result<(), StoreError> {
         let mut puts = Vec::new();
         for (id, used) in self.meta.identities.take_uses() {
-            if self.is_news(&id, &used)? {
+            if self.needs_update(&id, &used)? {
                 let key = RecordKey::key_use(&id);
                 let row = KeyUse {
                     at_ms: used.at.0,
@@ -70,18 +70,18 @@ impl<S: Store> KeyUses<S> {
         Ok(())
     }
 
-    fn is_news(&self, id: &str, used: &KeyUsed) -> Result<bool, StoreError> {
-        let holder = RecordKey::access_key_owner(id);
-        if read::identity(&self.store, holder.as_bytes())?.is_none() {
+    fn needs_update(&self, id: &str, used: &KeyUsed) -> Result<bool, StoreError> {
+        let owner = RecordKey::access_key_owner(id);
+        if read::identity(&self.store, owner.as_bytes())?.is_none() {
             // The key has been deleted along with its usage record, which must not be recreated.
             return Ok(false);
         }
         let row = read::identity(&self.store, RecordKey::key_use(id).as_bytes())?;
-        let known = row.and_then(|(_, value)| KeyUse::decode(value).ok());
-        Ok(known.is_none_or(|known| {
-            known.at_ms + AGE_MAX_MS < used.at.0
-                || (known.service, known.region) != (used.service.clone(), used.region.clone())
-                    && known.at_ms < used.at.0
+        let stored = row.and_then(|(_, value)| KeyUse::decode(value).ok());
+        Ok(stored.is_none_or(|stored| {
+            stored.at_ms + AGE_MAX_MS < used.at.0
+                || (stored.service, stored.region) != (used.service.clone(), used.region.clone())
+                    && stored.at_ms < used.at.0
         }))
     }
 }

@@ -118,8 +118,8 @@ impl<S: Store> OutboxRelay<S> {
             let are_fan_out_batches = transfers
                 .iter()
                 .all(|transfer| transfer.fan_out_batch.is_some());
-            let Transferred { below, gone } = self.bring(target, first, transfers).await?;
-            self.handle(self.shard)?.arrivals.note(target, below);
+            let Transferred { below, gone } = self.deliver(target, first, transfers).await?;
+            self.handle(self.shard)?.arrivals.record(target, below);
             if are_fan_out_batches
                 && below < first + TRANSFERS_MAX as u64
                 && let Ok(more) = timeout(LINGER, self.next(target, below)).await
@@ -134,7 +134,7 @@ impl<S: Store> OutboxRelay<S> {
                 gone,
             });
             self.propose(self.shard, truncate).await?;
-            self.note(dead_letters);
+            self.record_dead_letters(dead_letters);
             return Ok(());
         }
     }
@@ -169,7 +169,7 @@ impl<S: Store> OutboxRelay<S> {
 
     /// Delivers one round of transfers to `target`. Transfers below `settled_below` have been
     /// truncated from the outbox, so the target can discard their results.
-    async fn bring(
+    async fn deliver(
         &self,
         target: ShardId,
         settled_below: u64,
@@ -186,7 +186,7 @@ impl<S: Store> OutboxRelay<S> {
         let partitions = accept.transfers.iter().flat_map(targets_of);
         let queues = BTreeSet::from_iter(partitions.map(|partition| QueueId(partition.queue)));
         for queue in queues {
-            self.make_known(target, queue).await?;
+            self.configure_queue(target, queue).await?;
         }
         let again = self.accept(target, accept).await?;
         again.ok_or(unavailable(
@@ -194,7 +194,7 @@ impl<S: Store> OutboxRelay<S> {
         ))
     }
 
-    fn note(&self, dead_letters: BTreeMap<QueueId, usize>) {
+    fn record_dead_letters(&self, dead_letters: BTreeMap<QueueId, usize>) {
         for (source, count) in dead_letters {
             // Do not record metrics for a queue that has since been deleted.
             if let Ok(Some(source)) = self.meta.live_queue(source) {
@@ -220,7 +220,7 @@ impl<S: Store> OutboxRelay<S> {
     }
 
     /// Sends a queue's settings to a shard, or notifies the shard that the queue has been deleted.
-    async fn make_known(&self, shard: ShardId, queue: QueueId) -> Result<(), ServiceError> {
+    async fn configure_queue(&self, shard: ShardId, queue: QueueId) -> Result<(), ServiceError> {
         let mut info = self.meta.live_queue(queue)?;
         if info.is_none() {
             // The local replica may be stale, so confirm that the queue is really gone.

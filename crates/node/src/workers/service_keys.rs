@@ -74,13 +74,13 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
             cluster: gateway.cluster.id.to_string(),
         };
         let failure = keys.maintain(schedule).await.err();
-        let known = &mut gateway.encryptor.kms_state.lock().failure;
-        match (&*known, &failure) {
+        let stored = &mut gateway.encryptor.kms_state.lock().failure;
+        match (&*stored, &failure) {
             (None, Some(reason)) => tracing::warn!(reason, "this node cannot use its KMS"),
             (Some(_), None) => tracing::info!("this node can use its KMS again"),
             _ => {}
         }
-        *known = failure;
+        *stored = failure;
     }
     schedule.rounds = schedule.rounds.wrapping_add(1);
     retry_unreadable(gateway, schedule.rounds).await;
@@ -88,14 +88,14 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
 
 /// Retries one unavailable data key per round. This clears the key's finding after a recovery, even
 /// if no consumer is using this node.
-async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, turn: usize) {
+async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
     let data_keys = &gateway.encryptor.data_keys;
     let names = data_keys
         .unreadable
         .prune(|queue| has_messages(gateway, queue));
     if !names.is_empty() {
         let deadline = Instant::now() + RETRY_TIMEOUT;
-        let name = &names[turn % names.len()];
+        let name = &names[round_number % names.len()];
         let _ = data_keys.get(name, Duration::ZERO, deadline).await;
     }
 }
@@ -136,10 +136,10 @@ struct MasterKeys<'a, S> {
 
 impl<S: Store> MasterKeys<'_, S> {
     async fn maintain(&self, schedule: &mut Schedule) -> Result<(), String> {
-        let known = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
-        let known = known.map_err(|error| error.to_string())?;
-        let known = known.unwrap_or_else(|| Record::new(KeyRecords::default()));
-        let keys = &known.value.keys;
+        let stored = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
+        let stored = stored.map_err(|error| error.to_string())?;
+        let stored = stored.unwrap_or_else(|| Record::new(KeyRecords::default()));
+        let keys = &stored.value.keys;
         let mut checked = Ok(());
         if let Some(newest) = keys.last() {
             let is_failing = self.gateway.kms_failure().is_some();
@@ -155,7 +155,7 @@ impl<S: Store> MasterKeys<'_, S> {
         // Rotate even if the check failed. Rotation is how a cluster recovers when its old KMS key
         // was disabled too early.
         if self.gateway.meta.group.can_serve_locally() {
-            self.rotate(known, schedule).await?;
+            self.rotate(stored, schedule).await?;
         }
         checked
     }
@@ -204,10 +204,10 @@ impl<S: Store> MasterKeys<'_, S> {
     /// Adds a master key if the newest one is not wrapped by the KMS key that `--kms-key` refers to.
     async fn rotate(
         &self,
-        known: Record<KeyRecords>,
+        stored: Record<KeyRecords>,
         schedule: &mut Schedule,
     ) -> Result<(), String> {
-        let (keys, key_id) = (&known.value.keys, &self.service.key_id);
+        let (keys, key_id) = (&stored.value.keys, &self.service.key_id);
         let Some(newest) = keys.last().filter(|key| key.encrypted_by == *key_id) else {
             // During a rolling change of `--kms-key`, nodes that still have the old value must not
             // switch the cluster back.
@@ -215,7 +215,7 @@ impl<S: Store> MasterKeys<'_, S> {
             if was_used && !self.all_members_use(key_id) {
                 return Ok(());
             }
-            return self.add(known, &self.generate().await?).await;
+            return self.add(stored, &self.generate().await?).await;
         };
         if !key_id.contains("alias/") || !is_due(schedule.alias_checked_at) {
             return Ok(());
@@ -233,7 +233,7 @@ impl<S: Store> MasterKeys<'_, S> {
                 new,
                 "the KMS alias refers to a new key"
             );
-            self.add(known, &generated).await?;
+            self.add(stored, &generated).await?;
         }
         schedule.alias_checked_at = Some(Instant::now());
         Ok(())
@@ -256,10 +256,10 @@ impl<S: Store> MasterKeys<'_, S> {
 
     async fn add(
         &self,
-        mut known: Record<KeyRecords>,
+        mut stored: Record<KeyRecords>,
         generated: &GeneratedKey,
     ) -> Result<(), String> {
-        let keys = &mut known.value.keys;
+        let keys = &mut stored.value.keys;
         if keys.len() >= KEYS_MAX {
             return Err(format!(
                 "the master key cannot be replaced more than {KEYS_MAX} times"
@@ -267,7 +267,7 @@ impl<S: Store> MasterKeys<'_, S> {
         }
         let now = self.gateway.meta.wall();
         keys.push(service_key(keys.len() + 1, self.service, generated, now));
-        let change = Change::default().put(&RecordKey::service_keys(), &known);
+        let change = Change::default().put(&RecordKey::service_keys(), &stored);
         let changed = self.gateway.commit(change).await;
         changed.map_err(|error| format!("could not store the new master key: {error}"))
     }

@@ -15,7 +15,7 @@ use squorum_types::measure::DurationCounts;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::hand_over::hand_over_all;
+use super::leadership_transfer::hand_over_all;
 use crate::operations::Started;
 use crate::proposals::{MetaHandle, ShardHandle};
 
@@ -30,7 +30,7 @@ const SYNC_HUNG: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(250);
 /// If a sleep of `INTERVAL` takes longer than this, the whole process is assumed to have been
 /// paused, including any sync in progress.
-const ASLEEP_MAX: Duration = Duration::from_secs(1);
+const PAUSE_THRESHOLD: Duration = Duration::from_secs(1);
 
 pub(crate) struct Watchdog<S> {
     pub(crate) log: Log,
@@ -43,21 +43,22 @@ pub(crate) struct Watchdog<S> {
 
 impl<S: Store> Watchdog<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut pace = Pace::default();
+        let mut estimate = SyncEstimate::default();
         let mut pauses = Pauses::default();
         loop {
-            let fell_asleep = Instant::now();
+            let sleep_started = Instant::now();
             tokio::select! {
                 () = tokio::time::sleep(INTERVAL) => {}
                 () = stopped(&mut shutdown) => return,
             }
-            pace.observe(self.log.sync_times());
+            estimate.observe(self.log.sync_times());
             let health = self.log.health();
-            let sync_in_progress = pauses.without(health.sync_in_progress, fell_asleep.elapsed());
+            let sync_in_progress =
+                pauses.exclude_pauses(health.sync_in_progress, sleep_started.elapsed());
             // The disk is full rather than broken, so the log waits for space indefinitely.
             // Transfer leadership, because other nodes may have space.
             if health.no_room_for.is_some_and(|time| time > SYNC_SLOW_MIN) {
-                self.give_way(&mut shutdown).await;
+                self.transfer_leaderships(&mut shutdown).await;
                 continue;
             }
             if self
@@ -65,7 +66,7 @@ impl<S: Store> Watchdog<S> {
                 .get()
                 .is_some_and(|it| it.disks.standby.is_on())
             {
-                self.give_way(&mut shutdown).await;
+                self.transfer_leaderships(&mut shutdown).await;
             }
             match sync_in_progress {
                 Some(time) if time > SYNC_HUNG => {
@@ -75,13 +76,15 @@ impl<S: Store> Watchdog<S> {
                     ));
                     return;
                 }
-                Some(time) if time > pace.slow_after() => self.give_way(&mut shutdown).await,
+                Some(time) if time > estimate.slow_after() => {
+                    self.transfer_leaderships(&mut shutdown).await
+                }
                 _ => {}
             }
         }
     }
 
-    async fn give_way(&self, shutdown: &mut watch::Receiver<bool>) {
+    async fn transfer_leaderships(&self, shutdown: &mut watch::Receiver<bool>) {
         let leads_meta = leads(&self.meta.group);
         if !leads_meta && !self.shards.iter().any(|shard| leads(&shard.group)) {
             return;
@@ -109,15 +112,15 @@ struct Pauses {
 impl Pauses {
     /// Returns the duration of the current sync, excluding the time for which the process was
     /// paused.
-    fn without(&mut self, sync: Option<Duration>, asleep: Duration) -> Option<Duration> {
+    fn exclude_pauses(&mut self, sync: Option<Duration>, slept: Duration) -> Option<Duration> {
         let sync = sync.unwrap_or_default();
         if sync < self.sync {
             // A shorter duration means that a new sync has started.
             self.paused = Duration::ZERO;
         }
         self.sync = sync;
-        if asleep > ASLEEP_MAX {
-            self.paused += asleep.min(sync);
+        if slept > PAUSE_THRESHOLD {
+            self.paused += slept.min(sync);
         }
         Some(sync.saturating_sub(self.paused)).filter(|time| !time.is_zero())
     }
@@ -126,23 +129,23 @@ impl Pauses {
 /// An estimate of the typical time to write and sync a log batch. The estimate rises immediately
 /// when batches slow down and decays gradually.
 #[derive(Default)]
-struct Pace {
+struct SyncEstimate {
     seen: DurationCounts,
-    usual: Duration,
+    typical: Duration,
 }
 
-impl Pace {
+impl SyncEstimate {
     fn observe(&mut self, times: DurationCounts) {
         let batches = u32::try_from(times.total() - self.seen.total()).unwrap_or(u32::MAX);
         if batches > 0 {
             let mean = (times.sum - self.seen.sum) / batches;
-            self.usual = mean.max(self.usual * 7 / 8);
+            self.typical = mean.max(self.typical * 7 / 8);
         }
         self.seen = times;
     }
 
     fn slow_after(&self) -> Duration {
-        (4 * self.usual).clamp(SYNC_SLOW_MIN, SYNC_SLOW)
+        (4 * self.typical).clamp(SYNC_SLOW_MIN, SYNC_SLOW)
     }
 }
 
@@ -153,38 +156,41 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pause_of_the_process_is_none_of_the_disk() {
+    fn a_process_pause_does_not_count_as_sync_time() {
         let (seconds, mut pauses) = (Duration::from_secs, Pauses::default());
-        assert_eq!(pauses.without(None, INTERVAL), None);
-        assert_eq!(pauses.without(Some(seconds(40)), seconds(41)), None);
+        assert_eq!(pauses.exclude_pauses(None, INTERVAL), None);
+        assert_eq!(pauses.exclude_pauses(Some(seconds(40)), seconds(41)), None);
         assert_eq!(
-            pauses.without(Some(seconds(43)), INTERVAL),
+            pauses.exclude_pauses(Some(seconds(43)), INTERVAL),
             Some(seconds(3))
         );
-        assert_eq!(pauses.without(Some(seconds(2)), INTERVAL), Some(seconds(2)));
         assert_eq!(
-            pauses.without(Some(seconds(34)), INTERVAL),
+            pauses.exclude_pauses(Some(seconds(2)), INTERVAL),
+            Some(seconds(2))
+        );
+        assert_eq!(
+            pauses.exclude_pauses(Some(seconds(34)), INTERVAL),
             Some(seconds(34))
         );
     }
 
     #[test]
     fn a_slow_disk_that_works_keeps_its_leaderships() {
-        let (times, mut pace) = (DurationHistogram::default(), Pace::default());
-        assert_eq!(pace.slow_after(), SYNC_SLOW_MIN);
-        let sync = |milliseconds, pace: &mut Pace| {
+        let (times, mut estimate) = (DurationHistogram::default(), SyncEstimate::default());
+        assert_eq!(estimate.slow_after(), SYNC_SLOW_MIN);
+        let sync = |milliseconds, estimate: &mut SyncEstimate| {
             times.record(Duration::from_millis(milliseconds));
-            pace.observe(times.read());
+            estimate.observe(times.read());
         };
-        sync(2, &mut pace);
-        assert_eq!(pace.slow_after(), SYNC_SLOW_MIN);
-        sync(1000, &mut pace);
-        assert_eq!(pace.slow_after(), SYNC_SLOW);
-        sync(2, &mut pace);
-        assert_eq!(pace.slow_after(), SYNC_SLOW);
+        sync(2, &mut estimate);
+        assert_eq!(estimate.slow_after(), SYNC_SLOW_MIN);
+        sync(1000, &mut estimate);
+        assert_eq!(estimate.slow_after(), SYNC_SLOW);
+        sync(2, &mut estimate);
+        assert_eq!(estimate.slow_after(), SYNC_SLOW);
         for _ in 0..20 {
-            sync(2, &mut pace);
+            sync(2, &mut estimate);
         }
-        assert_eq!(pace.slow_after(), SYNC_SLOW_MIN);
+        assert_eq!(estimate.slow_after(), SYNC_SLOW_MIN);
     }
 }

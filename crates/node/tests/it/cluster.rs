@@ -29,7 +29,7 @@ use tokio::sync::watch;
 pub(crate) const NODES: usize = 3;
 /// Timeout for every wait in these tests. It is much longer than any operation takes, so only a
 /// failing test reaches it.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The disk, state store and address of a node, all of which survive a restart.
 struct Machine {
@@ -71,30 +71,30 @@ pub(crate) struct Cluster {
     machines: Vec<Machine>,
     next_id: u64,
     failures: Arc<Mutex<Vec<String>>>,
-    passed_ms: Arc<AtomicU64>,
+    skipped_ms: Arc<AtomicU64>,
     limits: Limits,
 }
 
 /// The system clock plus an offset that tests can increase to skip ahead.
 struct TestClock {
     started: Instant,
-    passed_ms: Arc<AtomicU64>,
+    skipped_ms: Arc<AtomicU64>,
 }
 
 impl TestClock {
-    fn passed_ms(&self) -> u64 {
-        self.passed_ms.load(Ordering::SeqCst)
+    fn skipped_ms(&self) -> u64 {
+        self.skipped_ms.load(Ordering::SeqCst)
     }
 }
 
 impl Clock for TestClock {
     fn now(&self) -> Timestamp {
         let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-        Timestamp(since_epoch.as_millis() as u64 + self.passed_ms())
+        Timestamp(since_epoch.as_millis() as u64 + self.skipped_ms())
     }
 
     fn monotonic_ms(&self) -> u64 {
-        self.started.elapsed().as_millis() as u64 + self.passed_ms()
+        self.started.elapsed().as_millis() as u64 + self.skipped_ms()
     }
 }
 
@@ -138,7 +138,7 @@ impl Cluster {
             machines,
             next_id: NODES as u64,
             failures: Arc::default(),
-            passed_ms: Arc::default(),
+            skipped_ms: Arc::default(),
             limits,
         }
     }
@@ -187,7 +187,7 @@ impl Cluster {
 
     /// Starts a node with an empty disk at `index`, which may be a new slot or the slot of a
     /// stopped node. Returns the node's ID without waiting for it to be admitted.
-    pub(crate) fn begin_empty(&mut self, index: usize, replaces: Option<NodeId>) -> NodeId {
+    pub(crate) fn start_empty(&mut self, index: usize, replaces: Option<NodeId>) -> NodeId {
         if index == self.machines.len() {
             let mut machine = Machine::new(NodeId(0));
             machine.seeds.clone_from(&self.machines[0].seeds);
@@ -225,7 +225,7 @@ impl Cluster {
         // Dropping the runtime stops the groups without flushing anything. Their watchers report
         // that as a fatal error, which must not fail the test.
         self.machines[index].is_killed.store(true, Ordering::SeqCst);
-        runtime.shutdown_timeout(PATIENCE);
+        runtime.shutdown_timeout(TIMEOUT);
         drop(node);
         let machine = &mut self.machines[index];
         machine.store = machine.store.clone().crash(index as u64);
@@ -237,7 +237,7 @@ impl Cluster {
     }
 
     pub(crate) fn wait_ready(&self) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         for machine in &self.machines {
             let Some((_, node)) = &machine.running else {
                 continue;
@@ -256,7 +256,7 @@ impl Cluster {
     fn clock(&self) -> TestClock {
         TestClock {
             started: Instant::now(),
-            passed_ms: Arc::clone(&self.passed_ms),
+            skipped_ms: Arc::clone(&self.skipped_ms),
         }
     }
 
@@ -266,9 +266,9 @@ impl Cluster {
     }
 
     /// Advances the clocks of all machines, simulating an idle period.
-    pub(crate) fn let_pass(&self, silence: Duration) {
-        let silence_ms = silence.as_millis() as u64;
-        self.passed_ms.fetch_add(silence_ms, Ordering::SeqCst);
+    pub(crate) fn advance_time(&self, idle: Duration) {
+        let idle_ms = idle.as_millis() as u64;
+        self.skipped_ms.fetch_add(idle_ms, Ordering::SeqCst);
     }
 
     pub(crate) fn failures(&self) -> Vec<String> {
@@ -283,8 +283,8 @@ struct Starting {
 
 impl Starting {
     fn finish(self) -> (Runtime, Node<MemoryStore>) {
-        let patience = async { tokio::time::timeout(PATIENCE, self.node).await };
-        let node = self.runtime.block_on(patience).unwrap().unwrap();
+        let with_timeout = async { tokio::time::timeout(TIMEOUT, self.node).await };
+        let node = self.runtime.block_on(with_timeout).unwrap().unwrap();
         (self.runtime, node)
     }
 }
@@ -422,7 +422,7 @@ impl Client {
                 bodies.extend(self.take(queue).await);
             }
         };
-        let drained = tokio::time::timeout(PATIENCE, drain).await;
+        let drained = tokio::time::timeout(TIMEOUT, drain).await;
         drained.unwrap_or_else(|_| panic!("received only {} of {count} messages", bodies.len()));
         bodies
     }
@@ -451,5 +451,5 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
         .unwrap();
     // Use a longer timeout than the waits inside the future, because their failure messages are
     // more specific.
-    runtime.block_on(async { tokio::time::timeout(2 * PATIENCE, future).await.unwrap() })
+    runtime.block_on(async { tokio::time::timeout(2 * TIMEOUT, future).await.unwrap() })
 }

@@ -15,7 +15,7 @@ use crate::cluster::{Client, Cluster, NODES, block_on, caller};
 const MESSAGES: usize = 60;
 const RECEIVES_MAX: u32 = 2;
 
-fn towards(target: &QueueInfo) -> AttributeChanges {
+fn redrive_to(target: &QueueInfo) -> AttributeChanges {
     let policy = RedrivePolicy {
         text: "policy text".to_owned(),
         target: target.arn(),
@@ -91,13 +91,13 @@ async fn send_all(client: &Client, queue: &Arc<QueueInfo>) {
 }
 
 #[test]
-fn what_is_received_too_often_is_moved_once() {
+fn messages_over_the_receive_limit_are_dead_lettered_once() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         for (dead, source) in [("dead", "source"), ("dead.fifo", "source.fifo")] {
             let dead = client.create(dead).await;
-            let source = client.create_with(source, towards(&dead)).await;
+            let source = client.create_with(source, redrive_to(&dead)).await;
             send_all(&client, &source).await;
             exhaust(&client, &source).await;
             let moved = take_all(&client, &dead, MESSAGES).await;
@@ -114,13 +114,13 @@ fn what_is_received_too_often_is_moved_once() {
 
 /// A client may check the dead-letter queue immediately after the receive, through any node.
 #[test]
-fn what_a_receive_has_moved_is_there_when_it_answers() {
+fn dead_letters_are_available_when_the_receive_returns() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         for (dead, source) in [("dead", "source"), ("dead.fifo", "source.fifo")] {
             let dead = client.create(dead).await;
-            let source = client.create_with(source, towards(&dead)).await;
+            let source = client.create_with(source, redrive_to(&dead)).await;
             let group = if source.attributes.is_fifo() { "g" } else { "" };
             for round in 0..4 * NODES {
                 let client = Client(cluster.node(round % NODES));
@@ -142,12 +142,12 @@ fn what_a_receive_has_moved_is_there_when_it_answers() {
 }
 
 #[test]
-fn leaders_may_die_between_the_steps() {
+fn dead_lettering_survives_leader_failures() {
     let mut cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let (dead, source) = block_on(async {
         let dead = client.create("dead").await;
-        let source = client.create_with("source", towards(&dead)).await;
+        let source = client.create_with("source", redrive_to(&dead)).await;
         send_all(&client, &source).await;
         (dead, source)
     });
@@ -172,12 +172,12 @@ fn leaders_may_die_between_the_steps() {
 
 /// No message may be lost or stuck when the dead-letter queue is deleted.
 #[test]
-fn a_target_that_is_gone_gives_messages_back() {
+fn messages_stay_in_the_source_if_the_dead_letter_queue_is_deleted() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         let dead = client.create("dead").await;
-        let source = client.create_with("source", towards(&dead)).await;
+        let source = client.create_with("source", redrive_to(&dead)).await;
         send_all(&client, &source).await;
         client
             .0
@@ -205,7 +205,7 @@ async fn first_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
     tasks.into_iter().next().unwrap()
 }
 
-async fn ended_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
+async fn finished_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
     loop {
         let task = first_task(client, queue).await;
         if !task.status.is_active() {
@@ -231,10 +231,10 @@ async fn start_move(client: &Client, queue: &Arc<QueueInfo>, rate: Option<u32>) 
 
 /// Creates a source queue and its dead-letter queue, and dead-letters every message. Returns the
 /// dead-letter queue first.
-async fn all_dead(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo>) {
+async fn dead_letter_all(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo>) {
     let dead = client.create(&format!("dead{kind}")).await;
     let source = client
-        .create_with(&format!("source{kind}"), towards(&dead))
+        .create_with(&format!("source{kind}"), redrive_to(&dead))
         .await;
     send_all(client, &source).await;
     exhaust(client, &source).await;
@@ -260,7 +260,7 @@ fn a_task_sends_each_message_back_once() {
     let client = Client(cluster.node(0));
     for kind in ["", ".fifo"] {
         let (dead, source) = block_on(async {
-            let (dead, source) = all_dead(&client, kind).await;
+            let (dead, source) = dead_letter_all(&client, kind).await;
             let started = start_move(&client, &dead, Some(100)).await;
             assert_eq!((started.to_move, started.moved), (MESSAGES as u64, 0));
             (dead, source)
@@ -269,7 +269,7 @@ fn a_task_sends_each_message_back_once() {
         // This node leads some of the shards, and possibly the metadata group.
         cluster.kill(1);
         block_on(async {
-            let task = ended_task(&client, &dead).await;
+            let task = finished_task(&client, &dead).await;
             assert_eq!(task.status, MoveStatus::Completed);
             assert_eq!(task.moved, MESSAGES as u64);
             let back = take_all(&client, &source, MESSAGES).await;
@@ -288,11 +288,11 @@ fn a_task_sends_each_message_back_once() {
 }
 
 #[test]
-fn what_a_cancelled_task_has_moved_stays_moved() {
+fn cancelling_a_task_does_not_undo_its_moves() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
-        let (dead, source) = all_dead(&client, "").await;
+        let (dead, source) = dead_letter_all(&client, "").await;
         // Use a low rate so that the task can be cancelled partway through.
         let started = start_move(&client, &dead, Some(5)).await;
         while first_task(&client, &dead).await.moved == 0 {
@@ -304,7 +304,7 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
             .cancel_move(&caller(), &Authorized::new(Arc::clone(&dead)), started.id)
             .await
             .unwrap();
-        let task = ended_task(&client, &dead).await;
+        let task = finished_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Cancelled);
         let moved = task.moved as usize;
         assert!(
@@ -323,11 +323,11 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
 
 /// Covers a destination that is deleted during the task, and a message that has no source queue.
 #[test]
-fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
+fn a_failed_task_reports_the_reason_and_loses_no_messages() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
-        let (dead, _source) = all_dead(&client, "").await;
+        let (dead, _source) = dead_letter_all(&client, "").await;
         let destination = client.create("destination").await;
         let start = StartMove {
             destination: Some(destination.arn()),
@@ -347,13 +347,13 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
             .delete_queue(&caller(), &Authorized::new(Arc::clone(&destination)))
             .await
             .unwrap();
-        let task = ended_task(&client, &dead).await;
+        let task = finished_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Failed(MoveFailure::NoSuchQueue));
         let gone = task.moved as usize;
         // A message sent directly to the dead-letter queue has no source queue.
         client.send(&dead, "", "direct").await.unwrap();
         start_move(&client, &dead, None).await;
-        let task = ended_task(&client, &dead).await;
+        let task = finished_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Failed(MoveFailure::NoSource));
         let left = MESSAGES + 1 - gone - task.moved as usize;
         let kept = take_all(&client, &dead, left).await;
@@ -366,14 +366,14 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
 /// queue has a redrive policy and the new FIFO queue does not, which covers both ways of finding
 /// the source.
 #[test]
-fn a_source_that_was_made_again_takes_its_messages_back() {
+fn a_recreated_source_queue_gets_its_messages_back() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         for kind in ["", ".fifo"] {
-            let (dead, first) = all_dead(&client, kind).await;
+            let (dead, first) = dead_letter_all(&client, kind).await;
             let other = client
-                .create_with(&format!("other{kind}"), towards(&dead))
+                .create_with(&format!("other{kind}"), redrive_to(&dead))
                 .await;
             client
                 .0
@@ -381,15 +381,15 @@ fn a_source_that_was_made_again_takes_its_messages_back() {
                 .delete_queue(&caller(), &Authorized::new(Arc::clone(&first)))
                 .await
                 .unwrap();
-            cluster.let_pass(Duration::from_secs(61));
+            cluster.advance_time(Duration::from_secs(61));
             let given = match kind {
-                "" => towards(&dead),
+                "" => redrive_to(&dead),
                 _ => AttributeChanges::default(),
             };
             let second = client.create_with(first.name.as_str(), given).await;
             assert_ne!(first.id, second.id);
             start_move(&client, &dead, None).await;
-            let task = ended_task(&client, &dead).await;
+            let task = finished_task(&client, &dead).await;
             assert_eq!(task.status, MoveStatus::Completed);
             assert_eq!(task.moved, MESSAGES as u64);
             take_all(&client, &second, MESSAGES).await;

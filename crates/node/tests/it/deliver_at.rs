@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use squorum_types::service::{MessageError, QueueInfo, SendEntry};
 use squorum_types::{AttributeChanges, Timestamp};
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on, entry};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on, entry};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -19,12 +19,12 @@ fn entry_at(body: &str, deliver_at: Timestamp) -> SendEntry {
 
 /// Polls until a message arrives, and returns its body and the time it was received.
 async fn next(cluster: &Cluster, client: &Client, queue: &Arc<QueueInfo>) -> (String, Timestamp) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let bodies = client.take(queue).await;
-        let came_at = cluster.now();
+        let received_at = cluster.now();
         if let [body] = &bodies[..] {
-            return (body.clone(), came_at);
+            return (body.clone(), received_at);
         }
         assert!(bodies.is_empty(), "{bodies:?}");
         assert!(Instant::now() < deadline, "timed out waiting for a message");
@@ -32,7 +32,7 @@ async fn next(cluster: &Cluster, client: &Client, queue: &Arc<QueueInfo>) -> (St
 }
 
 #[test]
-fn messages_come_at_their_time_whoever_dies_meanwhile() {
+fn scheduled_messages_survive_node_failures() {
     let mut cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let queue = block_on(client.create("standard"));
@@ -57,10 +57,10 @@ fn messages_come_at_their_time_whoever_dies_meanwhile() {
             cluster.restart_all();
         }
         let survivor = Client(cluster.node((victim + 1) % NODES));
-        let (body, came_at) = block_on(next(&cluster, &survivor, &queue));
+        let (body, received_at) = block_on(next(&cluster, &survivor, &queue));
         assert_eq!(body, victim.to_string());
         assert!(
-            came_at >= due(victim),
+            received_at >= due(victim),
             "message {victim} was delivered early"
         );
     }
@@ -68,7 +68,7 @@ fn messages_come_at_their_time_whoever_dies_meanwhile() {
 }
 
 #[test]
-fn a_time_that_comes_after_a_long_silence_is_kept() {
+fn a_scheduled_message_is_delivered_after_a_long_idle_period() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
@@ -76,15 +76,15 @@ fn a_time_that_comes_after_a_long_silence_is_kept() {
         let due = cluster.now().plus_ms(10 * 3_600_000);
         let entries = vec![entry_at("scheduled", due)];
         client.send_all(&queue, entries).await.unwrap();
-        cluster.let_pass(9 * HOUR);
+        cluster.advance_time(9 * HOUR);
         assert_eq!(client.take(&queue).await, Vec::<String>::new());
-        cluster.let_pass(HOUR);
+        cluster.advance_time(HOUR);
         assert_eq!(client.take(&queue).await, ["scheduled"]);
     });
 }
 
 #[test]
-fn what_nobody_could_ever_receive_is_refused_and_the_rest_is_sent() {
+fn only_messages_scheduled_beyond_the_retention_period_are_rejected() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let given = AttributeChanges {

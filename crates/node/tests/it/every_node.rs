@@ -10,7 +10,7 @@ use squorum_types::{AttributeChanges, AttributeConflict, Permission, QueueTags};
 use crate::cluster::{Client, Cluster, NODES, block_on, caller};
 
 #[test]
-fn what_one_node_took_every_node_gives() {
+fn messages_can_be_sent_and_received_through_any_node() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -52,7 +52,7 @@ fn what_one_node_took_every_node_gives() {
 }
 
 #[test]
-fn queues_change_for_all_nodes_at_once() {
+fn queue_changes_are_immediately_visible_on_all_nodes() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -60,8 +60,8 @@ fn queues_change_for_all_nodes_at_once() {
     block_on(async {
         for round in 0..10 {
             let name = format!("queue-{round}");
-            let (maker, user) = (&clients[round % NODES], &clients[(round + 1) % NODES]);
-            let queue = maker.create(&name).await;
+            let (creator, user) = (&clients[round % NODES], &clients[(round + 1) % NODES]);
+            let queue = creator.create(&name).await;
             user.send(&user.find(&name).await.unwrap(), "", "hello")
                 .await
                 .unwrap();
@@ -69,7 +69,7 @@ fn queues_change_for_all_nodes_at_once() {
                 delay_seconds: Some(round as u32 + 1),
                 ..AttributeChanges::default()
             };
-            maker
+            creator
                 .0
                 .gateway()
                 .set_queue_attributes(&caller(), &Authorized::new(Arc::clone(&queue)), changes)
@@ -87,14 +87,14 @@ fn queues_change_for_all_nodes_at_once() {
                 .purge_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
-            let seen = maker
+            let seen = creator
                 .0
                 .gateway()
                 .describe_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             assert_eq!(seen.counters.visible, 0);
-            maker
+            creator
                 .0
                 .gateway()
                 .delete_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
@@ -110,7 +110,7 @@ fn queues_change_for_all_nodes_at_once() {
 /// stale copy.
 #[test]
 #[allow(clippy::too_many_lines, reason = "the steps form a single scenario")]
-fn permissions_tags_and_conflicts_are_judged_at_one_place() {
+fn permissions_tags_and_conflicts_are_consistent_across_nodes() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -236,7 +236,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
 }
 
 #[test]
-fn a_poll_waits_on_one_node_for_what_another_takes() {
+fn a_long_poll_receives_a_message_sent_through_another_node() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::cluster::{Client, Cluster, NODES, block_on};
 
 #[test]
-fn every_node_dies_in_turn_under_load() {
+fn each_node_can_fail_under_load() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("standard"));
     let ordered = block_on(Client(cluster.node(0)).create("ordered.fifo"));
@@ -53,7 +53,7 @@ fn every_node_dies_in_turn_under_load() {
 }
 
 #[test]
-fn all_nodes_die_at_once() {
+fn messages_survive_the_failure_of_all_nodes() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
     let client = Client(cluster.node(1));
@@ -75,7 +75,7 @@ fn all_nodes_die_at_once() {
 }
 
 #[test]
-fn a_receive_repeated_after_its_leaders_death_gives_the_same() {
+fn a_receive_retried_after_failover_returns_the_same_messages() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
     for victim in 0..NODES {

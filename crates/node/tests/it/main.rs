@@ -2,14 +2,14 @@
 //! in-memory state stores and loopback connections.
 #![allow(clippy::unwrap_used)]
 
+mod attribute_changes;
 mod cluster;
 mod dead_letters;
 mod deliver_at;
 mod every_node;
 mod failover;
-mod flight;
+mod idle;
+mod in_flight_limit;
 mod membership;
-mod observing;
-mod old_versions;
+mod metrics;
 mod peek;
-mod silence;

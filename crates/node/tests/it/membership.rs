@@ -10,7 +10,7 @@ use squorum_node::{AdministrationError, ClusterStatus, Expulsion, MembershipStat
 use squorum_types::NodeId;
 use squorum_types::service::QueueInfo;
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 /// A background thread that sends numbered messages to a queue until it is stopped.
 struct Load {
@@ -47,11 +47,11 @@ impl Load {
 }
 
 /// Waits until `nodes` are exactly the active members and the voters of every group.
-fn wait_for_members(cluster: &Cluster, asked: usize, nodes: &[NodeId]) -> ClusterStatus {
+fn wait_for_members(cluster: &Cluster, observer: usize, nodes: &[NodeId]) -> ClusterStatus {
     let expected: BTreeSet<_> = nodes.iter().map(ToString::to_string).collect();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        let status = cluster.node(asked).status();
+        let status = cluster.node(observer).status();
         let members = status.nodes.iter();
         let active = members.filter(|node| node.membership == MembershipStatus::Active);
         let active: BTreeSet<_> = active.map(|node| node.id.clone()).collect();
@@ -67,10 +67,10 @@ fn wait_for_members(cluster: &Cluster, asked: usize, nodes: &[NodeId]) -> Cluste
     }
 }
 
-fn wait_until_candidate(cluster: &Cluster, asked: usize, node: NodeId) {
-    let deadline = Instant::now() + PATIENCE;
+fn wait_for_join_request(cluster: &Cluster, observer: usize, node: NodeId) {
+    let deadline = Instant::now() + TIMEOUT;
     let waits = |status: ClusterStatus| status.waiting.iter().any(|one| one.id == node.to_string());
-    while !waits(cluster.node(asked).status()) {
+    while !waits(cluster.node(observer).status()) {
         assert!(
             Instant::now() < deadline,
             "node {node} did not request to join"
@@ -90,15 +90,15 @@ fn a_node_whose_disk_is_lost_is_replaced_under_load() {
         std::thread::sleep(Duration::from_millis(100));
         let lost = cluster.id(victim);
         cluster.kill(victim);
-        let new = cluster.begin_empty(victim, None);
-        wait_until_candidate(&cluster, survivor, new);
+        let new = cluster.start_empty(victim, None);
+        wait_for_join_request(&cluster, survivor, new);
         let replace = || block_on(cluster.node(survivor).replace_node(lost, None));
         assert_eq!(replace().unwrap(), new);
         assert_eq!(replace().unwrap(), new);
         cluster.finish(victim);
         let ids: Vec<_> = (0..NODES).map(|index| cluster.id(index)).collect();
-        for asked in 0..NODES {
-            wait_for_members(&cluster, asked, &ids);
+        for observer in 0..NODES {
+            wait_for_members(&cluster, observer, &ids);
         }
         let sent = load.end();
         let bodies = block_on(Client(cluster.node(victim)).drain(&queue, sent.len()));
@@ -108,11 +108,11 @@ fn a_node_whose_disk_is_lost_is_replaced_under_load() {
 }
 
 #[test]
-fn a_node_that_has_lost_its_promises_comes_back_by_itself() {
+fn a_node_that_lost_its_log_rejoins_automatically() {
     let mut cluster = Cluster::start();
     let lost = cluster.id(2);
     cluster.kill(2);
-    cluster.begin_empty(2, Some(lost));
+    cluster.start_empty(2, Some(lost));
     cluster.finish(2);
     let ids: Vec<_> = (0..NODES).map(|index| cluster.id(index)).collect();
     wait_for_members(&cluster, 0, &ids);
@@ -125,8 +125,8 @@ fn a_node_joins_and_another_is_drained() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
     let load = Load::begin(Client(cluster.node(1)), queue.clone(), 0);
-    let new = cluster.begin_empty(NODES, None);
-    wait_until_candidate(&cluster, 1, new);
+    let new = cluster.start_empty(NODES, None);
+    wait_for_join_request(&cluster, 1, new);
     let nobody = block_on(cluster.node(1).add_node(NodeId(77))).unwrap_err();
     assert!(matches!(nobody, AdministrationError::NotWaiting(_)));
     assert_eq!(block_on(cluster.node(1).add_node(new)).unwrap(), new);
@@ -145,7 +145,7 @@ fn a_node_joins_and_another_is_drained() {
 }
 
 #[test]
-fn the_ghost_of_a_removed_node_is_refused() {
+fn a_removed_node_is_rejected_when_it_restarts() {
     let mut cluster = Cluster::start();
     let lost = cluster.id(0);
     let alive = block_on(cluster.node(1).remove_node(lost)).unwrap_err();
@@ -161,8 +161,8 @@ fn the_ghost_of_a_removed_node_is_refused() {
         cluster.wait_ready();
     }
     cluster.restart(0);
-    let ghost = cluster.node(0);
-    assert_eq!(block_on(ghost.expelled()), Expulsion::Ghost);
-    assert!(!ghost.health().ready);
+    let removed = cluster.node(0);
+    assert_eq!(block_on(removed.expelled()), Expulsion::Ghost);
+    assert!(!removed.health().ready);
     wait_for_members(&cluster, 1, &rest);
 }

@@ -54,7 +54,7 @@ async fn counters(client: &Client, queue: &Arc<QueueInfo>) -> QueueCounters {
 }
 
 #[test]
-fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
+fn peek_returns_each_message_once_without_changing_it() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -111,7 +111,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
 }
 
 #[test]
-fn order_in_a_group_is_that_of_its_sends_also_after_a_death() {
+fn peek_preserves_fifo_order_after_failover() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
     let expected: Vec<_> = (0..30).map(|number| format!("{number:02}")).collect();
@@ -135,7 +135,7 @@ fn order_in_a_group_is_that_of_its_sends_also_after_a_death() {
 }
 
 #[test]
-fn a_purge_between_two_pages_leaves_nothing_to_show_but_what_came_after() {
+fn peek_returns_only_new_messages_after_a_purge_between_pages() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
@@ -174,7 +174,7 @@ fn a_purge_between_two_pages_leaves_nothing_to_show_but_what_came_after() {
 }
 
 #[test]
-fn a_queue_that_is_gone_is_not_found_by_any_node() {
+fn a_deleted_queue_is_not_found_by_any_node() {
     let cluster = Cluster::start();
     block_on(async {
         let queue = Client(cluster.node(0)).create("standard").await;

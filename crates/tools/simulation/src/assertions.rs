@@ -3,8 +3,8 @@
 
 use std::panic;
 
+use crate::environment::elapsed_ms;
 use crate::oracle::{Rule, Violation};
-use crate::seams::elapsed_ms;
 use crate::{Report, Trace};
 
 /// Installs a panic hook that prints a report and exits the process on the first panic.

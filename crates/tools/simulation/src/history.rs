@@ -10,7 +10,7 @@ use squorum_types::MessageId;
 /// The start and end of a call, in milliseconds of simulated time. Any effect of the call happened
 /// within this closed interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct During {
+pub struct Interval {
     pub began_ms: u64,
     pub ended_ms: u64,
 }
@@ -33,7 +33,7 @@ pub struct Sent {
     pub tag: Tag,
     /// The message group, or `None` for a standard queue.
     pub group: Option<String>,
-    pub during: During,
+    pub interval: Interval,
     pub outcome: SendOutcome,
 }
 
@@ -76,8 +76,8 @@ pub struct Received {
     pub sequence: Option<u128>,
     pub call: CallNumber,
     /// The position of the message in the response.
-    pub place: usize,
-    pub during: During,
+    pub position_in_response: usize,
+    pub interval: Interval,
     pub visibility_timeout_ms: u64,
 }
 
@@ -92,7 +92,7 @@ impl Received {
 pub struct Changed {
     pub handle: String,
     pub change: Change,
-    pub during: During,
+    pub interval: Interval,
     pub outcome: ChangeOutcome,
 }
 
@@ -111,9 +111,9 @@ pub enum ChangeOutcome {
 
 /// A receive that returned no messages.
 #[derive(Clone, Copy, Debug)]
-pub struct FoundNothing {
+pub struct EmptyReceive {
     pub queue: QueueNumber,
-    pub during: During,
+    pub interval: Interval,
 }
 
 /// The total number of messages that a queue reported, in all states.
@@ -121,14 +121,14 @@ pub struct FoundNothing {
 pub struct Counted {
     pub queue: QueueNumber,
     pub messages: u64,
-    pub during: During,
+    pub interval: Interval,
 }
 
 /// A receive whose outcome is unknown, so it may have made any message invisible.
 #[derive(Clone, Copy, Debug)]
 pub struct ReceiveUnknown {
     pub queue: QueueNumber,
-    pub during: During,
+    pub interval: Interval,
 }
 
 /// All client operations of one run.
@@ -138,11 +138,11 @@ pub struct History {
     pub publishes: Vec<Published>,
     pub receives: Vec<Received>,
     pub changes: Vec<Changed>,
-    pub found_nothing: Vec<FoundNothing>,
+    pub empty_receives: Vec<EmptyReceive>,
     pub counts: Vec<Counted>,
     pub unknown_receives: Vec<ReceiveUnknown>,
     /// The queues that have a redrive policy.
-    pub mortal: BTreeSet<QueueNumber>,
+    pub redrive_sources: BTreeSet<QueueNumber>,
     /// Descriptions of invalid responses, which clients record as soon as they see them.
     pub faults: Vec<String>,
 }
@@ -176,7 +176,7 @@ pub struct Message<'a> {
     pub changes: BTreeMap<&'a str, Vec<&'a Changed>>,
     /// Whether the message can be dead-lettered. Once it has been, a delete with a receipt handle
     /// from the source queue has no effect.
-    pub is_mortal: bool,
+    pub can_be_dead_lettered: bool,
 }
 
 impl<'a> Message<'a> {
@@ -186,19 +186,19 @@ impl<'a> Message<'a> {
             .sends
             .iter()
             .filter(|sent| matches!(sent.outcome, SendOutcome::Acknowledged { .. }));
-        acknowledged.map(|sent| sent.during.ended_ms).min()
+        acknowledged.map(|sent| sent.interval.ended_ms).min()
     }
 
     /// Returns the earliest time at which the message certainly existed, because it had been
     /// acknowledged or received.
     pub fn existed_ms(&self) -> Option<u64> {
-        let received = self.receives.iter().map(|r| r.during.ended_ms).min();
+        let received = self.receives.iter().map(|r| r.interval.ended_ms).min();
         self.acknowledged_ms().into_iter().chain(received).min()
     }
 
     /// Returns the time at which the first send began. The message cannot have existed earlier.
     pub fn first_attempt_ms(&self) -> Option<u64> {
-        self.sends.iter().map(|sent| sent.during.began_ms).min()
+        self.sends.iter().map(|sent| sent.interval.began_ms).min()
     }
 
     pub fn sequence(&self) -> Option<u128> {
@@ -211,7 +211,7 @@ impl<'a> Message<'a> {
     }
 
     /// Returns `true` if the message was ever received from a dead-letter queue.
-    pub fn has_died(&self) -> bool {
+    pub fn was_dead_lettered(&self) -> bool {
         self.receives
             .iter()
             .any(|received| received.is_dead_letter())
@@ -220,7 +220,7 @@ impl<'a> Message<'a> {
     /// Returns the earliest time at which the message may have been deleted. Rejected deletes are
     /// ignored.
     pub fn may_be_deleted_ms(&self) -> Option<u64> {
-        let deletes = self.deletes().map(|delete| delete.during.began_ms);
+        let deletes = self.deletes().map(|delete| delete.interval.began_ms);
         deletes.min()
     }
 
@@ -230,8 +230,9 @@ impl<'a> Message<'a> {
         let done = self
             .deletes()
             .filter(|delete| delete.outcome == ChangeOutcome::Done);
-        let sure = done.filter(|delete| !self.is_mortal || self.was_held(delete, clock_skew_ms));
-        sure.map(|delete| delete.during.ended_ms).min()
+        let sure = done
+            .filter(|delete| !self.can_be_dead_lettered || self.was_held(delete, clock_skew_ms));
+        sure.map(|delete| delete.interval.ended_ms).min()
     }
 
     /// Returns `true` if the visibility timeout of the deleting client lasted for the whole delete
@@ -243,8 +244,8 @@ impl<'a> Message<'a> {
         let mut received = self.receives.iter().filter(|r| r.handle == handle);
         others.next().is_none()
             && received.any(|received| {
-                let end_ms = received.during.began_ms + received.visibility_timeout_ms;
-                delete.during.ended_ms + clock_skew_ms < end_ms
+                let end_ms = received.interval.began_ms + received.visibility_timeout_ms;
+                delete.interval.ended_ms + clock_skew_ms < end_ms
             })
     }
 
@@ -281,10 +282,10 @@ impl History {
             }
         }
         for ((queue, _), message) in &mut messages {
-            message.is_mortal = self.mortal.contains(queue);
-            message.receives.sort_by_key(|r| r.during.began_ms);
+            message.can_be_dead_lettered = self.redrive_sources.contains(queue);
+            message.receives.sort_by_key(|r| r.interval.began_ms);
             for changes in message.changes.values_mut() {
-                changes.sort_by_key(|changed| changed.during.began_ms);
+                changes.sort_by_key(|changed| changed.interval.began_ms);
             }
         }
         messages

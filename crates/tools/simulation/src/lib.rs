@@ -33,7 +33,8 @@
 //! weak. Fix the simulation instead of removing the entry.
 
 pub mod assertions;
-mod door;
+mod endpoint;
+pub mod environment;
 pub mod history;
 pub mod ledger;
 pub mod machine;
@@ -41,7 +42,6 @@ pub mod oracle;
 pub mod queues;
 mod replicas;
 mod report;
-pub mod seams;
 pub mod threads;
 mod trace;
 pub mod world;

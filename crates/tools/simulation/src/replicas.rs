@@ -12,7 +12,7 @@ use crate::Trace;
 use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 
-const LOOK_INTERVAL_MS: u64 = 500;
+const CHECK_INTERVAL_MS: u64 = 500;
 
 /// Inspects every replica in a run twice per second.
 pub(crate) struct Replicas {
@@ -50,26 +50,26 @@ impl Replicas {
     /// # Errors
     ///
     /// Returns a violation if two replicas at the same position have different state.
-    pub(crate) fn are_level(
+    pub(crate) fn have_converged(
         &mut self,
         machines: &[Machine],
         now_ms: u64,
     ) -> Result<bool, Violation> {
-        if !now_ms.is_multiple_of(LOOK_INTERVAL_MS) {
+        if !now_ms.is_multiple_of(CHECK_INTERVAL_MS) {
             return Ok(false);
         }
-        let mut is_level = true;
+        let mut is_converged = true;
         for group in self.groups.clone() {
             let mut replicas = Vec::new();
             for machine in machines {
                 let replica = read(machine, group)
                     .map_err(|error| Violation::new(Rule::Replicas, error.to_string()))?;
-                self.note(machine.number(), group, replica.position);
+                self.record_event(machine.number(), group, replica.position);
                 replicas.push(replica);
             }
             for (one, other) in [(0, 1), (0, 2), (1, 2)] {
                 let (a, b) = (&replicas[one], &replicas[other]);
-                is_level &= a.applied == b.applied;
+                is_converged &= a.applied == b.applied;
                 if a.applied == b.applied && a.digest != b.digest {
                     let text = format!(
                         "at {now_ms} ms {group} differs between {} ({:016x}) and {} ({:016x})",
@@ -79,10 +79,10 @@ impl Replicas {
                 }
             }
         }
-        Ok(is_level)
+        Ok(is_converged)
     }
 
-    fn note(&mut self, machine: usize, group: GroupId, position: Position) {
+    fn record_event(&mut self, machine: usize, group: GroupId, position: Position) {
         if let Some((term, _)) = position.applied {
             self.terms.insert((group, term));
         }
@@ -105,7 +105,7 @@ impl Replicas {
     }
 
     /// Returns the number of snapshots and leader changes that the periodic checks observed.
-    pub(crate) fn facts(&self) -> [(&'static str, u64); 2] {
+    pub(crate) fn stats(&self) -> [(&'static str, u64); 2] {
         let changes = self.terms.len().saturating_sub(self.groups.len());
         [
             ("snapshots installed", self.snapshots),

@@ -14,7 +14,7 @@ pub struct Report {
     pub simulated_ms: u64,
     pub violations: Vec<Violation>,
     /// Counts of the events in the run. They show whether the run exercised anything.
-    pub facts: Vec<(&'static str, u64)>,
+    pub stats: Vec<(&'static str, u64)>,
 }
 
 impl Report {
@@ -23,7 +23,7 @@ impl Report {
         trace: &Trace,
         simulated_ms: u64,
         violations: Vec<Violation>,
-        facts: Vec<(&'static str, u64)>,
+        stats: Vec<(&'static str, u64)>,
     ) -> Report {
         Report {
             seed,
@@ -31,7 +31,7 @@ impl Report {
             events: trace.events(),
             simulated_ms,
             violations,
-            facts,
+            stats,
         }
     }
 }
@@ -47,7 +47,7 @@ impl fmt::Display for Report {
             self.simulated_ms,
             self.violations.len()
         )?;
-        for (name, number) in &self.facts {
+        for (name, number) in &self.stats {
             write!(f, " {}={number}", name.replace(' ', "_"))?;
         }
         for violation in &self.violations {

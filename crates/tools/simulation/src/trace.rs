@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn order_time_and_text_count() {
+    fn the_hash_depends_on_order_time_and_text() {
         let hash = |events: &[(u64, &str)]| {
             let trace = Trace::default();
             for (at_ms, text) in events {

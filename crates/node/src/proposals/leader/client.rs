@@ -16,7 +16,7 @@ use squorum_types::{NodeId, PartitionId, QueueId, ShardId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
-use super::convert::{answers, not_leader};
+use super::convert::{decode_responses, not_leader};
 use super::peek::{self, PeekQuestion};
 use crate::proposals::HOLD;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
@@ -54,8 +54,8 @@ impl LeaderClient {
     ) -> SubmittedBatch {
         let count = batch.commands.len();
         let rpc = |mut client: Client| async move { client.submit(batch).await };
-        let response = self.ask(leader, deadline, rpc).await?;
-        answers(response.result, count)
+        let response = self.send_rpc(leader, deadline, rpc).await?;
+        decode_responses(response.result, count)
     }
 
     /// Waits until the transfers in the leader's outbox have reached their target shards, or until
@@ -68,7 +68,7 @@ impl LeaderClient {
         };
         let rpc = |mut client: Client| async move { client.submit(request).await };
         // The wait is best effort, so the caller continues even if the RPC fails.
-        let _ = self.ask(leader, Instant::now() + HOLD, rpc).await;
+        let _ = self.send_rpc(leader, Instant::now() + HOLD, rpc).await;
     }
 
     pub(crate) async fn count(
@@ -81,7 +81,7 @@ impl LeaderClient {
             partition: Some(partition.into()),
         };
         let rpc = |mut client: Client| async move { client.count(request).await };
-        match self.ask(leader, deadline, rpc).await?.result {
+        match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(count_response::Result::Counts(counts)) => Ok(counts),
             Some(count_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),
@@ -91,14 +91,14 @@ impl LeaderClient {
     pub(crate) async fn peek(
         &self,
         leader: NodeId,
-        question: PeekQuestion,
+        query: PeekQuestion,
         deadline: Instant,
     ) -> Result<Peeked, SubmitError> {
-        let request = PeekRequest::from(question);
+        let request = PeekRequest::from(query);
         let rpc = |mut client: Client| async move { client.peek(request).await };
-        match self.ask(leader, deadline, rpc).await?.result {
-            Some(peek_response::Result::Messages(answer)) => {
-                peek::peeked(answer).ok_or(SubmitError::OutcomeUnknown)
+        match self.send_rpc(leader, deadline, rpc).await?.result {
+            Some(peek_response::Result::Messages(response)) => {
+                peek::peeked(response).ok_or(SubmitError::OutcomeUnknown)
             }
             Some(peek_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),
@@ -115,7 +115,7 @@ impl LeaderClient {
     ) -> Result<u64, SubmitError> {
         let request = ProposeMetaRequest { command };
         let rpc = |mut client: Client| async move { client.propose_meta(request).await };
-        match self.ask(leader, deadline, rpc).await?.result {
+        match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(propose_meta_response::Result::LogIndex(index)) => Ok(index),
             Some(propose_meta_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             Some(propose_meta_response::Result::OutcomeUnknown(_)) | None => {
@@ -133,7 +133,7 @@ impl LeaderClient {
         deadline: Instant,
     ) -> Result<u64, SubmitError> {
         let rpc = |mut client: Client| async move { client.confirm_meta(request).await };
-        match self.ask(leader, deadline, rpc).await?.result {
+        match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(confirm_meta_response::Result::LogIndex(index)) => Ok(index),
             Some(confirm_meta_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),
@@ -149,7 +149,7 @@ impl LeaderClient {
     ) -> Result<Vec<(QueueId, QueueTraffic)>, SubmitError> {
         let rpc =
             |mut client: Client| async move { client.read_traffic(ReadTrafficRequest {}).await };
-        let response = self.ask(node, deadline, rpc).await?;
+        let response = self.send_rpc(node, deadline, rpc).await?;
         Ok(response
             .queues
             .into_iter()
@@ -165,12 +165,12 @@ impl LeaderClient {
     ) -> Result<Vec<ObservedDenial>, SubmitError> {
         let rpc =
             |mut client: Client| async move { client.read_refusals(ReadRefusalsRequest {}).await };
-        Ok(self.ask(node, deadline, rpc).await?.denials)
+        Ok(self.send_rpc(node, deadline, rpc).await?.denials)
     }
 
     /// Sends an RPC to the gateway service of `leader`. On failure, the error indicates whether the
     /// request may have been processed.
-    async fn ask<T, F>(
+    async fn send_rpc<T, F>(
         &self,
         leader: NodeId,
         deadline: Instant,

@@ -7,7 +7,7 @@ use squorum_proto::queue::{Command, Outcome};
 use squorum_queue::StoredMessage;
 use squorum_types::{NodeId, ShardId, Timestamp};
 
-use crate::proposals::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
+use crate::proposals::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use crate::proposals::outcome::CommandResult;
 
 /// Validates a batch from another node and returns its shard. On failure, returns the name of the
@@ -25,10 +25,10 @@ pub(crate) fn checked_shard(batch: &Batch) -> Result<ShardId, &'static str> {
     u16::try_from(batch.shard).map(ShardId).map_err(|_| "shard")
 }
 
-pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse {
-    let result = match answers {
-        Ok(answers) => SubmitResult::Outcomes(proto::CommandOutcomes {
-            outcomes: answers.into_iter().map(command_outcome).collect(),
+pub(crate) fn submit_response(responses: SubmittedBatch) -> proto::SubmitResponse {
+    let result = match responses {
+        Ok(responses) => SubmitResult::Outcomes(proto::CommandOutcomes {
+            outcomes: responses.into_iter().map(command_outcome).collect(),
         }),
         Err(SubmitError::NotLeader { leader }) => {
             SubmitResult::NotLeader(not_leader_message(leader))
@@ -41,9 +41,9 @@ pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse 
     }
 }
 
-fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
-    match answer {
-        Submitted::Applied(CommandResult {
+fn command_outcome(response: CommandResponse) -> proto::CommandOutcome {
+    match response {
+        CommandResponse::Applied(CommandResult {
             kind,
             messages,
             moved,
@@ -55,14 +55,14 @@ fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
             messages: messages.into_iter().map(message_of).collect(),
             moved,
         },
-        Submitted::NothingThere { log_index } => proto::CommandOutcome {
+        CommandResponse::NothingThere { log_index } => proto::CommandOutcome {
             result: Some(command_outcome::Result::NothingThere(proto::NothingThere {
                 log_index,
             })),
             messages: Vec::new(),
             moved: false,
         },
-        Submitted::LeftOut => proto::CommandOutcome {
+        CommandResponse::LeftOut => proto::CommandOutcome {
             result: Some(command_outcome::Result::LeftOut(proto::LeftOut {})),
             messages: Vec::new(),
             moved: false,
@@ -72,7 +72,7 @@ fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
 
 /// Decodes the responses to a batch of `count` commands. A malformed response is treated as an
 /// unknown outcome.
-pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBatch {
+pub(crate) fn decode_responses(result: Option<SubmitResult>, count: usize) -> SubmittedBatch {
     match result {
         Some(SubmitResult::Outcomes(outcomes)) if outcomes.outcomes.len() == count => outcomes
             .outcomes
@@ -86,18 +86,18 @@ pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBa
     }
 }
 
-fn submitted(outcome: proto::CommandOutcome) -> Option<Submitted> {
+fn submitted(outcome: proto::CommandOutcome) -> Option<CommandResponse> {
     Some(match outcome.result? {
-        command_outcome::Result::Outcome(applied) => Submitted::Applied(CommandResult {
+        command_outcome::Result::Outcome(applied) => CommandResponse::Applied(CommandResult {
             kind: applied.kind?,
             messages: outcome.messages.into_iter().map(stored_message).collect(),
             moved: outcome.moved,
             receive: None,
         }),
-        command_outcome::Result::NothingThere(nothing) => Submitted::NothingThere {
+        command_outcome::Result::NothingThere(nothing) => CommandResponse::NothingThere {
             log_index: nothing.log_index,
         },
-        command_outcome::Result::LeftOut(_) => Submitted::LeftOut,
+        command_outcome::Result::LeftOut(_) => CommandResponse::LeftOut,
     })
 }
 

@@ -18,17 +18,17 @@ pub(crate) struct PeekQuestion {
 }
 
 impl From<PeekQuestion> for proto::PeekRequest {
-    fn from(question: PeekQuestion) -> proto::PeekRequest {
-        let state = match question.state {
+    fn from(query: PeekQuestion) -> proto::PeekRequest {
+        let state = match query.state {
             MessageState::Visible => proto::MessageState::Visible,
             MessageState::InFlight => proto::MessageState::InFlight,
             MessageState::Delayed => proto::MessageState::Delayed,
         };
         proto::PeekRequest {
-            partition: Some(question.partition.into()),
+            partition: Some(query.partition.into()),
             state: state.into(),
-            from: question.from.map(place_message),
-            count_max: u32::try_from(question.count_max).unwrap_or(u32::MAX),
+            from: query.from.map(place_message),
+            count_max: u32::try_from(query.count_max).unwrap_or(u32::MAX),
         }
     }
 }
@@ -66,8 +66,8 @@ pub(crate) fn answer(peeked: Peeked) -> proto::PeekedMessages {
 }
 
 /// Decodes a peek response. Returns `None` if the response is malformed.
-pub(crate) fn peeked(answer: proto::PeekedMessages) -> Option<Peeked> {
-    let messages = answer.messages.into_iter().map(|peeked| {
+pub(crate) fn peeked(response: proto::PeekedMessages) -> Option<Peeked> {
+    let messages = response.messages.into_iter().map(|peeked| {
         Some(PeekedRow {
             place: place(peeked.place?).ok()?,
             message: stored_message(peeked.message?),
@@ -78,8 +78,8 @@ pub(crate) fn peeked(answer: proto::PeekedMessages) -> Option<Peeked> {
     });
     Some(Peeked {
         messages: messages.collect::<Option<_>>()?,
-        next: answer.next.map(place).transpose().ok()?,
-        rows: answer.looked_at as usize,
+        next: response.next.map(place).transpose().ok()?,
+        rows: response.looked_at as usize,
     })
 }
 

@@ -21,7 +21,7 @@ impl<S: Store> MetaHandle<S> {
         command: &Command,
     ) -> Result<Outcome, ServiceError> {
         let call = self.new_call();
-        let command = match self.known_attempt(caller) {
+        let command = match self.tracked_attempt(caller) {
             Some(attempt) => command.of_attempt(call, attempt),
             None => command.of_call(call),
         };
@@ -40,7 +40,7 @@ impl<S: Store> MetaHandle<S> {
     /// A retry always has a predecessor. A first attempt has other attempts only if it was delayed
     /// or its ID was reused, and in both cases the local replica has a record of them.
     pub(crate) fn may_have_others(&self, caller: &Caller) -> Result<bool, ServiceError> {
-        match self.known_attempt(caller) {
+        match self.tracked_attempt(caller) {
             Some(attempt) if attempt.number == 1 => {
                 read::knows_attempts(&self.store, attempt).map_err(failed_read)
             }
@@ -48,7 +48,7 @@ impl<S: Store> MetaHandle<S> {
         }
     }
 
-    fn known_attempt(&self, caller: &Caller) -> Option<Attempt> {
+    fn tracked_attempt(&self, caller: &Caller) -> Option<Attempt> {
         let level = *self.feature_level.borrow();
         caller.attempt.filter(|_| level >= LEVEL)
     }

@@ -17,16 +17,16 @@ use crate::proposals::{HOLD, SubmitError};
 
 /// The times of the most recent confirmations. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Confirmed {
+pub(super) struct Confirmations {
     at: watch::Sender<Option<Instant>>,
     /// The start time of the last successful catch-up. The task that holds the lock performs the
     /// confirmation on behalf of all waiting tasks.
-    turn: Arc<Mutex<Option<Instant>>>,
+    last_catch_up: Arc<Mutex<Option<Instant>>>,
 }
 
-impl Confirmed {
+impl Confirmations {
     /// Records that the replica has applied every write that was acknowledged before `at`.
-    pub(super) fn note(&self, at: Instant) {
+    pub(super) fn record(&self, at: Instant) {
         self.at.send_if_modified(|known| {
             let is_later = known.is_none_or(|known| known < at);
             if is_later {
@@ -44,21 +44,22 @@ impl<S: Store> MetaHandle<S> {
         let begun = Instant::now();
         let (request, deadline) = (ConfirmMetaRequest { by_lease: false }, begun + HOLD);
         // Box the future so that this rare path does not increase the size of every request future.
-        Box::pin(self.until(deadline, || self.confirm_once(request, deadline))).await?;
-        self.confirmed.note(begun);
+        Box::pin(self.retry_until(deadline, || self.confirm_once(request, deadline))).await?;
+        self.confirmed.record(begun);
         Ok(())
     }
 
     /// Like [`confirm`](Self::confirm), but cheap enough to call for every request. It relies on
     /// the leader's lease, and all callers that arrive during one confirmation share the next one.
     pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
-        let asked_at = Instant::now();
-        let (request, deadline) = (ConfirmMetaRequest { by_lease: true }, asked_at + HOLD);
+        let requested_at = Instant::now();
+        let (request, deadline) = (ConfirmMetaRequest { by_lease: true }, requested_at + HOLD);
         let confirm = async {
-            let mut last = self.confirmed.turn.lock().await;
-            if *last <= Some(asked_at) {
+            let mut last = self.confirmed.last_catch_up.lock().await;
+            if *last <= Some(requested_at) {
                 let begun = Instant::now();
-                Box::pin(self.until(deadline, || self.confirm_once(request, deadline))).await?;
+                Box::pin(self.retry_until(deadline, || self.confirm_once(request, deadline)))
+                    .await?;
                 *last = Some(begun);
             }
             Ok(())
@@ -80,7 +81,7 @@ impl<S: Store> MetaHandle<S> {
                 .map_err(|leader| SubmitError::NotLeader { leader });
         }
         let index = self.leaders.confirm_meta(leader, request, deadline).await?;
-        self.applied(index, deadline).await
+        self.wait_for_applied(index, deadline).await
     }
 
     /// Confirms that this node is the leader and returns its applied index. Otherwise, returns the

@@ -2,7 +2,7 @@
 
 mod attempts;
 mod confirmed;
-mod near_misses;
+mod region_mismatches;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,16 +22,16 @@ use squorum_types::{AccountId, Entropy, GroupId, NodeId, QueueId, QueueTags, Reg
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use self::confirmed::Confirmed;
-use self::near_misses::NearMisses;
+use self::confirmed::Confirmations;
+use self::region_mismatches::RegionMismatchLog;
 use super::HOLD;
 use super::batch::SubmitError;
 use super::proposer::submit_error;
 use crate::error::{NodeError, failed_read, unavailable};
 use crate::proposals::LeaderClient;
 use crate::replicas::{
-    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, News, RecentOutcomes,
-    StoredLevel,
+    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, StoredLevel,
+    TaskNotifiers,
 };
 use crate::routing;
 
@@ -50,16 +50,16 @@ pub(crate) struct MetaHandle<S> {
     pub(crate) feature_level: watch::Receiver<u32>,
     pub(crate) stored_level: StoredLevel,
     pub(crate) identities: IdentityCache,
-    confirmed: Confirmed,
+    confirmed: Confirmations,
     store: S,
     directory: Directory,
     recent: RecentOutcomes,
     log_clock: LogClock,
     entropy: Arc<dyn Entropy>,
-    news: News,
+    notifiers: TaskNotifiers,
     leaders: LeaderClient,
     view: ClusterView,
-    near_misses: NearMisses,
+    region_mismatches: RegionMismatchLog,
 }
 
 impl<S: Store> MetaHandle<S> {
@@ -68,12 +68,12 @@ impl<S: Store> MetaHandle<S> {
         leaders: &LeaderClient,
     ) -> Result<MetaHandle<S>, NodeError> {
         let (directory, identities) = (Directory::default(), IdentityCache::default());
-        let (news, recent) = (News::default(), RecentOutcomes::default());
+        let (notifiers, recent) = (TaskNotifiers::default(), RecentOutcomes::default());
         let log_clock = LogClock::new(parts.clocks.clone());
         let state = MetaState::open(
             &parts.store,
             (directory.clone(), identities.clone()),
-            news.clone(),
+            notifiers.clone(),
             recent.clone(),
             parts.membership.clone(),
             log_clock.clone(),
@@ -87,20 +87,20 @@ impl<S: Store> MetaHandle<S> {
             feature_level,
             stored_level,
             identities,
-            confirmed: Confirmed::default(),
+            confirmed: Confirmations::default(),
             store: parts.store.clone(),
             directory,
             recent,
             log_clock,
             entropy: Arc::clone(&parts.entropy),
-            news,
+            notifiers,
             leaders: leaders.clone(),
             view: parts.view.clone(),
-            near_misses: NearMisses::default(),
+            region_mismatches: RegionMismatchLog::default(),
         })
     }
 
-    /// Proposes a command to the current leader, retrying until [`HOLD`] has elapsed.
+    /// Proposes a command to the current leader, retrying until the proposal timeout has elapsed.
     ///
     /// Every retry carries the same request ID, so the metadata group executes the command once and
     /// returns the original outcome for duplicates. When this method succeeds, the local replica
@@ -122,7 +122,7 @@ impl<S: Store> MetaHandle<S> {
     ) -> Result<Outcome, ServiceError> {
         let deadline = Instant::now() + HOLD;
         // Box the future so that this rare path does not increase the size of every request future.
-        Box::pin(self.until(deadline, || self.propose_once(command, deadline))).await
+        Box::pin(self.retry_until(deadline, || self.propose_once(command, deadline))).await
     }
 
     async fn propose_once(
@@ -136,7 +136,7 @@ impl<S: Store> MetaHandle<S> {
         }
         let encoded = Bytes::from(command.encode_to_vec());
         let index = self.leaders.propose_meta(leader, encoded, deadline).await?;
-        self.applied(index, deadline).await?;
+        self.wait_for_applied(index, deadline).await?;
         // The outcome is missing only if the entry arrived in a snapshot or was evicted by many
         // later entries.
         self.recent.get(index).ok_or(SubmitError::OutcomeUnknown)
@@ -186,7 +186,7 @@ impl<S: Store> MetaHandle<S> {
     }
 
     /// Waits until the local replica has applied the log up to `index`.
-    async fn applied(&self, index: u64, deadline: Instant) -> Result<(), SubmitError> {
+    async fn wait_for_applied(&self, index: u64, deadline: Instant) -> Result<(), SubmitError> {
         loop {
             let changed = self.recent.changed();
             if self.group.applied_index() >= Some(index) {
@@ -202,7 +202,7 @@ impl<S: Store> MetaHandle<S> {
     }
 
     /// Retries `attempt` until it succeeds or the deadline passes.
-    async fn until<T, F>(
+    async fn retry_until<T, F>(
         &self,
         deadline: Instant,
         attempt: impl Fn() -> F,
@@ -241,7 +241,7 @@ impl<S: Store> MetaHandle<S> {
         }
         self.confirm().await?;
         self.find_locally(key)?.ok_or_else(|| {
-            self.near_misses.note(&self.store, key);
+            self.region_mismatches.report(&self.store, key);
             ServiceError::QueueDoesNotExist
         })
     }
@@ -348,12 +348,12 @@ impl<S: Store> MetaHandle<S> {
 
     /// Waits until there may be new work items for the controller.
     pub(crate) async fn new_work(&self) {
-        self.news.work.notified().await;
+        self.notifiers.work.notified().await;
     }
 
     /// Waits until the set of move tasks or their status may have changed.
     pub(crate) async fn moves_changed(&self) {
-        self.news.moves.notified().await;
+        self.notifiers.moves.notified().await;
     }
 
     /// Returns the queues that have an active move task.

@@ -16,7 +16,7 @@ use squorum_proto::queue::NumberRange;
 const RANGES_MAX: usize = 512;
 
 #[derive(Debug)]
-pub(crate) struct Numbers {
+pub(crate) struct SequenceNumbers {
     pub(crate) session: u64,
     next: u64,
     open: BTreeSet<u64>,
@@ -26,7 +26,7 @@ pub(crate) struct Numbers {
     due: BTreeSet<u64>,
     /// The last element of `due` that was sent. The next acknowledgement resumes after it, so no
     /// range is starved when they do not all fit in one acknowledgement.
-    turn: u64,
+    cursor: u64,
 }
 
 /// The closed sequence numbers that a batch acknowledges.
@@ -36,14 +36,14 @@ pub(crate) struct Acknowledgement {
     pub(crate) ranges: Vec<NumberRange>,
 }
 
-impl Numbers {
-    pub(crate) fn new(session: u64) -> Numbers {
-        Numbers {
+impl SequenceNumbers {
+    pub(crate) fn new(session: u64) -> SequenceNumbers {
+        SequenceNumbers {
             session,
             next: 1,
             open: BTreeSet::new(),
             due: BTreeSet::new(),
-            turn: 0,
+            cursor: 0,
         }
     }
 
@@ -75,10 +75,10 @@ impl Numbers {
     /// the ranges that still need to be sent.
     pub(crate) fn acknowledgement(&mut self) -> Acknowledgement {
         let below = self.open.first().copied().unwrap_or(self.next);
-        let behind = self.due.range((Excluded(self.turn), Unbounded));
-        let in_turn = behind.chain(self.due.range(..=self.turn));
-        let sent: Vec<u64> = in_turn.take(RANGES_MAX).copied().collect();
-        self.turn = sent.last().copied().unwrap_or(0);
+        let following = self.due.range((Excluded(self.cursor), Unbounded));
+        let rotated = following.chain(self.due.range(..=self.cursor));
+        let sent: Vec<u64> = rotated.take(RANGES_MAX).copied().collect();
+        self.cursor = sent.last().copied().unwrap_or(0);
         let mut ranges: Vec<_> = sent
             .iter()
             .filter_map(|it| self.closed_after(*it))
@@ -101,9 +101,9 @@ impl Numbers {
     /// Returns the range of closed numbers between the open number `number` and the next open
     /// number.
     fn closed_after(&self, number: u64) -> Option<NumberRange> {
-        let mut behind = self.open.range((Excluded(number), Unbounded));
+        let mut following = self.open.range((Excluded(number), Unbounded));
         let first = number + 1;
-        let last = behind.next().copied().unwrap_or(self.next) - 1;
+        let last = following.next().copied().unwrap_or(self.next) - 1;
         (first <= last && self.open.contains(&number)).then_some(NumberRange { first, last })
     }
 }
@@ -112,7 +112,7 @@ impl Numbers {
 #[derive(Debug)]
 pub(crate) struct OpenNumber {
     pub(crate) number: u64,
-    pub(crate) numbers: Arc<Mutex<Numbers>>,
+    pub(crate) numbers: Arc<Mutex<SequenceNumbers>>,
 }
 
 impl Drop for OpenNumber {

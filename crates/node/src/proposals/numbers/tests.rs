@@ -13,8 +13,8 @@ use squorum_types::{PartitionId, QueueId, ShardId};
 use super::*;
 
 #[test]
-fn acknowledges_exactly_what_is_not_open() {
-    let mut numbers = Numbers::new(7);
+fn acknowledges_exactly_the_closed_numbers() {
+    let mut numbers = SequenceNumbers::new(7);
     let nothing = |below| Acknowledgement {
         below,
         ranges: Vec::new(),
@@ -39,8 +39,8 @@ fn acknowledges_exactly_what_is_not_open() {
 }
 
 #[test]
-fn what_was_heard_is_not_sent_again_and_what_was_lost_is() {
-    let mut numbers = Numbers::new(7);
+fn only_unconfirmed_ranges_are_sent_again() {
+    let mut numbers = SequenceNumbers::new(7);
     (0..9).for_each(|_| _ = numbers.open());
     numbers.close(3);
     numbers.close(5);
@@ -71,8 +71,8 @@ fn what_was_heard_is_not_sent_again_and_what_was_lost_is() {
 }
 
 #[test]
-fn every_range_has_its_turn() {
-    let mut numbers = Numbers::new(7);
+fn no_range_is_starved() {
+    let mut numbers = SequenceNumbers::new(7);
     let count = 3 * RANGES_MAX as u64 + 10;
     for number in 1..=2 * count {
         assert_eq!(numbers.open(), number);
@@ -94,25 +94,25 @@ fn every_range_has_its_turn() {
 }
 
 /// A shard and one gateway session.
-struct World {
+struct Fixture {
     store: MemoryStore,
     shard: Shard,
-    numbers: Numbers,
+    numbers: SequenceNumbers,
 }
 
-impl World {
-    fn new() -> World {
+impl Fixture {
+    fn new() -> Fixture {
         let store = MemoryStore::new();
         let shard = Shard::open(&store, ShardId(1), Limits::default()).unwrap();
-        let mut world = World {
+        let mut fixture = Fixture {
             store,
             shard,
-            numbers: Numbers::new(7),
+            numbers: SequenceNumbers::new(7),
         };
-        let opens = world.numbers.open();
-        world.submit(vec![(opens, Operation::OpenSession(OpenSession {}))], false);
-        world.numbers.close(opens);
-        world
+        let opens = fixture.numbers.open();
+        fixture.submit(vec![(opens, Operation::OpenSession(OpenSession {}))], false);
+        fixture.numbers.close(opens);
+        fixture
     }
 
     /// Applies a batch of deletes and records its acknowledgement. If `lost` is set, the batch is
@@ -162,7 +162,7 @@ impl World {
     }
 }
 
-fn is_refused_as(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
+fn is_rejected_with(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
     matches!(&outcome.outcome.kind, Some(Kind::Rejected(rejected)) if rejected.rejection() == rejection)
 }
 
@@ -171,14 +171,14 @@ fn is_refused_as(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
 #[test]
 fn open_numbers_do_not_fill_the_window_of_a_shard() {
     for stay_open in [1_000, 4_000] {
-        let mut world = World::new();
+        let mut fixture = Fixture::new();
         let mut open = BTreeSet::new();
         let mut passed = 0;
         for round in 0.. {
-            let batch: Vec<u64> = (0..100).map(|_| world.numbers.open()).collect();
-            let outcomes = world.delete(&batch, round % 7 == 3);
+            let batch: Vec<u64> = (0..100).map(|_| fixture.numbers.open()).collect();
+            let outcomes = fixture.delete(&batch, round % 7 == 3);
             for outcome in &outcomes {
-                let full = is_refused_as(outcome, RejectionReason::WindowFull);
+                let full = is_rejected_with(outcome, RejectionReason::WindowFull);
                 assert!(
                     !full,
                     "window is full after {passed} closed and {} open numbers",
@@ -189,7 +189,7 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
                 if open.len() < stay_open && number % 2 == 0 {
                     open.insert(number);
                 } else {
-                    world.numbers.close(number);
+                    fixture.numbers.close(number);
                     passed += 1;
                 }
             }
@@ -199,10 +199,10 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
         }
         // The shard must still have the outcome of an open number.
         let first = *open.first().unwrap();
-        let again = world.delete(&[first], false);
-        assert!(is_refused_as(&again[0], RejectionReason::VersionUnknown));
+        let again = fixture.delete(&[first], false);
+        assert!(is_rejected_with(&again[0], RejectionReason::VersionUnknown));
         // A closed number must not be accepted again.
-        let closed = world.delete(&[first + 1], false);
-        assert!(is_refused_as(&closed[0], RejectionReason::Session));
+        let closed = fixture.delete(&[first + 1], false);
+        assert!(is_rejected_with(&closed[0], RejectionReason::Session));
     }
 }

@@ -6,10 +6,10 @@
 //! sequence numbers until it times out. The shard detects duplicates, so an operation is never
 //! executed twice, even across leader changes.
 
-mod answers;
-mod bell;
-mod lines;
+mod notifier;
 mod numbering;
+mod request_queues;
+mod responses;
 
 use std::sync::Arc;
 
@@ -23,13 +23,13 @@ use squorum_types::Entropy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-use self::answers::SubmittedBatch;
-use self::bell::Bell;
-use self::lines::{Line, Lines, lines};
+use self::notifier::QueueNotifier;
 use self::numbering::{NumberedBatch, session_id};
+use self::request_queues::{PerClass, RequestClass, request_queues};
+use self::responses::SubmittedBatch;
 use super::batch::Batch;
-use super::gathering::Gathering;
-use super::numbers::Numbers;
+use super::linger::Linger;
+use super::numbers::SequenceNumbers;
 use super::request::{PendingRelease, Reply, Request, Terms};
 use super::route::Route;
 use crate::error::unavailable;
@@ -45,8 +45,8 @@ const ORDINARY_IN_FLIGHT_MAX: usize = 1;
 /// A handle for submitting operations to one shard. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
-    requests: Lines<mpsc::Sender<Request>>,
-    bell: Arc<Bell>,
+    requests: PerClass<mpsc::Sender<Request>>,
+    notifier: Arc<QueueNotifier>,
 }
 
 impl SessionHandle {
@@ -59,17 +59,18 @@ impl SessionHandle {
     }
 
     pub(crate) async fn propose_with(&self, operation: Operation, terms: Terms) -> Reply {
-        let (reply, answer) = oneshot::channel();
-        let line = self.requests.for_operation(&operation);
+        let (reply, response) = oneshot::channel();
+        let queue = self.requests.for_operation(&operation);
         let request = Request {
             operation,
             reply,
             terms,
         };
         let stopped = || unavailable("node is stopping");
-        line.send(request).await.map_err(|_| stopped())?;
-        self.bell.joined(line.max_capacity() - line.capacity());
-        answer.await.map_err(|_| stopped())?
+        queue.send(request).await.map_err(|_| stopped())?;
+        self.notifier
+            .notify_if_reached(queue.max_capacity() - queue.capacity());
+        response.await.map_err(|_| stopped())?
     }
 }
 
@@ -78,14 +79,14 @@ impl SessionHandle {
 pub(crate) struct GatewaySession {
     route: Route,
     entropy: Arc<dyn Entropy>,
-    requests: Lines<mpsc::Receiver<Request>>,
-    gathering: Gathering,
-    bell: Arc<Bell>,
+    requests: PerClass<mpsc::Receiver<Request>>,
+    linger: Linger,
+    notifier: Arc<QueueNotifier>,
     /// Number of batches in flight for each request class.
-    pending: Lines<usize>,
+    pending: PerClass<usize>,
     releases: mpsc::UnboundedReceiver<PendingRelease>,
     release_sender: mpsc::UnboundedSender<PendingRelease>,
-    numbers: Arc<Mutex<Numbers>>,
+    numbers: Arc<Mutex<SequenceNumbers>>,
     /// Whether the shard has opened the session. Until it has, only one batch may be in flight,
     /// because a second batch could overtake the one that opens the session.
     is_open: bool,
@@ -93,79 +94,82 @@ pub(crate) struct GatewaySession {
 
 impl GatewaySession {
     pub(crate) fn new(route: Route, entropy: Arc<dyn Entropy>) -> (GatewaySession, SessionHandle) {
-        let (line_ends, requests) = lines();
+        let (senders, requests) = request_queues();
         let (release_sender, releases) = mpsc::unbounded_channel();
-        let numbers = Arc::new(Mutex::new(Numbers::new(session_id(&*entropy))));
+        let numbers = Arc::new(Mutex::new(SequenceNumbers::new(session_id(&*entropy))));
         let session = GatewaySession {
             route,
             entropy,
             requests,
-            gathering: Gathering::of_session(),
-            bell: Arc::default(),
-            pending: Lines::default(),
+            linger: Linger::for_session(),
+            notifier: Arc::default(),
+            pending: PerClass::default(),
             releases,
             release_sender,
             numbers,
             is_open: false,
         };
-        let (requests, bell) = (line_ends, Arc::clone(&session.bell));
-        (session, SessionHandle { requests, bell })
+        let (requests, notifier) = (senders, Arc::clone(&session.notifier));
+        (session, SessionHandle { requests, notifier })
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         let mut pending = FuturesUnordered::new();
         loop {
             let is_free = self.is_open || pending.is_empty();
-            let gathers = self.gathers();
-            let ordinary = is_free && !gathers && self.pending.ordinary < ORDINARY_IN_FLIGHT_MAX;
+            let is_lingering = self.is_lingering();
+            let ordinary =
+                is_free && !is_lingering && self.pending.ordinary < ORDINARY_IN_FLIGHT_MAX;
             let bulk = is_free && self.pending.bulk < BULK_IN_FLIGHT_MAX;
             let numbered = tokio::select! {
                 biased;
                 Some(submitted) = pending.next() => {
                     let submitted: SubmittedBatch = submitted;
-                    self.returned(&submitted);
+                    self.record_completion(&submitted);
                     for again in self.finish(submitted) {
-                        *self.pending.of(again.line) += 1;
+                        *self.pending.get_mut(again.class) += 1;
                         pending.push(self.submit(again));
                     }
                     continue;
                 }
                 Some(release) = self.releases.recv(), if ordinary => {
-                    let mut commands = self.opening();
+                    let mut commands = self.opening_commands();
                     commands.extend(self.number_release(release));
-                    self.gather(Line::Ordinary, commands)
+                    self.build_batch(RequestClass::Ordinary, commands)
                 }
                 Some(request) = self.requests.ordinary.recv(), if ordinary => {
-                    self.gather_with(Line::Ordinary, request)
+                    self.build_batch_from(RequestClass::Ordinary, request)
                 }
                 Some(request) = self.requests.bulk.recv(), if bulk => {
-                    self.gather_with(Line::Bulk, request)
+                    self.build_batch_from(RequestClass::Bulk, request)
                 }
-                () = self.bell.rung(), if gathers => continue,
-                () = self.gathering.over(), if gathers => continue,
+                () = self.notifier.notified(), if is_lingering => continue,
+                () = self.linger.expired(), if is_lingering => continue,
                 () = stopped(&mut shutdown) => return,
             };
-            *self.pending.of(numbered.line) += 1;
+            *self.pending.get_mut(numbered.class) += 1;
             pending.push(self.submit(numbered));
         }
     }
 
     /// Returns `true` if the session should wait for more ordinary requests before it submits a
     /// batch.
-    fn gathers(&mut self) -> bool {
-        let line = &self.requests.ordinary;
-        self.bell.set(self.gathering.awaited(line.len()));
+    fn is_lingering(&mut self) -> bool {
+        let queue = &self.requests.ordinary;
+        self.notifier.set(self.linger.target(queue.len()));
         // Check again, because a request may have arrived before the notifier was armed.
-        self.gathering.awaited(line.len()).is_some()
+        self.linger.target(queue.len()).is_some()
     }
 
-    fn returned(&mut self, submitted: &SubmittedBatch) {
-        let NumberedBatch { line, commands, .. } = &submitted.numbered;
-        *self.pending.of(*line) -= 1;
-        if *line == Line::Ordinary {
+    fn record_completion(&mut self, submitted: &SubmittedBatch) {
+        let NumberedBatch {
+            class, commands, ..
+        } = &submitted.numbered;
+        *self.pending.get_mut(*class) -= 1;
+        if *class == RequestClass::Ordinary {
             let waiting = self.requests.ordinary.len();
-            self.gathering
-                .answered(commands.len(), waiting, submitted.submitted_at);
+            self.linger
+                .record_round(commands.len(), waiting, submitted.submitted_at);
         }
     }
 

@@ -12,14 +12,14 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::GatewaySession;
-use super::lines::Line;
+use super::request_queues::RequestClass;
 use crate::proposals::HOLD;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
-use crate::proposals::numbers::{Numbers, OpenNumber};
+use crate::proposals::numbers::{OpenNumber, SequenceNumbers};
 use crate::proposals::request::{PendingRelease, Reply, Request, Terms};
 
 /// A command that has been assigned a sequence number.
-pub(super) struct Numbered {
+pub(super) struct NumberedCommand {
     pub(super) number: OpenNumber,
     /// The encoded command. This is the gateway's only copy of the message bodies.
     pub(super) command: Bytes,
@@ -32,9 +32,9 @@ pub(super) struct Numbered {
 
 /// Commands that are submitted as one batch.
 pub(super) struct NumberedBatch {
-    pub(super) line: Line,
-    pub(super) commands: Vec<Numbered>,
-    pub(super) numbers: Arc<Mutex<Numbers>>,
+    pub(super) class: RequestClass,
+    pub(super) commands: Vec<NumberedCommand>,
+    pub(super) numbers: Arc<Mutex<SequenceNumbers>>,
     pub(super) deadline: Instant,
     /// Whether the commands can be retried with new sequence numbers if the session has expired.
     /// This requires that none of them has been executed or renumbered before.
@@ -47,31 +47,39 @@ impl GatewaySession {
     ///
     /// Call this before numbering any other command, because the shard rejects commands from a
     /// session that has not been opened.
-    pub(super) fn opening(&self) -> Vec<Numbered> {
+    pub(super) fn opening_commands(&self) -> Vec<NumberedCommand> {
         let opens = self.numbers.lock().is_new();
         opens.then(|| self.open_session()).into_iter().collect()
     }
 
     /// Builds a batch from `request` and as many queued requests of the same class as will fit.
-    pub(super) fn gather_with(&mut self, line: Line, request: Request) -> NumberedBatch {
-        let mut commands = self.opening();
+    pub(super) fn build_batch_from(
+        &mut self,
+        class: RequestClass,
+        request: Request,
+    ) -> NumberedBatch {
+        let mut commands = self.opening_commands();
         commands.push(self.number(request));
-        self.gather(line, commands)
+        self.build_batch(class, commands)
     }
 
     /// Builds a batch from `commands` and as many queued requests of the given class as will fit.
-    pub(super) fn gather(&mut self, line: Line, mut commands: Vec<Numbered>) -> NumberedBatch {
+    pub(super) fn build_batch(
+        &mut self,
+        class: RequestClass,
+        mut commands: Vec<NumberedCommand>,
+    ) -> NumberedBatch {
         let bytes = commands.iter().map(|command| command.command.len());
         let mut bytes: usize = bytes.sum();
         while commands.len() < ENTRY_COMMANDS_MAX && bytes < ENTRY_BYTES_MAX {
-            let next = if line == Line::Ordinary
+            let next = if class == RequestClass::Ordinary
                 && let Ok(release) = self.releases.try_recv()
             {
                 match self.number_release(release) {
                     Some(command) => command,
                     None => continue,
                 }
-            } else if let Ok(request) = self.requests.of(line).try_recv() {
+            } else if let Ok(request) = self.requests.get_mut(class).try_recv() {
                 self.number(request)
             } else {
                 break;
@@ -80,7 +88,7 @@ impl GatewaySession {
             commands.push(next);
         }
         NumberedBatch {
-            line,
+            class,
             commands,
             numbers: Arc::clone(&self.numbers),
             deadline: Instant::now() + HOLD,
@@ -88,11 +96,11 @@ impl GatewaySession {
         }
     }
 
-    fn open_session(&self) -> Numbered {
+    fn open_session(&self) -> NumberedCommand {
         self.numbered(Operation::OpenSession(OpenSession {}))
     }
 
-    fn numbered(&self, operation: Operation) -> Numbered {
+    fn numbered(&self, operation: Operation) -> NumberedCommand {
         let number = OpenNumber {
             number: self.numbers.lock().open(),
             numbers: Arc::clone(&self.numbers),
@@ -102,7 +110,7 @@ impl GatewaySession {
             number: number.number,
             operation: Some(operation),
         };
-        Numbered {
+        NumberedCommand {
             number,
             command: command.encode_to_vec().into(),
             is_receive,
@@ -112,8 +120,8 @@ impl GatewaySession {
         }
     }
 
-    pub(super) fn number(&self, request: Request) -> Numbered {
-        Numbered {
+    pub(super) fn number(&self, request: Request) -> NumberedCommand {
+        NumberedCommand {
             reply: Some(request.reply),
             terms: request.terms,
             ..self.numbered(request.operation)
@@ -122,13 +130,13 @@ impl GatewaySession {
 
     /// Assigns a sequence number to a release. Returns `None` if the receive belongs to an expired
     /// session, because it can no longer be undone.
-    pub(super) fn number_release(&self, release: PendingRelease) -> Option<Numbered> {
+    pub(super) fn number_release(&self, release: PendingRelease) -> Option<NumberedCommand> {
         if !release.is_of(&self.numbers) {
             return None;
         }
         self.route.metrics().releases.increment();
         let numbered = self.numbered(release.operation());
-        Some(Numbered {
+        Some(NumberedCommand {
             _released: Some(release),
             ..numbered
         })
@@ -136,18 +144,18 @@ impl GatewaySession {
 
     pub(super) fn renumber(
         &self,
-        line: Line,
-        commands: Vec<Numbered>,
+        class: RequestClass,
+        commands: Vec<NumberedCommand>,
         deadline: Instant,
     ) -> NumberedBatch {
-        let mut renumbered = self.opening();
-        renumbered.extend(commands.into_iter().map(|command| Numbered {
+        let mut renumbered = self.opening_commands();
+        renumbered.extend(commands.into_iter().map(|command| NumberedCommand {
             reply: command.reply,
             terms: command.terms,
             ..self.numbered(operation_of(&command.command))
         }));
         NumberedBatch {
-            line,
+            class,
             commands: renumbered,
             numbers: Arc::clone(&self.numbers),
             deadline,

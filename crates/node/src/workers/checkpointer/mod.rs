@@ -17,7 +17,7 @@
 //! are still being sent to followers. The store also reclaims the space of deleted messages
 //! immediately.
 
-mod past;
+mod history;
 mod start;
 
 use std::sync::Arc;
@@ -30,7 +30,7 @@ use squorum_store::{Store, StoreError};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use self::past::PastCheckpoints;
+use self::history::CheckpointHistory;
 pub(crate) use self::start::make_room;
 use crate::disk_budget::{Budget, Level};
 use crate::metrics::NodeMetrics;
@@ -42,7 +42,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Interval between checkpoints while disk space is low.
 const EARLY_INTERVAL: Duration = Duration::from_secs(1);
 /// A follower that has not responded for this long is considered unreachable.
-const SILENCE_MAX: Duration = Duration::from_secs(1);
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Checkpointer<S> {
     pub(crate) options: CheckpointOptions,
@@ -59,7 +59,7 @@ impl<S: Store> Checkpointer<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.checkpoint_repeatedly() => {}
-            () = self.make_room_repeatedly() => {}
+            () = self.reclaim_space_repeatedly() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
@@ -69,14 +69,14 @@ impl<S: Store> Checkpointer<S> {
         // Start at zero so that log written before the restart counts towards the threshold.
         // Otherwise a crash loop would grow the log without limit.
         let mut written_at_last = 0;
-        let mut past = PastCheckpoints::new(self.options.log_bytes_kept);
+        let mut history = CheckpointHistory::new(self.options.log_bytes_kept);
         let mut lacks_space = false;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let health = self.log.health();
             let grown = health.written_bytes - written_at_last;
-            let is_scarce = lacks_space || self.level() > Level::Plenty;
-            let interval = match is_scarce {
+            let is_low_on_space = lacks_space || self.level() > Level::Plenty;
+            let interval = match is_low_on_space {
                 true => self.options.interval.min(EARLY_INTERVAL),
                 false => self.options.interval,
             };
@@ -86,7 +86,7 @@ impl<S: Store> Checkpointer<S> {
             }
             written_at_last = health.written_bytes;
             last = Instant::now();
-            let checkpoint = self.checkpoint(&mut past, health.written_bytes, is_scarce);
+            let checkpoint = self.checkpoint(&mut history, health.written_bytes, is_low_on_space);
             match checkpoint.await {
                 Ok(()) => {
                     if std::mem::take(&mut lacks_space) {
@@ -114,9 +114,9 @@ impl<S: Store> Checkpointer<S> {
     /// Runs one checkpoint. `written_bytes` is the total number of bytes written to the log so far.
     async fn checkpoint(
         &self,
-        past: &mut PastCheckpoints,
+        history: &mut CheckpointHistory,
         written_bytes: u64,
-        is_scarce: bool,
+        is_low_on_space: bool,
     ) -> Result<(), CheckpointFailure> {
         let meta_mark = self.meta.group.begin_checkpoint();
         let marks: Vec<_> = self
@@ -128,19 +128,19 @@ impl<S: Store> Checkpointer<S> {
         self.apply_on.run(move || store.flush()).await?;
         let indexes = std::iter::once(&meta_mark).chain(&marks);
         let indexes = indexes.map(CheckpointMark::index).collect();
-        let mut given_up = past.note(written_bytes, indexes).into_iter().flatten();
-        let mut given_up = || given_up.next().flatten();
-        let mark = giving_up(&self.meta.group, meta_mark, given_up(), is_scarce);
+        let mut purge_index = history.record(written_bytes, indexes).into_iter().flatten();
+        let mut purge_index = || purge_index.next().flatten();
+        let mark = giving_up(&self.meta.group, meta_mark, purge_index(), is_low_on_space);
         finish(&self.meta.group, mark).await?;
         for (shard, mark) in self.shards.iter().zip(marks) {
-            let mark = giving_up(&shard.group, mark, given_up(), is_scarce);
+            let mark = giving_up(&shard.group, mark, purge_index(), is_low_on_space);
             finish(&shard.group, mark).await?;
         }
         Ok(())
     }
 
     /// Reclaims the space of deleted messages as soon as possible whenever disk space is low.
-    async fn make_room_repeatedly(&self) {
+    async fn reclaim_space_repeatedly(&self) {
         let mut may_rewrite = None;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -188,23 +188,23 @@ impl<S: Store> Checkpointer<S> {
 
 /// Sets the index up to which a group's log is purged regardless of the retention setting.
 ///
-/// The log is always purged up to `given_up`. When disk space is low, it is also purged up to the
+/// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to the
 /// last entry that all reachable followers have. Purging further would force a snapshot transfer,
 /// which needs even more space.
 fn giving_up<O: Send + 'static>(
     group: &Group<O>,
     mark: CheckpointMark,
-    given_up: Option<u64>,
-    is_scarce: bool,
+    purge_index: Option<u64>,
+    is_low_on_space: bool,
 ) -> CheckpointMark {
-    if !is_scarce {
-        return mark.giving_up(given_up);
+    if !is_low_on_space {
+        return mark.giving_up(purge_index);
     }
     let others = group.replication().into_iter();
-    let others = others.filter(|other| other.heard_ago.is_some_and(|ago| ago < SILENCE_MAX));
+    let others = others.filter(|other| other.heard_ago.is_some_and(|ago| ago < UNREACHABLE_AFTER));
     let others = others.map(|other| other.matched_index);
     let early = others.chain([mark.index()]).min().flatten();
-    mark.giving_up(given_up.max(early))
+    mark.giving_up(purge_index.max(early))
 }
 
 async fn finish<O: Send + 'static>(

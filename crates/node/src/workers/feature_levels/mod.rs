@@ -13,8 +13,8 @@
 //! shard entries, and its replica would diverge. However, it refuses to start if the metadata on
 //! its disk has a level that it does not support.
 
-mod keeper;
 mod shards;
+mod upgrader;
 
-pub(crate) use self::keeper::LevelKeeper;
 pub(crate) use self::shards::found_shards;
+pub(crate) use self::upgrader::LevelKeeper;

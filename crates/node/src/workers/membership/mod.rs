@@ -44,7 +44,7 @@ impl<S: Store> MembershipWorker<S> {
         let mut membership = self.membership.clone();
         loop {
             tokio::select! {
-                _ = join(self.change_groups(), self.take_steps()) => {}
+                _ = join(self.change_groups(), self.advance_members()) => {}
                 () = stopped(&mut shutdown) => return,
             }
             tokio::select! {

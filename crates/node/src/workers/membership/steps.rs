@@ -12,14 +12,14 @@ use squorum_types::{Feature, GroupId, GroupMembership, NodeId};
 use super::MembershipWorker;
 
 impl<S: Store> MembershipWorker<S> {
-    pub(super) async fn take_steps(&self) {
+    pub(super) async fn advance_members(&self) {
         if !self.meta.group.can_serve_locally() {
             return;
         }
         let membership = self.membership.get();
         let command = self
             .next_step(&membership)
-            .or_else(|| self.return_of(&membership));
+            .or_else(|| self.readmission(&membership));
         let Some(command) = command.or_else(|| self.new_names(&membership)) else {
             return;
         };
@@ -40,10 +40,10 @@ impl<S: Store> MembershipWorker<S> {
             self.view.report(member.node).filter(|_| is_alive)
         });
         let reports: Vec<_> = reports.collect();
-        let heard = reports.iter().map(|report| report.node).collect();
+        let reporting = reports.iter().map(|report| report.node).collect();
         let others = reports.iter().map(|report| report.as_ref());
         let groups = memberships(others.chain([&own]));
-        let advance = plan::next_step(membership, &groups, count, &heard)?;
+        let advance = plan::next_step(membership, &groups, count, &reporting)?;
         let node = advance.node;
         let previous_state = match advance.from {
             MemberState::Admitted => "admitted",
@@ -57,18 +57,18 @@ impl<S: Store> MembershipWorker<S> {
 
     /// Returns the command to readmit a member that lost its data and is trying to join from its
     /// old address. This does not require an operator's approval.
-    fn return_of(&self, membership: &ClusterMembership) -> Option<Command> {
+    fn readmission(&self, membership: &ClusterMembership) -> Option<Command> {
         let waiting = self.introducer.joining_nodes().waiting();
         let returned = |joining_node: &JoiningNode| {
             let old = membership.member(joining_node.replaces?)?;
-            let was_there = old.address == joining_node.address
-                || self.view_address(old.node).as_ref() == Some(&joining_node.address);
+            let has_same_address = old.address == joining_node.address
+                || self.reported_address(old.node).as_ref() == Some(&joining_node.address);
             let is_new = membership.member(joining_node.node).is_none()
                 && !membership.is_removed(joining_node.node)
                 && membership.replacement_of(old.node).is_none();
-            let knows_enough = joining_node.feature_level >= *self.meta.feature_level.borrow();
+            let supports_level = joining_node.feature_level >= *self.meta.feature_level.borrow();
             let is_gone = !self.view.is_alive(old.node);
-            (was_there && is_new && knows_enough && is_gone).then(|| {
+            (has_same_address && is_new && supports_level && is_gone).then(|| {
                 let (node, lost) = (joining_node.node, old.node);
                 tracing::info!(%node, replaces = %lost, "readmitting a member that lost its data");
                 Command::AdmitNode(AdmitNode {
@@ -96,7 +96,7 @@ impl<S: Store> MembershipWorker<S> {
     }
 
     /// Returns the address that a member last reported through gossip.
-    fn view_address(&self, node: NodeId) -> Option<String> {
+    fn reported_address(&self, node: NodeId) -> Option<String> {
         self.view.report(node)?.address.clone()
     }
 }

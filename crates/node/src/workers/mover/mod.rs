@@ -6,8 +6,8 @@
 //! module is safe to repeat.
 
 mod origins;
-mod pace;
 mod routes;
+mod state;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use squorum_types::{PartitionId, QueueId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use self::pace::Pace;
+use self::state::TaskState;
 use crate::error::unavailable;
 use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
 use crate::quotas::AccountQuotas;
@@ -45,7 +45,7 @@ pub(crate) struct Mover<S> {
     shards: Arc<[ShardHandle]>,
     quotas: Arc<AccountQuotas>,
     /// The rate limiter and progress of each running task, keyed by queue and task number.
-    paces: BTreeMap<(QueueId, u64), Pace>,
+    states: BTreeMap<(QueueId, u64), TaskState>,
 }
 
 impl<S: Store> Mover<S> {
@@ -58,7 +58,7 @@ impl<S: Store> Mover<S> {
             meta,
             shards,
             quotas,
-            paces: BTreeMap::new(),
+            states: BTreeMap::new(),
         }
     }
 
@@ -81,22 +81,22 @@ impl<S: Store> Mover<S> {
             tracing::warn!(%error, "could not read the message move tasks");
             Vec::new()
         });
-        let mut paces = BTreeMap::new();
+        let mut states = BTreeMap::new();
         for (info, task) in &tasks {
             let key = (info.id, task.number);
-            paces.insert(key, self.paces.remove(&key).unwrap_or_default());
+            states.insert(key, self.states.remove(&key).unwrap_or_default());
         }
-        self.paces = paces;
+        self.states = states;
         if tasks.is_empty() {
             let _ = tokio::time::timeout(ROUND_INTERVAL, self.meta.moves_changed()).await;
             return;
         }
         let next = Instant::now() + STEP;
         let (meta, shards, quotas) = (&self.meta, &self.shards, &self.quotas);
-        let paces = self.paces.values_mut();
-        // `tasks` and `paces` line up because both are sorted by queue ID.
-        let steps = tasks.iter().zip(paces).map(|((info, task), pace)| {
-            let drive = Drive {
+        let states = self.states.values_mut();
+        // `tasks` and `states` line up because both are sorted by queue ID.
+        let steps = tasks.iter().zip(states).map(|((info, task), state)| {
+            let task_step = TaskStep {
                 meta,
                 shards,
                 info,
@@ -104,7 +104,7 @@ impl<S: Store> Mover<S> {
                 is_paused: quotas.pauses_move(info, task),
             };
             async move {
-                if let Err(error) = drive.step(pace).await {
+                if let Err(error) = task_step.step(state).await {
                     tracing::debug!(queue = %info.id, %error, "a step of a message move task failed; will retry");
                 }
             }
@@ -125,7 +125,7 @@ impl<S: Store> Mover<S> {
 }
 
 /// The context for one step of one move task.
-struct Drive<'a, S> {
+struct TaskStep<'a, S> {
     meta: &'a MetaHandle<S>,
     shards: &'a [ShardHandle],
     info: &'a QueueInfo,
@@ -133,29 +133,31 @@ struct Drive<'a, S> {
     is_paused: bool,
 }
 
-impl<S: Store> Drive<'_, S> {
-    async fn step(&self, pace: &mut Pace) -> Result<(), ServiceError> {
+impl<S: Store> TaskStep<'_, S> {
+    async fn step(&self, state: &mut TaskState) -> Result<(), ServiceError> {
         let cancelling = self.task.status == MoveStatus::Cancelling;
-        let routes = self.routes(pace).await?;
+        let routes = self.routes(state).await?;
         let failure = routes.as_ref().err().copied();
-        let may_move = !cancelling && failure.is_none() && pace.failure.is_none();
+        let may_move = !cancelling && failure.is_none() && state.failure.is_none();
         let count = if may_move && !self.is_paused {
-            pace.count(self.task)
+            state.count(self.task)
         } else {
             0
         };
-        let steps = self.move_messages(pace, count, routes.unwrap_or_default());
+        let steps = self.move_messages(state, count, routes.unwrap_or_default());
         let steps = steps.await?;
-        pace.set_left(steps.iter().map(|(progress, _)| progress.left));
+        state.set_left(steps.iter().map(|(progress, _)| progress.left));
         for (progress, message) in &steps {
             if let Some(unrouted) = progress.unrouted
-                && let Some(failure) = self.learn_origin(pace, unrouted, message.as_ref()).await?
+                && let Some(failure) = self
+                    .resolve_origin(state, unrouted, message.as_ref())
+                    .await?
             {
-                pace.failure = Some(failure);
+                state.failure = Some(failure);
             }
         }
         let metrics = steps.iter().map(|(progress, _)| progress);
-        let sum = |figure: fn(&MoveProgress) -> u64| metrics.clone().map(figure).sum::<u64>();
+        let sum = |field: fn(&MoveProgress) -> u64| metrics.clone().map(field).sum::<u64>();
         let moved = sum(|it| it.moved);
         // Do not report the task as finished while any of its messages are still in transit.
         let settled = sum(|it| it.in_transfer) == 0;
@@ -163,12 +165,12 @@ impl<S: Store> Drive<'_, S> {
             None
         } else if cancelling {
             Some(MoveStatus::Cancelled)
-        } else if let Some(failure) = failure.or(pace.failure) {
+        } else if let Some(failure) = failure.or(state.failure) {
             Some(MoveStatus::Failed(failure))
         } else {
             (sum(|it| it.left) == 0).then_some(MoveStatus::Completed)
         };
-        if end.is_some() || pace.report_is_due(moved) {
+        if end.is_some() || state.report_is_due(moved) {
             self.report(moved, end).await?;
         }
         Ok(())
@@ -189,12 +191,12 @@ impl<S: Store> Drive<'_, S> {
     /// partition, along with any message that the partition could not route.
     async fn move_messages(
         &self,
-        pace: &mut Pace,
+        state: &mut TaskState,
         count: u32,
         routes: Vec<MoveRoute>,
     ) -> Result<Vec<(MoveProgress, Option<StoredMessage>)>, ServiceError> {
         let partitions: Vec<_> = routing::partitions(self.info).collect();
-        let shares = pace.shares(count, partitions.len());
+        let shares = state.shares(count, partitions.len());
         let moves = partitions.into_iter().zip(shares);
         let moves = moves.map(|(partition, count)| {
             let command = MoveMessages {
@@ -218,12 +220,12 @@ impl<S: Store> Drive<'_, S> {
         let session = &shard
             .ok_or(unavailable("the shard does not exist"))?
             .session;
-        let answer = session.propose(Operation::MoveMessages(command)).await;
-        if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = answer {
+        let response = session.propose(Operation::MoveMessages(command)).await;
+        if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = response {
             // Send the queue's settings to the shard so that the next step can succeed.
             session.propose(self.meta.configure(self.info)?).await?;
         }
-        let applied = answer?;
+        let applied = response?;
         match applied.kind {
             Kind::Progress(progress) => Ok((progress, applied.messages.into_iter().next())),
             other => Err(unexpected(&other)),

@@ -14,15 +14,15 @@ use squorum_store::Store;
 use squorum_types::service::{MoveFailure, QueueInfo, ServiceError};
 use squorum_types::{QueueArn, QueueId};
 
-use super::Drive;
-use super::pace::Pace;
+use super::TaskStep;
+use super::state::TaskState;
 
-impl<S: Store> Drive<'_, S> {
+impl<S: Store> TaskStep<'_, S> {
     /// Records the source queue of an unrouted message, or returns the reason that the message
     /// cannot be moved back.
-    pub(super) async fn learn_origin(
+    pub(super) async fn resolve_origin(
         &self,
-        pace: &mut Pace,
+        state: &mut TaskState,
         unrouted: Unrouted,
         message: Option<&StoredMessage>,
     ) -> Result<Option<MoveFailure>, ServiceError> {
@@ -37,18 +37,18 @@ impl<S: Store> Drive<'_, S> {
         let Some(name) = source_of(message) else {
             return Ok(Some(MoveFailure::NoSource));
         };
-        Ok(match self.named(&name).await? {
+        Ok(match self.find_by_name(&name).await? {
             None => Some(MoveFailure::NoSource),
             Some(queue) if !self.task.may_send_to(queue.id) => Some(MoveFailure::AccessDenied),
             Some(_) => {
-                pace.origins.insert(QueueId(unrouted.origin), name);
+                state.origins.insert(QueueId(unrouted.origin), name);
                 None
             }
         })
     }
 
     /// Returns the queue that currently has the given name, if any.
-    pub(super) async fn named(
+    pub(super) async fn find_by_name(
         &self,
         name: &QueueKey,
     ) -> Result<Option<Arc<QueueInfo>>, ServiceError> {

@@ -6,16 +6,16 @@ use squorum_store::Store;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{MoveFailure, Page, QueueInfo, ServiceError};
 
-use super::Drive;
-use super::pace::Pace;
+use super::TaskStep;
+use super::state::TaskState;
 use crate::routing;
 
-impl<S: Store> Drive<'_, S> {
+impl<S: Store> TaskStep<'_, S> {
     /// Returns the routes for the task's messages. The inner error is a permanent failure of the
     /// task, and the outer error is transient.
     pub(super) async fn routes(
         &self,
-        pace: &Pace,
+        state: &TaskState,
     ) -> Result<Result<Vec<MoveRoute>, MoveFailure>, ServiceError> {
         if let Some(destination) = &self.task.destination {
             return match self.meta.find(&QueueKey::from(destination)).await {
@@ -35,9 +35,9 @@ impl<S: Store> Drive<'_, S> {
             .filter(|source| self.task.may_send_to(source.id))
             .map(|source| self.route(source.id.0, source))
             .collect();
-        for (origin, name) in &pace.origins {
+        for (origin, name) in &state.origins {
             // If the queue has been deleted again, its messages have no route and the task fails.
-            let target = self.named(name).await?;
+            let target = self.find_by_name(name).await?;
             let target = target.filter(|target| self.task.may_send_to(target.id));
             routes.extend(target.map(|target| self.route(origin.0, &target)));
         }

@@ -10,12 +10,12 @@ use std::thread;
 
 use anyhow::{bail, ensure};
 
-use self::run::{Ran, run};
+use self::run::{SeedResult, run};
 pub(crate) use self::seeds::{Seeds, regressions};
 
 /// Number of seeds at which a campaign must exercise every counted event at least once. A campaign
 /// that never injects a type of fault provides no evidence about it.
-const SEEDS_FOR_EVERYTHING: usize = 100;
+const FULL_COVERAGE_SEEDS: usize = 100;
 
 #[derive(Debug)]
 pub(crate) struct Campaign {
@@ -24,16 +24,19 @@ pub(crate) struct Campaign {
     pub(crate) parallel: usize,
 }
 
-type Results = BTreeMap<u64, Ran>;
+type Results = BTreeMap<u64, SeedResult>;
 
 impl Campaign {
     /// Runs all seeds, and then reruns up to `replays` of them to check that they are
     /// deterministic.
     pub(crate) fn run(self, replays: usize) -> anyhow::Result<()> {
         let results = self.run_all(&self.seeds, |_| false)?;
-        let failed: Vec<_> = results.iter().filter(|(_, ran)| !ran.is_well).collect();
-        for (seed, ran) in &failed {
-            println!("FAILED seed {seed}: {}", ran.text.trim_end());
+        let failed: Vec<_> = results
+            .iter()
+            .filter(|(_, run_result)| !run_result.passed)
+            .collect();
+        for (seed, run_result) in &failed {
+            println!("FAILED seed {seed}: {}", run_result.text.trim_end());
         }
         let totals = totals(&results);
         let simulated_ms = totals.get("simulated_ms").copied().unwrap_or(0);
@@ -54,7 +57,7 @@ impl Campaign {
             differing == 0,
             "{differing} seeds produced a different trace when replayed"
         );
-        if results.len() >= SEEDS_FOR_EVERYTHING {
+        if results.len() >= FULL_COVERAGE_SEEDS {
             let mut never = totals.iter().filter(|(_, total)| **total == 0);
             if let Some((name, _)) = never.next() {
                 bail!("{name} was 0 for every seed, so the campaign did not test it");
@@ -65,19 +68,19 @@ impl Campaign {
 
     /// Runs seeds until one of them violates `rule`. Fails if none does.
     pub(crate) fn expect(self, rule: &str) -> anyhow::Result<()> {
-        let breaks = |ran: &Ran| ran.violation(rule).is_some();
+        let breaks = |run_result: &SeedResult| run_result.violation(rule).is_some();
         let results = self.run_all(&self.seeds, breaks)?;
         let mut found = results
             .iter()
-            .filter_map(|(seed, ran)| Some((seed, ran.violation(rule)?)));
+            .filter_map(|(seed, run_result)| Some((seed, run_result.violation(rule)?)));
         if let Some((seed, violation)) = found.next() {
             println!("seed {seed} of {}: {violation}", results.len());
             return Ok(());
         }
-        for (seed, ran) in results.iter().filter(|(_, ran)| !ran.is_well) {
+        for (seed, run_result) in results.iter().filter(|(_, run_result)| !run_result.passed) {
             println!(
                 "seed {seed} failed for a different reason: {}",
-                ran.text.trim_end()
+                run_result.text.trim_end()
             );
         }
         bail!(
@@ -93,12 +96,12 @@ impl Campaign {
         let seeds: Vec<u64> = results.keys().copied().step_by(stride).collect();
         let again = self.run_all(&seeds, |_| false)?;
         let mut differing = 0;
-        for (seed, ran) in &again {
-            let hash = ran.field("hash");
+        for (seed, run_result) in &again {
+            let hash = run_result.field("hash");
             if hash.is_none() || hash != results[seed].field("hash") {
                 println!(
                     "seed {seed} produced a different trace when replayed: {}",
-                    ran.text.trim_end()
+                    run_result.text.trim_end()
                 );
                 differing += 1;
             }
@@ -115,7 +118,7 @@ impl Campaign {
     fn run_all(
         &self,
         seeds: &[u64],
-        is_last: impl Fn(&Ran) -> bool + Sync,
+        is_last: impl Fn(&SeedResult) -> bool + Sync,
     ) -> anyhow::Result<Results> {
         let next = AtomicUsize::new(0);
         let is_over = AtomicBool::new(false);
@@ -126,10 +129,10 @@ impl Campaign {
                 let Some(seed) = seeds.get(position) else {
                     return Ok(());
                 };
-                let ran = run(self.layer, *seed)?;
-                is_over.fetch_or(is_last(&ran), Ordering::Relaxed);
+                let run_result = run(self.layer, *seed)?;
+                is_over.fetch_or(is_last(&run_result), Ordering::Relaxed);
                 let mut results = results.lock().map_err(|_| anyhow::anyhow!("poisoned"))?;
-                results.insert(*seed, ran);
+                results.insert(*seed, run_result);
             }
             Ok(())
         };
@@ -154,14 +157,14 @@ impl Campaign {
 /// Sums each statistic over all seeds.
 fn totals(results: &Results) -> BTreeMap<&str, u64> {
     let mut totals = BTreeMap::new();
-    for (name, number) in results.values().flat_map(Ran::facts) {
+    for (name, number) in results.values().flat_map(SeedResult::stats) {
         *totals.entry(name).or_default() += number;
     }
     totals
 }
 
 fn describe(totals: &BTreeMap<&str, u64>) -> String {
-    let facts = totals.iter().filter(|(name, _)| **name != "simulated_ms");
-    let facts = facts.map(|(name, total)| format!("{} {total}", name.replace('_', " ")));
-    facts.collect::<Vec<_>>().join(", ")
+    let stats = totals.iter().filter(|(name, _)| **name != "simulated_ms");
+    let stats = stats.map(|(name, total)| format!("{} {total}", name.replace('_', " ")));
+    stats.collect::<Vec<_>>().join(", ")
 }

@@ -14,13 +14,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The result of running one seed in a child process.
 #[derive(Clone, Debug)]
-pub(super) struct Ran {
-    pub(super) is_well: bool,
+pub(super) struct SeedResult {
+    pub(super) passed: bool,
     /// The report that the process printed, or an explanation of why there is no report.
     pub(super) text: String,
 }
 
-impl Ran {
+impl SeedResult {
     /// Returns the value of a `name=value` field in the report.
     pub(super) fn field(&self, name: &str) -> Option<&str> {
         let mut fields = self.fields();
@@ -28,10 +28,12 @@ impl Ran {
     }
 
     /// Returns the numeric statistics in the report, excluding the number of violations.
-    pub(super) fn facts(&self) -> impl Iterator<Item = (&str, u64)> {
-        let said = ["seed", "hash", "violations"];
-        let facts = self.fields().filter(move |(name, _)| !said.contains(name));
-        facts.filter_map(|(name, value)| Some((name, value.parse().ok()?)))
+    pub(super) fn stats(&self) -> impl Iterator<Item = (&str, u64)> {
+        let reserved = ["seed", "hash", "violations"];
+        let stats = self
+            .fields()
+            .filter(move |(name, _)| !reserved.contains(name));
+        stats.filter_map(|(name, value)| Some((name, value.parse().ok()?)))
     }
 
     /// Returns the first violation of `rule` in the report, if any.
@@ -48,7 +50,7 @@ impl Ran {
     }
 }
 
-pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<Ran> {
+pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<SeedResult> {
     let mut child = Command::new(std::env::current_exe()?)
         .args(["--layer", layer, "--seed", &seed.to_string()])
         .stdin(Stdio::null())
@@ -66,8 +68,8 @@ pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<Ran> {
             if text.is_empty() {
                 text = log.join().unwrap_or_default();
             }
-            return Ok(Ran {
-                is_well: output.status.success(),
+            return Ok(SeedResult {
+                passed: output.status.success(),
                 text,
             });
         }
@@ -75,8 +77,8 @@ pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<Ran> {
     }
     child.kill()?;
     child.wait()?;
-    Ok(Ran {
-        is_well: false,
+    Ok(SeedResult {
+        passed: false,
         text: format!("timed out after {SEED_SECONDS_MAX} s"),
     })
 }

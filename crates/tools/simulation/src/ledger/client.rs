@@ -7,14 +7,14 @@ use squorum_types::Random;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::{Call, GROUPS, LedgerError, Proposed, Read, Shared, note};
+use super::{Call, GROUPS, LedgerError, Proposed, Read, Shared, record_event};
 use crate::Trace;
-use crate::door::Answer;
-use crate::seams::elapsed_ms;
+use crate::endpoint::CallResult;
+use crate::environment::elapsed_ms;
 use crate::world::NODE_NAMES;
 
 const CLIENTS: u64 = 6;
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Delay between retries of the final proposals, which must eventually succeed.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
@@ -78,19 +78,19 @@ impl Client {
         self.next += 1;
         let number = self.next * CLIENTS + self.number;
         let began_ms = elapsed_ms();
-        let door = &self.shared.doors[self.leaders[group]];
-        let make = |answer| Call::Propose {
+        let endpoint = &self.shared.endpoints[self.leaders[group]];
+        let make = |respond| Call::Propose {
             group,
             number,
-            answer,
+            respond,
         };
-        let result = match door.call(PATIENCE, make).await {
-            Answer::Answered(result) => result,
-            Answer::Rejected => Err(LedgerError::Nowhere),
-            Answer::Broken | Answer::Silent => Err(LedgerError::Unknown),
+        let result = match endpoint.call(TIMEOUT, make).await {
+            CallResult::Response(result) => result,
+            CallResult::Rejected => Err(LedgerError::NotAppended),
+            CallResult::Crashed | CallResult::TimedOut => Err(LedgerError::Unknown),
         };
         let ended_ms = elapsed_ms();
-        note(
+        record_event(
             &self.trace,
             ended_ms,
             format_args!("entry {number} of group {group}: {result:?}"),
@@ -110,14 +110,14 @@ impl Client {
 
     async fn read(&mut self, group: usize, node: usize, is_local: bool) {
         let began_ms = elapsed_ms();
-        let make = |answer| match is_local {
-            true => Call::ReadLocally { group, answer },
-            false => Call::ReadByQuorum { group, answer },
+        let make = |respond| match is_local {
+            true => Call::ReadLocally { group, respond },
+            false => Call::ReadByQuorum { group, respond },
         };
-        let answer = self.shared.doors[node].call(PATIENCE, make).await;
+        let respond = self.shared.endpoints[node].call(TIMEOUT, make).await;
         let ended_ms = elapsed_ms();
-        if let Answer::Answered(Some(index)) = answer {
-            note(
+        if let CallResult::Response(Some(index)) = respond {
+            record_event(
                 &self.trace,
                 ended_ms,
                 format_args!("read of group {group} returned index {index}, local: {is_local}"),
@@ -133,14 +133,14 @@ impl Client {
     }
 
     async fn transfer(&mut self, group: usize, to: usize) {
-        let door = &self.shared.doors[self.leaders[group]];
-        let make = |answer| Call::Transfer { group, to, answer };
-        let answer = door.call(PATIENCE, make).await;
+        let endpoint = &self.shared.endpoints[self.leaders[group]];
+        let make = |respond| Call::Transfer { group, to, respond };
+        let respond = endpoint.call(TIMEOUT, make).await;
         let at_ms = elapsed_ms();
-        note(
+        record_event(
             &self.trace,
             at_ms,
-            format_args!("leadership transfer of group {group} to node {to}: {answer:?}"),
+            format_args!("leadership transfer of group {group} to node {to}: {respond:?}"),
         );
     }
 }

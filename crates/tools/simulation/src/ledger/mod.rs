@@ -4,8 +4,8 @@
 //! A ledger exposes any replication error, because it stores each entry as a separate row and
 //! chains all entries into one digest.
 
+mod checker;
 mod client;
-mod judge;
 mod node;
 
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use squorum_types::{GroupId, Random};
 use tokio::sync::oneshot;
 
 use crate::Trace;
-use crate::door::Door;
+use crate::endpoint::Endpoint;
 use crate::oracle::{Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
@@ -35,35 +35,35 @@ enum Call {
     Propose {
         group: usize,
         number: u64,
-        answer: oneshot::Sender<Result<Outcome, LedgerError>>,
+        respond: oneshot::Sender<Result<Outcome, LedgerError>>,
     },
     /// Returns the applied index if the node is allowed to serve reads from its local state.
     ReadLocally {
         group: usize,
-        answer: oneshot::Sender<Option<u64>>,
+        respond: oneshot::Sender<Option<u64>>,
     },
     /// Returns a read index that a quorum has confirmed.
     ReadByQuorum {
         group: usize,
-        answer: oneshot::Sender<Option<u64>>,
+        respond: oneshot::Sender<Option<u64>>,
     },
     Transfer {
         group: usize,
         to: usize,
-        answer: oneshot::Sender<()>,
+        respond: oneshot::Sender<()>,
     },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LedgerError {
     /// The entry was not appended to any log and never will be.
-    Nowhere,
+    NotAppended,
     Unknown,
 }
 
 /// All client operations of one run.
 #[derive(Clone, Debug, Default)]
-struct Ledgers {
+struct LedgerHistory {
     proposals: Vec<Proposed>,
     reads: Vec<Read>,
 }
@@ -89,8 +89,8 @@ struct Read {
 /// State that is shared between the clients and the simulation driver.
 #[derive(Clone, Debug, Default)]
 struct Shared {
-    doors: [Door<Call>; 3],
-    ledgers: Arc<Mutex<Ledgers>>,
+    endpoints: [Endpoint<Call>; 3],
+    ledgers: Arc<Mutex<LedgerHistory>>,
     /// Set when all faults have been healed. Each client then commits one more entry to every group
     /// and exits.
     is_healed: Arc<std::sync::atomic::AtomicBool>,
@@ -101,9 +101,9 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
     let shared = Shared::default();
     let mut planning = Random::new(random.next_u64());
-    let trouble_until_ms = QUIET_MS + world::trouble_ms(&mut planning);
+    let faults_until_ms = QUIET_MS + world::fault_phase_ms(&mut planning);
     let nodes = world::NODE_NAMES.len();
-    let faults = world::plan(&mut planning, nodes, QUIET_MS, trouble_until_ms);
+    let faults = world::plan(&mut planning, nodes, QUIET_MS, faults_until_ms);
     let software = {
         let shared = shared.clone();
         move |machine| node::run(machine, shared.clone())
@@ -113,36 +113,36 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     world.plan(faults);
     let mut replicas = Replicas::new(GROUPS);
     let mut violations = Vec::new();
-    if let Err(violation) = drive(&mut world, &mut replicas, &shared, trouble_until_ms) {
+    if let Err(violation) = drive(&mut world, &mut replicas, &shared, faults_until_ms) {
         violations.push(violation);
     }
     let ledgers = shared.ledgers.lock().clone();
     if violations.is_empty() {
-        violations = judge::judge(&ledgers, world.machines());
+        violations = checker::check(&ledgers, world.machines());
     }
     let acknowledged = ledgers.proposals.iter().filter(|p| p.result.is_ok());
-    let mut facts = vec![
+    let mut stats = vec![
         ("proposals", ledgers.proposals.len() as u64),
         ("acknowledged", acknowledged.count() as u64),
         ("reads", ledgers.reads.len() as u64),
     ];
-    facts.extend(replicas.facts());
-    facts.extend(world.facts());
+    stats.extend(replicas.stats());
+    stats.extend(world.stats());
     replicas.absorb_into(&trace, world.machines());
-    Report::new(seed, &trace, world.now_ms(), violations, facts)
+    Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
 
 fn drive(
     world: &mut World,
     replicas: &mut Replicas,
     shared: &Shared,
-    trouble_until_ms: u64,
+    faults_until_ms: u64,
 ) -> Result<(), Violation> {
     let mut healed_ms = None;
     loop {
         let done = world.step()?;
         let now_ms = world.now_ms();
-        if now_ms >= trouble_until_ms && healed_ms.is_none() {
+        if now_ms >= faults_until_ms && healed_ms.is_none() {
             world.heal();
             shared
                 .is_healed
@@ -151,8 +151,8 @@ fn drive(
         }
         // Check at every step, because the replicas must agree after the last entry rather than at
         // some earlier point.
-        let is_level = replicas.are_level(world.machines(), now_ms)?;
-        if done && is_level {
+        let is_converged = replicas.have_converged(world.machines(), now_ms)?;
+        if done && is_converged {
             return Ok(());
         }
         if healed_ms.is_some_and(|at_ms| now_ms > at_ms + HEALING_MS_MAX) {
@@ -175,6 +175,6 @@ fn entry(number: u64) -> bytes::Bytes {
 }
 
 /// Records a client event in the trace.
-fn note(trace: &Trace, at_ms: u64, what: std::fmt::Arguments<'_>) {
+fn record_event(trace: &Trace, at_ms: u64, what: std::fmt::Arguments<'_>) {
     event!(trace, at_ms, "client: {what}");
 }

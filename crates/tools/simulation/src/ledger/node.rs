@@ -15,11 +15,11 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 
 use super::{Call, GROUPS, LedgerError, Shared, entry};
-use crate::door::answer;
+use crate::endpoint::respond;
 use crate::machine::{Machine, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
 
-const READ_PATIENCE: Duration = Duration::from_secs(2);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// Minimum delay between checkpoints. Checkpoints are frequent so that logs are purged and
 /// followers need snapshots.
 const CHECKPOINT_PAUSE_MS_MIN: u64 = 200;
@@ -66,7 +66,7 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
         }
         groups.push(group);
     }
-    let calls = shared.doors[number].open();
+    let calls = shared.endpoints[number].open();
     tokio::spawn(checkpoint(groups.clone(), process.store, process.random));
     take(calls, groups).await;
     Ok(())
@@ -82,30 +82,33 @@ async fn take(mut calls: mpsc::Receiver<Call>, groups: Vec<Group<Outcome>>) {
             Call::Propose {
                 group,
                 number,
-                answer: to,
+                respond: to,
             } => {
                 let proposal = groups[group].propose(entry(number));
-                tokio::spawn(answer(to, async move { proposal.await.map_err(rejection) }));
+                tokio::spawn(respond(
+                    to,
+                    async move { proposal.await.map_err(rejection) },
+                ));
             }
-            Call::ReadLocally { group, answer: to } => {
+            Call::ReadLocally { group, respond: to } => {
                 let group = groups[group].clone();
                 let index = group.can_serve_locally().then(|| group.applied_index());
                 let _ = to.send(index.flatten());
             }
-            Call::ReadByQuorum { group, answer: to } => {
+            Call::ReadByQuorum { group, respond: to } => {
                 let group = groups[group].clone();
-                tokio::spawn(answer(to, async move {
-                    let deadline = Instant::now() + READ_PATIENCE;
+                tokio::spawn(respond(to, async move {
+                    let deadline = Instant::now() + READ_TIMEOUT;
                     group.confirm_leadership(deadline).await.ok()
                 }));
             }
             Call::Transfer {
                 group,
                 to,
-                answer: done,
+                respond: done,
             } => {
                 let group = groups[group].clone();
-                tokio::spawn(answer(done, async move {
+                tokio::spawn(respond(done, async move {
                     // The transfer fails if this node is not the leader, which does not matter for
                     // this test.
                     let _ = group.transfer_leadership(node_id(to)).await;
@@ -118,7 +121,7 @@ async fn take(mut calls: mpsc::Receiver<Call>, groups: Vec<Group<Outcome>>) {
 fn rejection(error: ProposeError) -> LedgerError {
     match error {
         ProposeError::OutcomeUnknown { .. } => LedgerError::Unknown,
-        _ => LedgerError::Nowhere,
+        _ => LedgerError::NotAppended,
     }
 }
 

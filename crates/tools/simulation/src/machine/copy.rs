@@ -1,6 +1,6 @@
 use squorum_types::GroupId;
 
-use super::{Death, Inner, Machine, Random, SimClock, SlowSyncs, buffered};
+use super::{CrashKind, Inner, Machine, Random, SimClock, SlowSyncs, buffered};
 
 impl Machine {
     /// Creates a new machine with a copy of this machine's disks, as if restored from a volume
@@ -18,7 +18,7 @@ impl Machine {
             starts: inner.starts,
             disk,
             store: buffered(inner.store.base().fork(seed), self.number),
-            is_store_doomed: false,
+            is_store_cut_pending: false,
             failures: Vec::new(),
         };
         Machine {
@@ -37,7 +37,7 @@ impl Machine {
         };
         let end = |group| Some((group, process.log.state(group).last?.index));
         let ends = groups.filter_map(end).collect();
-        self.end(Death::Kill);
+        self.end(CrashKind::Kill);
         ends
     }
 }

@@ -28,13 +28,13 @@ use squorum_types::{NodeId, Random};
 
 pub use self::disk::SlowSyncs;
 pub use self::log_writer::write_log;
-pub use self::power_cut::Moment;
+pub use self::power_cut::PowerCutPoint;
+use crate::environment::{SimClock, SimEntropy};
 use crate::oracle::{Rule, Violation};
-use crate::seams::{SimClock, SimEntropy};
 
 /// The way in which a process crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Death {
+pub enum CrashKind {
     /// The process is killed, and the page cache survives.
     Kill,
     /// The machine loses power, and only synced data survives.
@@ -65,7 +65,7 @@ struct Inner {
     disk: SimDisk,
     store: SimStore,
     /// Whether the machine loses power when the injected store fault triggers.
-    is_store_doomed: bool,
+    is_store_cut_pending: bool,
     /// The fatal errors that processes on this machine have reported.
     failures: Vec<Violation>,
 }
@@ -96,7 +96,7 @@ impl Machine {
         let inner = Inner {
             disk: SimDisk::new(random.next_u64()),
             store: buffered(MemoryStore::new(), number),
-            is_store_doomed: false,
+            is_store_cut_pending: false,
             failures: Vec::new(),
             node,
             replaces: None,
@@ -127,7 +127,7 @@ impl Machine {
     }
 
     /// Starts a new incarnation, as a real process does before it contacts other nodes.
-    pub fn count_start(&self) -> Incarnation {
+    pub fn next_incarnation(&self) -> Incarnation {
         let mut inner = self.inner.lock();
         inner.starts += 1;
         Incarnation {
@@ -169,15 +169,15 @@ impl Machine {
 
     /// Crashes the process. Its handles start to return errors, and data that was not durable may
     /// be lost.
-    pub fn end(&self, death: Death) {
+    pub fn end(&self, crash_kind: CrashKind) {
         let mut inner = self.inner.lock();
-        match death {
-            Death::Kill => inner.disk.kill(),
-            Death::PowerCut => inner.disk.power_cut(),
+        match crash_kind {
+            CrashKind::Kill => inner.disk.kill(),
+            CrashKind::PowerCut => inner.disk.power_cut(),
         }
         let seed = inner.random.next_u64();
         inner.store = buffered(inner.store.base().crash(seed), self.number);
-        inner.is_store_doomed = false;
+        inner.is_store_cut_pending = false;
     }
 
     /// Returns the state store of the running process, or the store that the next process will
@@ -252,13 +252,13 @@ mod tests {
     }
 
     #[test]
-    fn a_power_cut_keeps_what_was_synced_and_ends_the_process() {
+    fn a_power_cut_preserves_synced_data_and_stops_the_process() {
         let machine = Machine::new("node", 0, 1);
         let mut process = machine.boot().unwrap();
         append(&process, 1);
         assert!(process.stepper.step());
         append(&process, 2);
-        machine.end(Death::PowerCut);
+        machine.end(CrashKind::PowerCut);
         process.stepper.step();
         assert!(process.log.health().failure.is_some());
         let next = machine.boot().unwrap();
@@ -266,14 +266,14 @@ mod tests {
     }
 
     #[test]
-    fn a_killed_process_leaves_its_flushed_state_alone_for_sure() {
+    fn flushed_state_survives_a_kill() {
         let machine = Machine::new("node", 0, 1);
         let process = machine.boot().unwrap();
         let mut batch = WriteBatch::default();
         batch.put(b"key".as_slice(), b"value".as_slice());
         process.store.commit(batch).unwrap();
         process.store.flush().unwrap();
-        machine.end(Death::Kill);
+        machine.end(CrashKind::Kill);
         assert!(process.store.flush().is_err());
         let next = machine.boot().unwrap();
         assert_eq!(

@@ -5,7 +5,7 @@ use super::Machine;
 
 /// The disk operation during which a machine loses power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Moment {
+pub enum PowerCutPoint {
     /// During an operation on the log's disk, after `operations` others have completed.
     Log { operations: u64 },
     /// During a store operation, either before it has any effect or just after it completes.
@@ -18,11 +18,13 @@ pub enum Moment {
 
 impl Machine {
     /// Schedules a power cut. If no process is running, the power cut affects the next process.
-    pub fn cut_power_at(&self, moment: Moment) {
+    pub fn cut_power_at(&self, cut_point: PowerCutPoint) {
         let mut inner = self.inner.lock();
-        match moment {
-            Moment::Log { operations } => inner.disk.fault_after(operations, DiskFault::PowerCut),
-            Moment::Store {
+        match cut_point {
+            PowerCutPoint::Log { operations } => {
+                inner.disk.fault_after(operations, DiskFault::PowerCut)
+            }
+            PowerCutPoint::Store {
                 operation,
                 after,
                 takes_effect,
@@ -32,23 +34,23 @@ impl Machine {
                     after,
                     takes_effect,
                 });
-                inner.is_store_doomed = true;
+                inner.is_store_cut_pending = true;
             }
         }
     }
 
     /// Cancels a power cut scheduled by [`cut_power_at`](Self::cut_power_at).
-    pub fn keep_power(&self) {
+    pub fn cancel_power_cut(&self) {
         let mut inner = self.inner.lock();
         inner.disk.clear_faults();
         inner.store.base().clear_fault();
-        inner.is_store_doomed = false;
+        inner.is_store_cut_pending = false;
     }
 
     /// Returns `false` if no process is running or if a scheduled power cut has occurred.
     pub fn is_powered(&self) -> bool {
         let inner = self.inner.lock();
-        let has_struck = inner.is_store_doomed && !inner.store.base().has_fault();
-        inner.disk.is_powered() && !has_struck
+        let has_triggered = inner.is_store_cut_pending && !inner.store.base().has_fault();
+        inner.disk.is_powered() && !has_triggered
     }
 }

@@ -1,19 +1,19 @@
 //! Checks that a message is never delivered after it was deleted, or to two consumers at the same
 //! time.
 
-use super::{Rule, Rules, Violation, earliest_end_ms};
+use super::{OracleOptions, Rule, Violation, earliest_end_ms};
 use crate::history::{Message, QueueNumber, Tag};
 
 pub(super) fn check(
     (queue, Tag(tag)): (QueueNumber, Tag),
     message: &Message<'_>,
-    rules: &Rules,
+    rules: &OracleOptions,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (position, later) in message.receives.iter().enumerate() {
-        let later_ms = later.during.ended_ms;
+        let later_ms = later.interval.ended_ms;
         if let Some(deleted_ms) = message.deleted_ms(rules.clock_skew_ms)
-            && deleted_ms < later.during.began_ms
+            && deleted_ms < later.interval.began_ms
         {
             let text = format!(
                 "message {tag} of queue {queue} was received at {later_ms} ms but had been \
@@ -41,7 +41,7 @@ pub(super) fn check(
                 continue;
             }
             // Overlapping calls may have been executed in either order.
-            let earlier_ms = earlier.during.ended_ms;
+            let earlier_ms = earlier.interval.ended_ms;
             let end_ms = earliest_end_ms(earlier, message, later_ms);
             let other_end_ms = earliest_end_ms(later, message, earlier_ms);
             let is_early = later_ms + rules.clock_skew_ms < end_ms;

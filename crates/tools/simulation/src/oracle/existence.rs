@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use squorum_types::MessageId;
 
-use super::{Rule, Rules, Violation};
+use super::{OracleOptions, Rule, Violation};
 use crate::history::{Message, QueueNumber, SendOutcome, Tag};
 
 pub(super) fn check(
     (queue, Tag(tag)): (QueueNumber, Tag),
     message: &Message<'_>,
-    rules: &Rules,
+    rules: &OracleOptions,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
     let mut violation = |rule, text: String| {
@@ -25,7 +25,7 @@ pub(super) fn check(
             .iter()
             .all(|sent| sent.outcome == SendOutcome::Rejected)
         {
-            let at_ms = received.during.ended_ms;
+            let at_ms = received.interval.ended_ms;
             violation(
                 Rule::Invented,
                 format!("was received at {at_ms} ms, but its send was rejected"),
@@ -75,8 +75,8 @@ fn has_concurrent_ids(message: &Message<'_>) -> bool {
     }
     for received in &message.receives {
         let (first_ms, last_ms) = lifetimes.entry(received.id).or_insert((u64::MAX, 0));
-        *first_ms = received.during.ended_ms.min(*first_ms);
-        *last_ms = received.during.began_ms.max(*last_ms);
+        *first_ms = received.interval.ended_ms.min(*first_ms);
+        *last_ms = received.interval.began_ms.max(*last_ms);
     }
     lifetimes.iter().any(|(id, one)| {
         let mut others = lifetimes.iter().filter(|(other, _)| *other != id);

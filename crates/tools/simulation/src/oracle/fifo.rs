@@ -29,7 +29,7 @@ pub(super) fn check(messages: &Messages<'_>) -> Vec<Violation> {
     let mut violations = Vec::new();
     for ((queue, group), mut members) in groups {
         members.sort_by_key(|member| member.sequence);
-        let found = sends_out_of_order(&members).chain(gave_out_of_order(&members));
+        let found = sends_out_of_order(&members).chain(deliveries_out_of_order(&members));
         violations.extend(found.map(|(rule, text)| Violation {
             rule,
             text: format!("queue {queue}, group {group}: {text}"),
@@ -66,7 +66,7 @@ fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule,
 
 /// Checks that when a message is delivered, each of its predecessors has been deleted or appears
 /// earlier in the same response.
-fn gave_out_of_order<'m>(
+fn deliveries_out_of_order<'m>(
     members: &'m [Member<'_, '_>],
 ) -> impl Iterator<Item = (Rule, String)> + 'm {
     members.iter().enumerate().flat_map(|(position, member)| {
@@ -77,7 +77,7 @@ fn gave_out_of_order<'m>(
             let skipped = earlier.iter().find(|before| is_skipped(before, received))?;
             let text = format!(
                 "message {} was received at {} ms, before its predecessor {} had been deleted",
-                member.tag, received.during.ended_ms, skipped.tag
+                member.tag, received.interval.ended_ms, skipped.tag
             );
             Some((Rule::Order, text))
         })
@@ -88,16 +88,14 @@ fn is_skipped(before: &Member<'_, '_>, received: &Received) -> bool {
     let existed = before
         .message
         .existed_ms()
-        .is_some_and(|at_ms| at_ms < received.during.began_ms);
+        .is_some_and(|at_ms| at_ms < received.interval.began_ms);
     let may_be_deleted = before
         .message
         .may_be_deleted_ms()
-        .is_some_and(|at_ms| at_ms <= received.during.ended_ms);
-    let precedes = before
-        .message
-        .receives
-        .iter()
-        .any(|other| other.call == received.call && other.place < received.place);
+        .is_some_and(|at_ms| at_ms <= received.interval.ended_ms);
+    let precedes = before.message.receives.iter().any(|other| {
+        other.call == received.call && other.position_in_response < received.position_in_response
+    });
     // A dead-lettered message no longer blocks its message group.
-    existed && !may_be_deleted && !precedes && !before.message.has_died()
+    existed && !may_be_deleted && !precedes && !before.message.was_dead_lettered()
 }

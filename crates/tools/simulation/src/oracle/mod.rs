@@ -40,7 +40,7 @@ impl fmt::Display for Violation {
 
 /// The parameters of a run that the oracle needs.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct OracleOptions {
     /// Maximum error that is tolerated in delays and timeouts.
     pub clock_skew_ms: u64,
     /// Maximum time that a waiting receive may take to find an available message.
@@ -55,7 +55,7 @@ pub struct Rules {
 }
 
 /// Checks a history and returns up to `VIOLATIONS_MAX` violations.
-pub fn judge(history: &History, rules: &Rules) -> Vec<Violation> {
+pub fn check(history: &History, rules: &OracleOptions) -> Vec<Violation> {
     let messages = history.messages();
     let mut violations = Vec::new();
     for fault in &history.faults {
@@ -80,28 +80,28 @@ const VIOLATIONS_MAX: usize = 20;
 /// Returns the earliest time at which a delivery's visibility timeout can expire. This accounts for
 /// all visibility changes that may have been applied by `until_ms`.
 fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> u64 {
-    let mut end_ms = received.during.began_ms + received.visibility_timeout_ms;
+    let mut end_ms = received.interval.began_ms + received.visibility_timeout_ms;
     // A change with an unknown outcome may take effect after changes that were requested later.
-    let mut doubtful_end_ms = u64::MAX;
+    let mut uncertain_end_ms = u64::MAX;
     let changes = message.changes.get(received.handle.as_str());
     for changed in changes.into_iter().flatten() {
         let Change::VisibilityTimeout { ms } = changed.change else {
             continue;
         };
-        if changed.during.began_ms > until_ms {
+        if changed.interval.began_ms > until_ms {
             break;
         }
-        let changed_end_ms = changed.during.began_ms + ms;
+        let changed_end_ms = changed.interval.began_ms + ms;
         match changed.outcome {
-            ChangeOutcome::Done if changed.during.ended_ms < until_ms => end_ms = changed_end_ms,
+            ChangeOutcome::Done if changed.interval.ended_ms < until_ms => end_ms = changed_end_ms,
             ChangeOutcome::Done | ChangeOutcome::Unknown => {
-                doubtful_end_ms = doubtful_end_ms.min(changed_end_ms);
+                uncertain_end_ms = uncertain_end_ms.min(changed_end_ms);
             }
             ChangeOutcome::Rejected => {}
         }
     }
     let others = end_by_others_ms(received, message, until_ms);
-    end_ms.min(doubtful_end_ms).min(others.unwrap_or(u64::MAX))
+    end_ms.min(uncertain_end_ms).min(others.unwrap_or(u64::MAX))
 }
 
 /// Returns the earliest expiry that another consumer may have caused. A standard queue accepts
@@ -110,13 +110,13 @@ fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) ->
 fn end_by_others_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> Option<u64> {
     let changes = message.changes.iter();
     let others = changes.filter(|(handle, _)| **handle != received.handle);
-    let meanwhile = others.flat_map(|(_, changes)| changes).filter(|changed| {
-        let during = changed.during;
-        during.ended_ms >= received.during.began_ms && during.began_ms <= until_ms
+    let concurrent = others.flat_map(|(_, changes)| changes).filter(|changed| {
+        let interval = changed.interval;
+        interval.ended_ms >= received.interval.began_ms && interval.began_ms <= until_ms
     });
-    let ends = meanwhile.filter_map(|changed| match changed.change {
+    let ends = concurrent.filter_map(|changed| match changed.change {
         Change::VisibilityTimeout { ms } if changed.outcome != ChangeOutcome::Rejected => {
-            Some(changed.during.began_ms + ms)
+            Some(changed.interval.began_ms + ms)
         }
         _ => None,
     });

@@ -5,10 +5,10 @@ use squorum_types::MessageId;
 
 use super::*;
 use crate::history::{
-    CallNumber, Changed, Counted, During, FoundNothing, ReceiveUnknown, SendOutcome, Sent, Tag,
+    CallNumber, Changed, Counted, EmptyReceive, Interval, ReceiveUnknown, SendOutcome, Sent, Tag,
 };
 
-const RULES: Rules = Rules {
+const OPTIONS: OracleOptions = OracleOptions {
     clock_skew_ms: 20,
     find_ms: 500,
     visibility_timeout_ms_max: 2_000,
@@ -16,9 +16,9 @@ const RULES: Rules = Rules {
     redriven_queue: None,
 };
 
-fn during(began_ms: u64) -> During {
+fn interval(began_ms: u64) -> Interval {
     let ended_ms = began_ms + 10;
-    During { began_ms, ended_ms }
+    Interval { began_ms, ended_ms }
 }
 
 fn id(number: u64) -> MessageId {
@@ -31,7 +31,7 @@ fn sent(tag: u64, at_ms: u64, group: Option<&str>) -> Sent {
         queue: 0,
         tag: Tag(tag),
         group: group.map(str::to_owned),
-        during: during(at_ms),
+        interval: interval(at_ms),
         outcome: SendOutcome::Acknowledged {
             id: id(tag),
             sequence,
@@ -50,8 +50,8 @@ fn received(tag: u64, call: u64, at_ms: u64, group: Option<&str>) -> Received {
         group: group.map(str::to_owned),
         sequence: group.map(|_| u128::from(tag)),
         call: CallNumber(call),
-        place: 0,
-        during: during(at_ms),
+        position_in_response: 0,
+        interval: interval(at_ms),
         visibility_timeout_ms: 2_000,
     }
 }
@@ -60,7 +60,7 @@ fn changed(of: &Received, at_ms: u64, change: Change, outcome: ChangeOutcome) ->
     Changed {
         handle: of.handle.clone(),
         change,
-        during: during(at_ms),
+        interval: interval(at_ms),
         outcome,
     }
 }
@@ -80,7 +80,7 @@ fn history(sends: Vec<Sent>, receives: Vec<Received>, changes: Vec<Changed>) -> 
 
 /// Returns the rules that the history violates.
 fn broken(history: &History) -> Vec<Rule> {
-    let mut rules: Vec<_> = judge(history, &RULES).iter().map(|v| v.rule).collect();
+    let mut rules: Vec<_> = check(history, &OPTIONS).iter().map(|v| v.rule).collect();
     rules.dedup();
     rules
 }
@@ -88,7 +88,7 @@ fn broken(history: &History) -> Vec<Rule> {
 const NONE: [Rule; 0] = [];
 
 #[test]
-fn a_message_that_is_sent_received_and_deleted_is_right() {
+fn a_send_receive_and_delete_is_valid() {
     for group in [None, Some("a")] {
         let first = received(1, 1, 100, group);
         let delete = deleted(&first, 200);
@@ -100,7 +100,7 @@ fn a_message_that_is_sent_received_and_deleted_is_right() {
 }
 
 #[test]
-fn what_was_acknowledged_or_seen_is_not_lost() {
+fn acknowledged_or_received_messages_must_not_be_lost() {
     let mut history = history(vec![sent(1, 0, None)], vec![], vec![]);
     assert_eq!(broken(&history), [Rule::Lost]);
     history.sends[0].outcome = SendOutcome::Unknown;
@@ -116,7 +116,7 @@ fn what_was_acknowledged_or_seen_is_not_lost() {
 }
 
 #[test]
-fn nothing_comes_that_was_not_sent() {
+fn only_sent_messages_may_be_received() {
     let first = received(1, 1, 100, None);
     let delete = deleted(&first, 200);
     let mut history = history(vec![], vec![first], vec![delete]);
@@ -153,12 +153,12 @@ fn a_redriven_message_never_returns_to_an_earlier_id() {
             ..received(1, call, call * 3_000, None)
         });
         let history = history(vec![sent(1, 0, None)], receives.collect(), Vec::new());
-        let rules = Rules {
+        let rules = OracleOptions {
             is_drained: false,
             redriven_queue,
-            ..RULES
+            ..OPTIONS
         };
-        let found = super::judge(&history, &rules).into_iter();
+        let found = super::check(&history, &rules).into_iter();
         found.filter(|it| it.rule == Rule::Duplicated).count()
     };
     assert_eq!(violations(&[1, 2, 2, 3], Some(0)), 0);
@@ -168,7 +168,7 @@ fn a_redriven_message_never_returns_to_an_earlier_id() {
 }
 
 #[test]
-fn deleted_messages_stay_away() {
+fn deleted_messages_must_not_be_redelivered() {
     let (first, second) = (received(1, 1, 100, None), received(1, 2, 3_000, None));
     let delete = deleted(&first, 200);
     let mut history = history(
@@ -193,7 +193,7 @@ fn a_message_is_with_one_consumer_at_a_time() {
         vec![delete],
     );
     assert_eq!(broken(&history), [Rule::Early]);
-    history.receives[1].during = during(2_070);
+    history.receives[1].interval = interval(2_070);
     assert_eq!(broken(&history), NONE);
 
     // A successful visibility change must be honoured. A change with an unknown outcome allows
@@ -204,14 +204,14 @@ fn a_message_is_with_one_consumer_at_a_time() {
     assert_eq!(broken(&history), [Rule::Early]);
     history.changes[1].outcome = ChangeOutcome::Unknown;
     assert_eq!(broken(&history), NONE);
-    history.receives[1].during = during(600);
+    history.receives[1].interval = interval(600);
     assert_eq!(broken(&history), [Rule::Early]);
     history.changes[1].change = Change::VisibilityTimeout { ms: 0 };
     assert_eq!(broken(&history), NONE);
 }
 
 #[test]
-fn who_had_a_message_before_may_end_its_timeout() {
+fn a_previous_consumer_may_end_the_visibility_timeout() {
     for (group, expected) in [(None, &NONE[..]), (Some("a"), &[Rule::Early])] {
         let first = received(1, 1, 100, group);
         let (second, third) = (received(1, 2, 2_200, group), received(1, 3, 2_700, group));
@@ -225,10 +225,10 @@ fn who_had_a_message_before_may_end_its_timeout() {
 }
 
 #[test]
-fn calls_that_overlap_may_be_answered_in_either_order() {
+fn overlapping_calls_may_execute_in_either_order() {
     // The first call waits until the visibility timeout of the second call has expired.
     let (mut first, second) = (received(1, 1, 100, None), received(1, 2, 500, None));
-    first.during.ended_ms = 2_600;
+    first.interval.ended_ms = 2_600;
     let delete = deleted(&first, 2_700);
     let history = history(vec![sent(1, 0, None)], vec![first, second], vec![delete]);
     assert_eq!(broken(&history), NONE);
@@ -257,12 +257,12 @@ fn a_group_is_numbered_in_the_order_of_its_sends() {
     let sends = vec![sent(2, 0, Some("a")), sent(1, 100, Some("a"))];
     let mut history = history(sends, vec![first, second], deletes);
     assert_eq!(broken(&history), [Rule::Order]);
-    history.sends[1].during.began_ms = 5;
+    history.sends[1].interval.began_ms = 5;
     assert_eq!(broken(&history), NONE);
 }
 
 #[test]
-fn a_group_comes_in_order() {
+fn a_group_is_delivered_in_order() {
     let group = Some("a");
     let (first, second) = (received(1, 1, 400, group), received(2, 2, 300, group));
     let deletes = vec![deleted(&first, 500), deleted(&second, 350)];
@@ -271,10 +271,10 @@ fn a_group_comes_in_order() {
     assert_eq!(broken(&history), [Rule::Order]);
     // Both messages may arrive in one response if they are in order.
     history.receives[0].call = CallNumber(2);
-    history.receives[0].during = during(300);
-    history.receives[1].place = 1;
+    history.receives[0].interval = interval(300);
+    history.receives[1].position_in_response = 1;
     assert_eq!(broken(&history), NONE);
-    history.receives[0].place = 2;
+    history.receives[0].position_in_response = 2;
     assert_eq!(broken(&history), [Rule::Order]);
     // The first message may never have existed.
     history.receives.remove(0);
@@ -283,41 +283,41 @@ fn a_group_comes_in_order() {
 }
 
 #[test]
-fn nothing_is_said_only_where_nothing_is() {
+fn a_receive_may_be_empty_only_if_no_message_is_available() {
     let first = received(1, 1, 1_000, None);
     let delete = deleted(&first, 1_100);
     let mut history = history(vec![sent(1, 0, None)], vec![first], vec![delete]);
-    let nothing = FoundNothing {
+    let nothing = EmptyReceive {
         queue: 0,
-        during: during(100),
+        interval: interval(100),
     };
-    history.found_nothing.push(nothing);
+    history.empty_receives.push(nothing);
     assert_eq!(broken(&history), [Rule::Hidden]);
-    history.found_nothing[0].during = during(5);
+    history.empty_receives[0].interval = interval(5);
     assert_eq!(broken(&history), NONE);
     // A long poll must find a message that arrives while it is waiting.
-    history.found_nothing[0].during.ended_ms = 800;
+    history.empty_receives[0].interval.ended_ms = 800;
     assert_eq!(broken(&history), [Rule::Hidden]);
     let unknown = ReceiveUnknown {
         queue: 0,
-        during: during(50),
+        interval: interval(50),
     };
     history.unknown_receives.push(unknown);
     assert_eq!(broken(&history), NONE);
 }
 
 #[test]
-fn counters_count() {
+fn counts_must_match_the_history() {
     let first = received(1, 1, 1_000, None);
     let delete = deleted(&first, 1_100);
     let mut history = history(vec![sent(1, 100, None)], vec![first], vec![delete]);
     let allowed = |history: &mut History, at_ms| {
         let allows = |messages| {
-            let during = during(at_ms);
+            let interval = interval(at_ms);
             history.counts = vec![Counted {
                 queue: 0,
                 messages,
-                during,
+                interval,
             }];
             broken(history) == NONE
         };
@@ -331,7 +331,7 @@ fn counters_count() {
 }
 
 #[test]
-fn a_dead_letter_is_its_message_still() {
+fn a_dead_letter_is_checked_as_the_same_message() {
     let group = Some("a");
     let (first, mut dead) = (received(1, 1, 100, group), received(1, 2, 2_500, group));
     (dead.queue, dead.sequence) = (7, Some(99));
@@ -339,13 +339,13 @@ fn a_dead_letter_is_its_message_still() {
     let deletes = vec![deleted(&dead, 2_600), deleted(&next, 2_300)];
     let sends = vec![sent(1, 0, group), sent(2, 50, group)];
     let mut history = history(sends, vec![first, next, dead], deletes);
-    history.mortal = [0].into();
+    history.redrive_sources = [0].into();
     assert_eq!(broken(&history), NONE);
     // The message was dead-lettered while it was still in flight.
-    history.receives[2].during = during(1_000);
+    history.receives[2].interval = interval(1_000);
     assert_eq!(broken(&history), [Rule::Early]);
     // The message exists in both queues.
-    history.receives[2].during = during(2_500);
+    history.receives[2].interval = interval(2_500);
     history.receives.push(received(1, 4, 5_000, group));
     assert_eq!(broken(&history), [Rule::Returned]);
     // A delete with the first receipt handle has no effect after the message has been
@@ -354,6 +354,6 @@ fn a_dead_letter_is_its_message_still() {
     let late = deleted(&history.receives[0], 2_450);
     history.changes.push(late);
     assert_eq!(broken(&history), NONE);
-    history.mortal.clear();
+    history.redrive_sources.clear();
     assert_eq!(broken(&history), [Rule::Returned]);
 }

@@ -10,13 +10,16 @@ type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
 /// Returns the copies that must be delivered but have not been received. A copy must be delivered
 /// if its publish was acknowledged or if another queue received the message.
-pub(crate) fn owed(history: &History, messages: &Messages<'_>) -> Vec<(QueueNumber, Tag)> {
+pub(crate) fn missing_copies(
+    history: &History,
+    messages: &Messages<'_>,
+) -> Vec<(QueueNumber, Tag)> {
     let is_missing = |copy: &_| {
         messages
             .get(copy)
             .is_none_or(|it: &Message<'_>| it.receives.is_empty())
     };
-    let mut owed = Vec::new();
+    let mut missing_copies = Vec::new();
     for Published {
         tag,
         queues,
@@ -29,10 +32,10 @@ pub(crate) fn owed(history: &History, messages: &Messages<'_>) -> Vec<(QueueNumb
             .filter(is_missing)
             .collect();
         if missing.len() < queues.len() || matches!(outcome, SendOutcome::Acknowledged { .. }) {
-            owed.extend(missing);
+            missing_copies.extend(missing);
         }
     }
-    owed
+    missing_copies
 }
 
 pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation> {

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Rule, Rules, Violation};
+use super::{OracleOptions, Rule, Violation};
 use crate::history::{
-    Counted, During, FoundNothing, History, Message, QueueNumber, SendOutcome, Tag,
+    Counted, EmptyReceive, History, Interval, Message, QueueNumber, SendOutcome, Tag,
 };
 
 /// Maximum time that a call may keep running on a node after its client has stopped waiting.
@@ -12,9 +12,13 @@ const PENDING_MS_MAX: u64 = 10_000;
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
-pub(super) fn check(history: &History, messages: &Messages<'_>, rules: &Rules) -> Vec<Violation> {
+pub(super) fn check(
+    history: &History,
+    messages: &Messages<'_>,
+    rules: &OracleOptions,
+) -> Vec<Violation> {
     let hidden = history
-        .found_nothing
+        .empty_receives
         .iter()
         .filter_map(|nothing| hidden(nothing, history, messages, rules));
     let miscounted = history
@@ -28,19 +32,19 @@ pub(super) fn check(history: &History, messages: &Messages<'_>, rules: &Rules) -
 /// consumer and already existed when the call began. For a long poll, it is enough that the message
 /// existed `find_ms` before the call ended.
 fn hidden(
-    nothing: &FoundNothing,
+    nothing: &EmptyReceive,
     history: &History,
     messages: &Messages<'_>,
-    rules: &Rules,
+    rules: &OracleOptions,
 ) -> Option<Violation> {
-    let During { began_ms, ended_ms } = nothing.during;
+    let Interval { began_ms, ended_ms } = nothing.interval;
     let known_ms = began_ms.max(ended_ms.saturating_sub(rules.find_ms));
     // A receive with an unknown outcome may be holding any of the messages.
     let doubt_ms = rules.visibility_timeout_ms_max + rules.clock_skew_ms + PENDING_MS_MAX;
     let in_doubt = history.unknown_receives.iter().any(|unknown| {
         unknown.queue == nothing.queue
-            && unknown.during.began_ms <= ended_ms
-            && unknown.during.ended_ms + doubt_ms >= began_ms
+            && unknown.interval.began_ms <= ended_ms
+            && unknown.interval.ended_ms + doubt_ms >= began_ms
     });
     if in_doubt {
         return None;
@@ -50,7 +54,7 @@ fn hidden(
         let untouched = message
             .receives
             .iter()
-            .all(|received| received.during.began_ms > ended_ms);
+            .all(|received| received.interval.began_ms > ended_ms);
         let is_first = message.sends.iter().all(|sent| sent.group.is_none());
         untouched
             && is_first
@@ -72,29 +76,28 @@ fn miscounted(
     counted: &Counted,
     history: &History,
     messages: &Messages<'_>,
-    rules: &Rules,
+    rules: &OracleOptions,
 ) -> Option<Violation> {
-    let During { began_ms, ended_ms } = counted.during;
+    let Interval { began_ms, ended_ms } = counted.interval;
     let of_queue = (counted.queue, Tag(0))..(counted.queue + 1, Tag(0));
     // A receive with an unknown outcome may have dead-lettered any of the messages.
     let in_doubt = history
         .unknown_receives
         .iter()
-        .any(|unknown| unknown.queue == counted.queue && unknown.during.began_ms <= ended_ms);
+        .any(|unknown| unknown.queue == counted.queue && unknown.interval.began_ms <= ended_ms);
     let (mut least, mut most) = (0, 0);
     for (_, message) in messages.range(of_queue) {
         let existed = message.acknowledged_ms().is_some_and(|at| at < began_ms);
         let may_be_gone = message.may_be_deleted_ms().is_some_and(|at| at <= ended_ms);
-        let may_exist = message
-            .sends
-            .iter()
-            .any(|sent| sent.outcome != SendOutcome::Rejected && sent.during.began_ms <= ended_ms);
+        let may_exist = message.sends.iter().any(|sent| {
+            sent.outcome != SendOutcome::Rejected && sent.interval.began_ms <= ended_ms
+        });
         let is_gone = message
             .deleted_ms(rules.clock_skew_ms)
             .is_some_and(|at| at < began_ms);
         let mut received = message.receives.iter();
-        let was_received = in_doubt || received.any(|r| r.during.began_ms <= ended_ms);
-        let may_be_dead = message.is_mortal && was_received;
+        let was_received = in_doubt || received.any(|r| r.interval.began_ms <= ended_ms);
+        let may_be_dead = message.can_be_dead_lettered && was_received;
         least += u64::from(existed && !may_be_gone && !may_be_dead);
         most += u64::from(may_exist && !is_gone);
     }

@@ -6,10 +6,10 @@ use crate::history::Tag;
 
 /// Returns the body for `tag`, which consists of the tag followed by padding of a length derived
 /// from it.
-pub(super) fn of(tag: Tag) -> Bytes {
+pub(super) fn for_tag(tag: Tag) -> Bytes {
     let mut body = format!("{} ", tag.0);
-    let filling = (tag.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 53) as usize;
-    body.extend(std::iter::repeat_n('x', filling));
+    let padding = (tag.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 53) as usize;
+    body.extend(std::iter::repeat_n('x', padding));
     body.into()
 }
 
@@ -17,7 +17,7 @@ pub(super) fn of(tag: Tag) -> Bytes {
 pub(super) fn tag(body: &Bytes) -> Option<Tag> {
     let text = std::str::from_utf8(body).ok()?;
     let tag = Tag(text.split(' ').next()?.parse().ok()?);
-    (of(tag) == *body).then_some(tag)
+    (for_tag(tag) == *body).then_some(tag)
 }
 
 /// Returns the message group ID to use on a standard queue. Most messages belong to one noisy
@@ -36,9 +36,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_body_that_was_touched_is_noticed() {
+    fn a_corrupt_body_is_detected() {
         for number in 0..500 {
-            let body = of(Tag(number));
+            let body = for_tag(Tag(number));
             assert_eq!(tag(&body), Some(Tag(number)));
             assert_eq!(tag(&body.slice(1..)).filter(|tag| tag.0 == number), None);
         }

@@ -13,55 +13,61 @@ use squorum_types::{AccountId, Caller, QueueName, Region};
 use tokio::sync::oneshot;
 
 use super::plan::{QueuePlan, arn_of};
-use crate::door::answer;
+use crate::endpoint::respond;
 use crate::machine::SimStore;
 
-pub(super) type To<T> = oneshot::Sender<Result<T, ServiceError>>;
+pub(super) type ReplySender<T> = oneshot::Sender<Result<T, ServiceError>>;
 pub(super) type PerMessage<T> = Vec<Result<T, MessageError>>;
 
 #[derive(Debug)]
 pub(super) enum Call {
     Create {
         queue: Box<QueuePlan>,
-        answer: To<()>,
+        respond: ReplySender<()>,
     },
     Send {
         queue: QueueName,
         entries: Vec<SendEntry>,
-        answer: To<PerMessage<SentMessage>>,
+        respond: ReplySender<PerMessage<SentMessage>>,
     },
     Publish {
         topic_id: u128,
         /// The publication. Its recipients are filled in from `queues` on the node.
         publication: Box<Publication>,
         queues: Vec<QueueName>,
-        answer: To<Vec<SentMessage>>,
+        respond: ReplySender<Vec<SentMessage>>,
     },
     Receive {
         queue: QueueName,
         request: ReceiveRequest,
         /// Whether the connection breaks while the response is being written, so that the client
         /// receives nothing.
-        is_torn: bool,
-        answer: To<Vec<ReceivedMessage>>,
+        is_disconnected: bool,
+        respond: ReplySender<Vec<ReceivedMessage>>,
     },
     Delete {
         queue: QueueName,
         handle: String,
-        answer: To<PerMessage<()>>,
+        respond: ReplySender<PerMessage<()>>,
     },
     ChangeVisibility {
         queue: QueueName,
         entry: ChangeVisibilityEntry,
-        answer: To<PerMessage<()>>,
+        respond: ReplySender<PerMessage<()>>,
     },
     /// Starts moving a dead-letter queue's messages back to their source, unless a move task is
     /// already running.
-    StartMove { queue: QueueName, answer: To<()> },
+    StartMove {
+        queue: QueueName,
+        respond: ReplySender<()>,
+    },
     /// Raises the cluster's feature level to the level of the new version.
-    FinishUpgrade { answer: To<()> },
+    FinishUpgrade { respond: ReplySender<()> },
     /// Returns the total number of messages in the queue, in all states.
-    Count { queue: QueueName, answer: To<u64> },
+    Count {
+        queue: QueueName,
+        respond: ReplySender<u64>,
+    },
 }
 
 /// Serves a call. The call is cancelled if its client stops waiting.
@@ -69,14 +75,14 @@ pub(super) enum Call {
 pub(super) async fn serve(node: Node<SimStore>, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
-        Call::Create { queue, answer: to } => {
+        Call::Create { queue, respond: to } => {
             let request = CreateQueue {
                 name: queue.name,
                 attributes: queue.attributes,
                 given: Default::default(),
                 tags: Default::default(),
             };
-            answer(to, async {
+            respond(to, async {
                 gateway
                     .create_queue(&caller, Authorized::new(request))
                     .await
@@ -87,9 +93,9 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         Call::Send {
             queue,
             entries,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
                     .send(&caller, &Authorized::new(queue), entries)
@@ -101,9 +107,9 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             topic_id,
             mut publication,
             queues,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 gateway.catch_up().await?;
                 for (number, queue) in (1..).zip(&queues) {
                     publication.recipients.push(Recipient {
@@ -124,15 +130,15 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         Call::Receive {
             queue,
             request,
-            is_torn,
-            answer,
-        } => receive(gateway, &caller, &queue, request, is_torn, answer).await,
+            is_disconnected,
+            respond,
+        } => receive(gateway, &caller, &queue, request, is_disconnected, respond).await,
         Call::Delete {
             queue,
             handle,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
                     .delete(&caller, &Authorized::new(queue), vec![handle])
@@ -143,9 +149,9 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         Call::ChangeVisibility {
             queue,
             entry,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
                     .change_visibility(&caller, &Authorized::new(queue), vec![entry])
@@ -153,8 +159,8 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
-        Call::StartMove { queue, answer: to } => {
-            answer(to, async {
+        Call::StartMove { queue, respond: to } => {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 let start = StartMove {
                     destination: None,
@@ -171,8 +177,8 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
-        Call::FinishUpgrade { answer: to } => {
-            answer(to, async {
+        Call::FinishUpgrade { respond: to } => {
+            respond(to, async {
                 match node.finish_upgrade().await {
                     Ok(_) => Ok(()),
                     Err(UpgradeError::Service(error)) => Err(error),
@@ -183,8 +189,8 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
-        Call::Count { queue, answer: to } => {
-            answer(to, async {
+        Call::Count { queue, respond: to } => {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 let counters = gateway
                     .describe_queue(&caller, &Authorized::new(queue))
@@ -202,8 +208,8 @@ async fn receive(
     caller: &Caller,
     queue: &QueueName,
     request: ReceiveRequest,
-    is_torn: bool,
-    mut to: To<Vec<ReceivedMessage>>,
+    is_disconnected: bool,
+    mut to: ReplySender<Vec<ReceivedMessage>>,
 ) {
     let received = async {
         let queue = gateway.find_queue(caller, &caller.account, queue).await?;
@@ -215,7 +221,7 @@ async fn receive(
         biased;
         result = received => match result {
             // Dropping the delivery without confirming it returns the messages to the queue.
-            Ok(_) if is_torn => {}
+            Ok(_) if is_disconnected => {}
             Ok(delivery) => {
                 if to.send(Ok(delivery.messages.clone())).is_ok() {
                     delivery.confirm();

@@ -11,10 +11,10 @@ use crate::world::World;
 /// Delay between the original advancing past its copy and the copy starting. By then the other
 /// members have recorded the original's progress on disk. Before that, they could not distinguish
 /// the two if the original were down.
-const KNOWN_MS: u64 = 4_000;
+const START_DELAY_MS: u64 = 4_000;
 /// Time that the original needs to report its progress to the other members. If it crashes sooner,
 /// the copy is indistinguishable from it, so the simulation does not start the copy.
-const TOLD_MS: u64 = 1_500;
+const REPORT_MS: u64 = 1_500;
 
 /// The time at which to copy a machine's disks, and the machine to copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,18 +57,18 @@ impl Copy {
                 if member.node_id() != machine.node_id() {
                     return Copy::Done;
                 }
-                if has_gone_on(member, &log_ends) {
+                if has_advanced(member, &log_ends) {
                     let since_ms = now_ms;
                     return Copy::Old { machine, since_ms };
                 }
                 Copy::Taken { machine, log_ends }
             }
             Copy::Old { machine, since_ms }
-                if since_ms + TOLD_MS > now_ms && world.is_down(machine.number()) =>
+                if since_ms + REPORT_MS > now_ms && world.is_down(machine.number()) =>
             {
                 Copy::Done
             }
-            Copy::Old { machine, since_ms } if since_ms + KNOWN_MS <= now_ms => {
+            Copy::Old { machine, since_ms } if since_ms + START_DELAY_MS <= now_ms => {
                 let shared = shared.clone();
                 world.start_copy(machine, move |machine| {
                     node::run_copy(machine, shared.clone())
@@ -80,7 +80,7 @@ impl Copy {
     }
 }
 
-fn has_gone_on(member: &Machine, log_ends: &[(GroupId, u64)]) -> bool {
+fn has_advanced(member: &Machine, log_ends: &[(GroupId, u64)]) -> bool {
     let store = member.store();
     log_ends.iter().any(|(group, end)| {
         let position = Position::read(&store, *group).unwrap_or_default();

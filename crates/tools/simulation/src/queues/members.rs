@@ -8,7 +8,7 @@ use crate::machine::Machine;
 
 /// Returns `true` if the members are exactly the nodes on `machines` and all of them are active. In
 /// that case every node has a full replica.
-pub(super) fn are_whole(machines: &[Machine]) -> bool {
+pub(super) fn are_all_active(machines: &[Machine]) -> bool {
     let memberships = machines
         .iter()
         .filter_map(|machine| read::membership(&machine.store()).ok());

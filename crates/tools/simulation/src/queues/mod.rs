@@ -7,7 +7,7 @@ mod copies;
 mod members;
 mod node;
 mod plan;
-mod programs;
+mod versions;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use squorum_types::{GroupId, Random};
 use self::call::Call;
 use self::copies::Copy;
 use self::plan::{DiskLoss, Plan};
-use self::programs::Programs;
+use self::versions::Versions;
 use crate::Trace;
-use crate::door::Door;
+use crate::endpoint::Endpoint;
 use crate::history::{History, Published, Recorder, SendOutcome};
-use crate::oracle::{self, Rule, Rules, Violation};
+use crate::oracle::{self, OracleOptions, Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::trace::event;
@@ -38,17 +38,17 @@ const DELIVERY_MS_MAX: u64 = 10_000;
 /// Maximum total time to drain the queues, as a multiple of the limit on time without progress.
 const DRAIN_LIMITS_MAX: u64 = 5;
 /// Time for which the queues must stay empty before they are considered drained.
-const SILENCE_MS: u64 = 2_000;
+const EMPTY_MS: u64 = 2_000;
 const DRAINED_INTERVAL_MS: u64 = 100;
 /// Maximum time for idle replicas to converge.
-const LEVEL_MS_MAX: u64 = 10_000;
+const CONVERGENCE_MS_MAX: u64 = 10_000;
 
 /// State that is shared between the clients and the simulation driver.
 #[derive(Clone, Debug)]
 struct Shared {
     plan: Arc<Plan>,
-    programs: Programs,
-    doors: [Door<Call>; 3],
+    versions: Versions,
+    endpoints: [Endpoint<Call>; 3],
     recorder: Recorder,
     trace: Trace,
     /// Set once the queues have been created.
@@ -68,8 +68,8 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let plan = Arc::new(Plan::new(&mut Random::new(random.next_u64())));
     let shared = Shared {
         plan: Arc::clone(&plan),
-        programs: Programs::new(plan.begins_older, random.next_u64()),
-        doors: Default::default(),
+        versions: Versions::new(plan.starts_with_old_version, random.next_u64()),
+        endpoints: Default::default(),
         recorder: Recorder::default(),
         trace: trace.clone(),
         is_ready: Arc::default(),
@@ -89,22 +89,22 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         violations.push(violation);
     }
     let history = shared.recorder.history();
-    let rules = Rules {
+    let rules = OracleOptions {
         is_drained: shared.is_drained.load(Ordering::Relaxed),
         ..plan.rules()
     };
-    violations.extend(oracle::judge(&history, &rules));
+    violations.extend(oracle::check(&history, &rules));
     replicas.absorb_into(&trace, world.machines());
-    let mut facts = facts(&history);
-    facts.extend(replicas.facts());
-    facts.extend(world.facts());
-    facts.extend(shared.programs.facts());
-    facts.push(("lost disks", world.lost_disks()));
-    facts.push(("copies of nodes", world.copies()));
-    Report::new(seed, &trace, world.now_ms(), violations, facts)
+    let mut stats = stats(&history);
+    stats.extend(replicas.stats());
+    stats.extend(world.stats());
+    stats.extend(shared.versions.stats());
+    stats.push(("lost disks", world.lost_disks()));
+    stats.push(("copies of nodes", world.copies()));
+    Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
 
-fn facts(history: &History) -> Vec<(&'static str, u64)> {
+fn stats(history: &History) -> Vec<(&'static str, u64)> {
     let messages = history.messages();
     let acknowledged = messages.values().filter(|m| m.acknowledged_ms().is_some());
     let deleted = messages.values().filter(|m| m.deleted_ms(0).is_some());
@@ -119,11 +119,11 @@ fn facts(history: &History) -> Vec<(&'static str, u64)> {
         ("receives", history.receives.len() as u64),
         (
             "dead letters",
-            messages.values().filter(|m| m.has_died()).count() as u64,
+            messages.values().filter(|m| m.was_dead_lettered()).count() as u64,
         ),
         ("deleted", deleted.count() as u64),
         ("unknown receives", history.unknown_receives.len() as u64),
-        ("empty receives", history.found_nothing.len() as u64),
+        ("empty receives", history.empty_receives.len() as u64),
         ("counts", history.counts.len() as u64),
     ]
 }
@@ -131,8 +131,8 @@ fn facts(history: &History) -> Vec<(&'static str, u64)> {
 /// The current phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    Founding,
-    Trouble { until_ms: u64 },
+    Bootstrapping,
+    Faults { until_ms: u64 },
     Draining(Drain),
     Comparing { since_ms: u64 },
 }
@@ -158,7 +158,7 @@ impl Drain {
         }
     }
 
-    fn look(&mut self, left: usize, is_empty: bool, now_ms: u64) {
+    fn observe(&mut self, left: usize, is_empty: bool, now_ms: u64) {
         if left < self.left {
             (self.left, self.stuck_since_ms) = (left, now_ms);
         }
@@ -180,26 +180,26 @@ fn drive(
     shared: &Shared,
     random: &mut Random,
 ) -> Result<(), Violation> {
-    let mut phase = Phase::Founding;
+    let mut phase = Phase::Bootstrapping;
     let mut losses = VecDeque::new();
     let mut copy = Copy::Done;
     loop {
         let done = world.step()?;
         let now_ms = world.now_ms();
-        if let Phase::Trouble { .. } = phase {
+        if let Phase::Faults { .. } = phase {
             lose_disks(world, &mut losses);
             copy = copy.step(world, shared);
         }
-        let is_level = replicas.are_level(world.machines(), now_ms)?;
+        let is_converged = replicas.have_converged(world.machines(), now_ms)?;
         match phase {
-            Phase::Comparing { .. } if done && is_level => return Ok(()),
-            Phase::Comparing { since_ms } if now_ms > since_ms + LEVEL_MS_MAX => {
+            Phase::Comparing { .. } if done && is_converged => return Ok(()),
+            Phase::Comparing { since_ms } if now_ms > since_ms + CONVERGENCE_MS_MAX => {
                 let text = format!("the replicas have not converged at {now_ms} ms");
                 return Err(Violation::new(Rule::Liveness, text));
             }
-            Phase::Founding => {
+            Phase::Bootstrapping => {
                 phase = next_phase(phase, world, shared, random)?;
-                if let Phase::Trouble { until_ms } = phase {
+                if let Phase::Faults { until_ms } = phase {
                     losses = shared.plan.disk_losses(random, now_ms, until_ms).into();
                     let plan = shared.plan.copy(random, now_ms);
                     copy = plan.map_or(Copy::Done, Copy::Planned);
@@ -217,7 +217,7 @@ fn lose_disks(world: &mut World, losses: &mut VecDeque<DiskLoss>) {
     let Some(loss) = losses.front().filter(|loss| loss.at_ms <= now_ms) else {
         return;
     };
-    if members::are_whole(world.machines()) {
+    if members::are_all_active(world.machines()) {
         world.lose_disk(loss.node, loss.down_ms);
         losses.pop_front();
     }
@@ -232,16 +232,16 @@ fn next_phase(
     let now_ms = world.now_ms();
     let liveness = |text: String| Violation::new(Rule::Liveness, text);
     match phase {
-        Phase::Founding if shared.is_ready.load(Ordering::Relaxed) => {
-            let until_ms = now_ms + shared.plan.trouble_ms;
+        Phase::Bootstrapping if shared.is_ready.load(Ordering::Relaxed) => {
+            let until_ms = now_ms + shared.plan.fault_phase_ms;
             world.plan(shared.plan.faults(random, now_ms, until_ms));
-            Ok(Phase::Trouble { until_ms })
+            Ok(Phase::Faults { until_ms })
         }
-        Phase::Founding if now_ms > BOOTSTRAP_MS_MAX => Err(liveness(format!(
+        Phase::Bootstrapping if now_ms > BOOTSTRAP_MS_MAX => Err(liveness(format!(
             "the cluster has not bootstrapped after {now_ms} ms"
         ))),
-        Phase::Trouble { until_ms } if now_ms >= until_ms => {
-            for node in shared.programs.settle() {
+        Phase::Faults { until_ms } if now_ms >= until_ms => {
+            for node in shared.versions.settle() {
                 world.restart(node);
             }
             world.heal();
@@ -252,7 +252,7 @@ fn next_phase(
             let left = undelivered(shared);
             let is_empty = left.is_empty() && shared.is_sent.load(Ordering::Relaxed);
             let limit_ms = DELIVERY_MS_MAX + shared.plan.visibility_timeout_ms_max();
-            drain.look(left.len(), is_empty, now_ms);
+            drain.observe(left.len(), is_empty, now_ms);
             if drain.is_stuck(now_ms, limit_ms) {
                 let text = format!(
                     "{} ms after all faults were healed, {}",
@@ -262,7 +262,7 @@ fn next_phase(
                 return Err(liveness(text));
             }
             let empty_since_ms = drain.empty_since_ms;
-            if empty_since_ms.is_some_and(|at_ms| now_ms > at_ms + SILENCE_MS) {
+            if empty_since_ms.is_some_and(|at_ms| now_ms > at_ms + EMPTY_MS) {
                 event!(shared.trace, now_ms, "the queues are empty");
                 shared.is_drained.store(true, Ordering::Relaxed);
                 return Ok(Phase::Comparing { since_ms: now_ms });
@@ -282,7 +282,7 @@ fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
         });
         let left = left
             .map(|(key, _)| *key)
-            .chain(oracle::topics::owed(history, &messages));
+            .chain(oracle::topics::missing_copies(history, &messages));
         left.map(|(queue, tag)| (queue, tag.0)).collect()
     })
 }

@@ -30,9 +30,9 @@ impl Disk for LogDisk {
 
 /// Runs the node until the simulation kills its process.
 pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
-    let feature_level = shared.programs.start(machine.number());
+    let feature_level = shared.versions.start(machine.number());
     let node = start(&machine, &shared, feature_level).await?;
-    let mut calls = shared.doors[machine.number()].open();
+    let mut calls = shared.endpoints[machine.number()].open();
     while let Some(call) = calls.recv().await {
         tokio::spawn(call::serve(node.clone(), call));
     }
@@ -65,7 +65,7 @@ async fn start(
         // The first release does not track incarnations.
         start: Feature::Incarnations
             .is_enabled_at(feature_level)
-            .then(|| machine.count_start()),
+            .then(|| machine.next_incarnation()),
         shard_count: SHARDS,
         apply_on: ApplyOn::Caller,
         feature_level,

@@ -9,7 +9,7 @@ use squorum_types::{
 
 use super::copies::CopyPlan;
 use crate::history::QueueNumber;
-use crate::oracle::Rules;
+use crate::oracle::OracleOptions;
 use crate::world::{self, NODE_NAMES, Planned};
 
 /// Maximum error that users should see in a delay or timeout when wall clocks jump.
@@ -36,10 +36,10 @@ pub(super) struct Plan {
     /// that lagging members need snapshots.
     pub(super) log_bytes_kept: u64,
     /// Duration of the phase in which faults are injected.
-    pub(super) trouble_ms: u64,
+    pub(super) fault_phase_ms: u64,
     has_clock_steps: bool,
     /// Whether the cluster is bootstrapped with the previous version.
-    pub(super) begins_older: bool,
+    pub(super) starts_with_old_version: bool,
     /// Maximum number of disk losses in the run.
     disk_losses: u64,
     has_copy: bool,
@@ -84,10 +84,10 @@ impl Plan {
                 0 => 128 << 10,
                 _ => 0,
             },
-            trouble_ms: world::trouble_ms(random),
+            fault_phase_ms: world::fault_phase_ms(random),
             has_clock_steps: random.once_in(2),
             disk_losses: random.below(4).saturating_sub(1),
-            begins_older: random.once_in(2),
+            starts_with_old_version: random.once_in(2),
             has_copy: random.once_in(2),
         }
     }
@@ -121,7 +121,7 @@ impl Plan {
     /// that start with the previous version have no copy, because that version may mistake a copy
     /// for the original.
     pub(super) fn copy(&self, random: &mut Random, begin_ms: u64) -> Option<CopyPlan> {
-        let is_known = self.has_copy && !self.begins_older;
+        let is_known = self.has_copy && !self.starts_with_old_version;
         is_known.then(|| CopyPlan {
             at_ms: begin_ms + random.below(1_000),
             node: random.below(NODE_NAMES.len() as u64) as usize,
@@ -132,13 +132,13 @@ impl Plan {
         VISIBILITY_TIMEOUT_SECONDS.end() * 1_000
     }
 
-    pub(super) fn rules(&self) -> Rules {
+    pub(super) fn rules(&self) -> OracleOptions {
         let skew_ms = if self.has_clock_steps {
             DURATION_OFF_MS_MAX
         } else {
             0
         };
-        Rules {
+        OracleOptions {
             clock_skew_ms: skew_ms + 20,
             find_ms: 1_000,
             visibility_timeout_ms_max: self.visibility_timeout_ms_max(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::fault::{DiskTrouble, NodeNumber};
+use super::fault::{DiskFaultKind, NodeNumber};
 use crate::machine::Machine;
 
 #[derive(Debug, Default)]
@@ -14,18 +14,18 @@ pub(super) struct Disks {
 impl Disks {
     /// Starts a fault on a machine's disk. Returns `false` if the disk already has a fault of the
     /// same type.
-    pub(super) fn begin(&mut self, machine: &Machine, trouble: DiskTrouble, until_ms: u64) -> bool {
-        let troubled = match trouble {
-            DiskTrouble::Slow { .. } => &mut self.slow,
-            DiskTrouble::Full { .. } => &mut self.full,
+    pub(super) fn begin(&mut self, machine: &Machine, kind: DiskFaultKind, until_ms: u64) -> bool {
+        let active = match kind {
+            DiskFaultKind::Slow { .. } => &mut self.slow,
+            DiskFaultKind::Full { .. } => &mut self.full,
         };
-        if troubled.contains_key(&machine.number()) {
+        if active.contains_key(&machine.number()) {
             return false;
         }
-        troubled.insert(machine.number(), until_ms);
-        match trouble {
-            DiskTrouble::Slow { sync_ms } => machine.slow_syncs(sync_ms),
-            DiskTrouble::Full { usable_bytes } => machine.fill_disk(usable_bytes),
+        active.insert(machine.number(), until_ms);
+        match kind {
+            DiskFaultKind::Slow { sync_ms } => machine.slow_syncs(sync_ms),
+            DiskFaultKind::Full { usable_bytes } => machine.fill_disk(usable_bytes),
         }
         true
     }

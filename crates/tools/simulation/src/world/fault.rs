@@ -6,7 +6,7 @@
 use squorum_store::memory::Operation;
 use squorum_types::Random;
 
-use crate::machine::{Death, Moment};
+use crate::machine::{CrashKind, PowerCutPoint};
 
 /// The index of a node in the simulated world.
 pub(super) type NodeNumber = usize;
@@ -16,45 +16,45 @@ pub enum Fault {
     /// One process crashes and restarts after `down_ms`.
     Restart {
         node: NodeNumber,
-        death: Death,
+        crash_kind: CrashKind,
         down_ms: u64,
     },
     /// All processes crash at the same time.
-    RestartAll { death: Death, down_ms: u64 },
+    RestartAll { crash_kind: CrashKind, down_ms: u64 },
     /// A machine loses power in the middle of a disk operation.
     PowerCutSoon {
         node: NodeNumber,
-        moment: Moment,
+        cut_point: PowerCutPoint,
         down_ms: u64,
     },
     Link {
         from: NodeNumber,
         to: NodeNumber,
-        trouble: Trouble,
+        kind: LinkFault,
         for_ms: u64,
     },
     /// All links of one node have the same fault.
     Isolate {
         node: NodeNumber,
-        trouble: Trouble,
+        kind: LinkFault,
         for_ms: u64,
     },
     /// One disk becomes slow or full.
     Disk {
         node: NodeNumber,
-        trouble: DiskTrouble,
+        kind: DiskFaultKind,
         for_ms: u64,
     },
     /// All disks become slow or full. This is realistic because they have the same load and store
     /// the same entries.
-    AllDisks { trouble: DiskTrouble, for_ms: u64 },
+    AllDisks { kind: DiskFaultKind, for_ms: u64 },
     /// A wall clock jumps to the simulated time plus `offset_ms`. Only one node's clock ever jumps,
     /// so the median of the three clocks stays correct.
     ClockStep { node: NodeNumber, offset_ms: i64 },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum LinkFault {
     /// Messages are dropped in both directions.
     Cut,
     /// Messages from the first node to the second are dropped.
@@ -68,7 +68,7 @@ pub enum Trouble {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiskTrouble {
+pub enum DiskFaultKind {
     /// Every sync of the log takes at least `sync_ms`.
     Slow { sync_ms: u64 },
     /// The disk has only `usable_bytes` of free space.
@@ -91,11 +91,11 @@ const SMALL_CLOCK_OFFSET_MS_MAX: i64 = 400;
 /// The slowest sync that the groups are required to tolerate.
 const SYNC_MS_MAX: u64 = 500;
 /// Maximum free space on a full disk. It is enough for a few log segments.
-const ROOM_BYTES_MAX: u64 = 1 << 20;
+const FREE_BYTES_MAX: u64 = 1 << 20;
 
 /// Chooses the duration of the fault phase. Many short runs find more bugs than a few long ones,
 /// but some bugs need a sequence of faults.
-pub fn trouble_ms(random: &mut Random) -> u64 {
+pub fn fault_phase_ms(random: &mut Random) -> u64 {
     4_000 + random.below(12_000)
 }
 
@@ -119,42 +119,45 @@ pub fn plan(random: &mut Random, nodes: usize, begin_ms: u64, end_ms: u64) -> Ve
 fn fault(random: &mut Random, nodes: usize) -> Fault {
     let node = random.below(nodes as u64) as usize;
     let other = (node + 1 + random.below(nodes as u64 - 1) as usize) % nodes;
-    let death = if random.once_in(2) {
-        Death::Kill
+    let crash_kind = if random.once_in(2) {
+        CrashKind::Kill
     } else {
-        Death::PowerCut
+        CrashKind::PowerCut
     };
     let down_ms = duration(random);
     match random.below(24) {
         0..5 => Fault::Restart {
             node,
-            death,
+            crash_kind,
             down_ms,
         },
-        5 | 6 => Fault::RestartAll { death, down_ms },
+        5 | 6 => Fault::RestartAll {
+            crash_kind,
+            down_ms,
+        },
         7..10 => Fault::PowerCutSoon {
             node,
-            moment: moment(random),
+            cut_point: cut_point(random),
             down_ms,
         },
         10..13 => Fault::Link {
             from: node,
             to: other,
-            trouble: trouble(random),
+            kind: link_fault(random),
             for_ms: duration(random),
         },
         13..18 => Fault::Isolate {
             node,
-            trouble: trouble(random),
+            kind: link_fault(random),
             for_ms: duration(random),
         },
         18 | 19 => Fault::Disk {
             node,
-            trouble: disk_trouble(random),
+            kind: disk_fault(random),
             for_ms: duration(random),
         },
         20 | 21 => Fault::AllDisks {
-            trouble: disk_trouble(random),
+            kind: disk_fault(random),
             for_ms: duration(random),
         },
         _ => Fault::ClockStep {
@@ -174,17 +177,17 @@ fn clock_offset_ms(random: &mut Random) -> i64 {
     }
 }
 
-fn moment(random: &mut Random) -> Moment {
+fn cut_point(random: &mut Random) -> PowerCutPoint {
     let operation = match random.below(5) {
         0 | 1 => {
             let operations = random.below(40);
-            return Moment::Log { operations };
+            return PowerCutPoint::Log { operations };
         }
         2 => Operation::Commit,
         3 => Operation::Flush,
         _ => Operation::ReplaceRange,
     };
-    Moment::Store {
+    PowerCutPoint::Store {
         operation,
         after: match operation {
             Operation::Commit => random.below(20) as u32,
@@ -194,25 +197,25 @@ fn moment(random: &mut Random) -> Moment {
     }
 }
 
-fn trouble(random: &mut Random) -> Trouble {
+fn link_fault(random: &mut Random) -> LinkFault {
     match random.below(8) {
-        0..3 => Trouble::Cut,
-        3 => Trouble::CutTo,
-        4 => Trouble::CutFrom,
-        5 | 6 => Trouble::Hold,
-        _ => Trouble::Slow {
+        0..3 => LinkFault::Cut,
+        3 => LinkFault::CutTo,
+        4 => LinkFault::CutFrom,
+        5 | 6 => LinkFault::Hold,
+        _ => LinkFault::Slow {
             latency_ms: 5 + random.below(120),
         },
     }
 }
 
-fn disk_trouble(random: &mut Random) -> DiskTrouble {
+fn disk_fault(random: &mut Random) -> DiskFaultKind {
     if random.once_in(2) {
         let sync_ms = 10 + random.below(SYNC_MS_MAX - 9);
-        DiskTrouble::Slow { sync_ms }
+        DiskFaultKind::Slow { sync_ms }
     } else {
-        let usable_bytes = random.below(ROOM_BYTES_MAX);
-        DiskTrouble::Full { usable_bytes }
+        let usable_bytes = random.below(FREE_BYTES_MAX);
+        DiskFaultKind::Full { usable_bytes }
     }
 }
 
@@ -231,7 +234,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_plans_one_thing_and_all_seeds_plan_everything() {
+    fn plans_are_deterministic_and_cover_the_fault_types() {
         let plan_of = |seed| plan(&mut Random::new(seed), 3, 1_000, 20_000);
         assert_eq!(plan_of(7), plan_of(7));
         assert_ne!(plan_of(7), plan_of(8));
@@ -244,16 +247,16 @@ mod tests {
         assert!(any(|fault| matches!(
             fault,
             Fault::RestartAll {
-                death: Death::PowerCut,
+                crash_kind: CrashKind::PowerCut,
                 ..
             }
         )));
         let within = |wanted| {
             let is_within = |planned: &Planned| {
-                let Fault::PowerCutSoon { moment, .. } = planned.fault else {
+                let Fault::PowerCutSoon { cut_point, .. } = planned.fault else {
                     return false;
                 };
-                matches!(moment, Moment::Store { operation, .. } if operation == wanted)
+                matches!(cut_point, PowerCutPoint::Store { operation, .. } if operation == wanted)
             };
             all.iter().any(is_within)
         };
@@ -263,15 +266,15 @@ mod tests {
             fault,
             Fault::ClockStep { offset_ms: ..0, .. }
         )));
-        for trouble in [
-            Trouble::Cut,
-            Trouble::CutTo,
-            Trouble::CutFrom,
-            Trouble::Hold,
+        for kind in [
+            LinkFault::Cut,
+            LinkFault::CutTo,
+            LinkFault::CutFrom,
+            LinkFault::Hold,
         ] {
             assert!(all.iter().any(|planned| matches!(
                 planned.fault,
-                Fault::Isolate { trouble: found, .. } if found == trouble
+                Fault::Isolate { kind: found, .. } if found == kind
             )));
         }
         for planned in &all {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use turmoil::Sim;
 
-use super::fault::{NodeNumber, Trouble};
+use super::fault::{LinkFault, NodeNumber};
 
 /// Maximum latency of a healthy link.
 pub(super) const LATENCY_MS_MAX: u64 = 3;
@@ -14,18 +14,18 @@ pub(super) const LATENCY_MS_MAX: u64 = 3;
 #[derive(Debug, Default)]
 pub(super) struct Links {
     /// The active faults, keyed by the `(from, to)` pair with which they were started.
-    troubled: BTreeMap<(NodeNumber, NodeNumber), Troubled>,
+    active: BTreeMap<(NodeNumber, NodeNumber), ActiveFault>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Troubled {
-    trouble: Trouble,
+struct ActiveFault {
+    kind: LinkFault,
     until_ms: u64,
 }
 
 impl Links {
-    pub(super) fn is_troubled(&self, a: NodeNumber, b: NodeNumber) -> bool {
-        self.troubled.contains_key(&(a, b)) || self.troubled.contains_key(&(b, a))
+    pub(super) fn has_fault_between(&self, a: NodeNumber, b: NodeNumber) -> bool {
+        self.active.contains_key(&(a, b)) || self.active.contains_key(&(b, a))
     }
 
     /// Starts a fault on a link. Returns `false` if the link already has a fault.
@@ -34,24 +34,24 @@ impl Links {
         sim: &Sim<'_>,
         names: &[&'static str],
         (from, to): (NodeNumber, NodeNumber),
-        trouble: Trouble,
+        kind: LinkFault,
         until_ms: u64,
     ) -> bool {
-        if self.is_troubled(from, to) {
+        if self.has_fault_between(from, to) {
             return false;
         }
         let (a, b) = (names[from], names[to]);
-        match trouble {
-            Trouble::Cut => sim.partition(a, b),
-            Trouble::CutTo => sim.partition_oneway(a, b),
-            Trouble::CutFrom => sim.partition_oneway(b, a),
-            Trouble::Hold => sim.hold(a, b),
-            Trouble::Slow { latency_ms } => {
+        match kind {
+            LinkFault::Cut => sim.partition(a, b),
+            LinkFault::CutTo => sim.partition_oneway(a, b),
+            LinkFault::CutFrom => sim.partition_oneway(b, a),
+            LinkFault::Hold => sim.hold(a, b),
+            LinkFault::Slow { latency_ms } => {
                 sim.set_link_latency(a, b, Duration::from_millis(latency_ms));
             }
         }
-        let troubled = Troubled { trouble, until_ms };
-        self.troubled.insert((from, to), troubled);
+        let active = ActiveFault { kind, until_ms };
+        self.active.insert((from, to), active);
         true
     }
 
@@ -63,17 +63,17 @@ impl Links {
         now_ms: u64,
     ) -> Vec<(NodeNumber, NodeNumber)> {
         let over: Vec<_> = self
-            .troubled
-            .extract_if(.., |_, troubled| troubled.until_ms <= now_ms)
+            .active
+            .extract_if(.., |_, active| active.until_ms <= now_ms)
             .collect();
-        for ((from, to), troubled) in &over {
+        for ((from, to), active) in &over {
             let (a, b) = (names[*from], names[*to]);
-            match troubled.trouble {
+            match active.kind {
                 // Repair both directions, because a power cut may have cut the other direction in
                 // the meantime.
-                Trouble::Cut | Trouble::CutTo | Trouble::CutFrom => sim.repair(a, b),
-                Trouble::Hold => sim.release(a, b),
-                Trouble::Slow { .. } => {
+                LinkFault::Cut | LinkFault::CutTo | LinkFault::CutFrom => sim.repair(a, b),
+                LinkFault::Hold => sim.release(a, b),
+                LinkFault::Slow { .. } => {
                     sim.set_link_latency(a, b, Duration::from_millis(1));
                     sim.set_link_max_message_latency(a, b, Duration::from_millis(LATENCY_MS_MAX));
                 }

@@ -3,9 +3,9 @@
 
 mod disks;
 mod fault;
+mod fault_counts;
 mod links;
 mod network;
-mod tally;
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -16,13 +16,13 @@ use squorum_types::Random;
 use turmoil::Sim;
 
 use self::disks::Disks;
-use self::fault::{DiskTrouble, NodeNumber, Trouble};
-pub use self::fault::{Fault, Planned, plan, trouble_ms};
+use self::fault::{DiskFaultKind, LinkFault, NodeNumber};
+pub use self::fault::{Fault, Planned, fault_phase_ms, plan};
+use self::fault_counts::FaultCounts;
 use self::links::{LATENCY_MS_MAX, Links};
 pub use self::network::{PEER_PORT, SimDialer, address_of, listen};
-use self::tally::Tally;
 use crate::Trace;
-use crate::machine::{Death, Machine};
+use crate::machine::{CrashKind, Machine};
 use crate::oracle::{Rule, Violation};
 use crate::trace::event;
 
@@ -45,13 +45,13 @@ pub struct World {
     /// The restart time of each node that is down.
     down: Vec<Option<u64>>,
     /// The planned downtime of each node that has a power cut scheduled.
-    doomed: Vec<Option<u64>>,
+    pending_power_cuts: Vec<Option<u64>>,
     /// The faults that have not been injected yet, in time order.
     faults: VecDeque<Planned>,
     /// The host names of the running node copies.
     copies: Vec<&'static str>,
     trace: Trace,
-    tally: Tally,
+    fault_counts: FaultCounts,
 }
 
 impl World {
@@ -102,12 +102,12 @@ impl World {
             links: Links::default(),
             disks: Disks::default(),
             down: vec![None; machines.len()],
-            doomed: vec![None; machines.len()],
+            pending_power_cuts: vec![None; machines.len()],
             machines,
             faults: VecDeque::new(),
             copies: Vec::new(),
             trace,
-            tally: Tally::default(),
+            fault_counts: FaultCounts::default(),
         }
     }
 
@@ -130,13 +130,13 @@ impl World {
     }
 
     /// Returns the number of faults of each type that have been injected so far.
-    pub fn facts(&self) -> impl Iterator<Item = (&'static str, u64)> + use<> {
-        self.tally.facts().into_iter()
+    pub fn stats(&self) -> impl Iterator<Item = (&'static str, u64)> + use<> {
+        self.fault_counts.stats().into_iter()
     }
 
     /// Returns the number of disks erased by [`lose_disk`](Self::lose_disk).
     pub fn lost_disks(&self) -> u64 {
-        self.tally.lost_disks()
+        self.fault_counts.lost_disks()
     }
 
     /// Starts `software` on a copy of a machine. The copy runs alongside the original until the
@@ -151,14 +151,14 @@ impl World {
             "starting a copy of {}",
             NODE_NAMES[copy.number()]
         );
-        self.tally.copy();
+        self.fault_counts.copy();
         self.copies.push(copy.name);
         self.sim.host(copy.name, move || software(copy.clone()));
     }
 
     /// Returns the number of copies that have been started.
     pub fn copies(&self) -> u64 {
-        self.tally.copies()
+        self.fault_counts.copies()
     }
 
     /// Advances the simulation by one millisecond. Returns `true` once the clients have finished.
@@ -169,7 +169,7 @@ impl World {
     pub fn step(&mut self) -> Result<bool, Violation> {
         let now_ms = self.now_ms();
         while let Some(planned) = self.faults.pop_front_if(|planned| planned.at_ms <= now_ms) {
-            self.strike(planned.fault);
+            self.inject(planned.fault);
         }
         for (from, to) in self.links.end(&self.sim, &NODE_NAMES, now_ms) {
             let (from, to) = (NODE_NAMES[from], NODE_NAMES[to]);
@@ -184,7 +184,7 @@ impl World {
         let stepped = self.sim.step();
         let done = stepped.map_err(|error| Violation::new(Rule::Process, error.to_string()))?;
         for node in 0..self.machines.len() {
-            self.look_after(node)?;
+            self.check_node(node)?;
         }
         Ok(done)
     }
@@ -201,9 +201,9 @@ impl World {
             "{} lost its disk",
             NODE_NAMES[node]
         );
-        self.end(node, Death::Kill, down_ms);
+        self.end(node, CrashKind::Kill, down_ms);
         self.machines[node].lose_disk();
-        self.tally.lost_disk();
+        self.fault_counts.lost_disk();
     }
 
     /// Heals all faults immediately and cancels the remaining ones.
@@ -217,8 +217,8 @@ impl World {
         self.disks.end(&self.machines, u64::MAX);
         for node in 0..self.machines.len() {
             self.machines[node].clock.set_offset_ms(0);
-            if self.doomed[node].take().is_some() {
-                self.machines[node].keep_power();
+            if self.pending_power_cuts[node].take().is_some() {
+                self.machines[node].cancel_power_cut();
             }
             if self.down[node].is_some() {
                 self.start(node);
@@ -226,105 +226,108 @@ impl World {
         }
     }
 
-    fn strike(&mut self, fault: Fault) {
+    fn inject(&mut self, fault: Fault) {
         let now_ms = self.now_ms();
         event!(self.trace, now_ms, "{fault:?}");
         match fault {
             Fault::Restart {
                 node,
-                death,
+                crash_kind,
                 down_ms,
-            } => self.end(node, death, down_ms),
-            Fault::RestartAll { death, down_ms } => {
-                self.tally.end_of_all();
+            } => self.end(node, crash_kind, down_ms),
+            Fault::RestartAll {
+                crash_kind,
+                down_ms,
+            } => {
+                self.fault_counts.cluster_crash();
                 for node in 0..self.machines.len() {
-                    self.end(node, death, down_ms);
+                    self.end(node, crash_kind, down_ms);
                 }
             }
             Fault::PowerCutSoon {
                 node,
-                moment,
+                cut_point,
                 down_ms,
             } => {
                 // If the node is down, the power cut happens while its next process is starting.
-                if self.doomed[node].is_none() {
-                    self.machines[node].cut_power_at(moment);
-                    self.doomed[node] = Some(down_ms);
+                if self.pending_power_cuts[node].is_none() {
+                    self.machines[node].cut_power_at(cut_point);
+                    self.pending_power_cuts[node] = Some(down_ms);
                 }
             }
             Fault::Link {
                 from,
                 to,
-                trouble,
+                kind,
                 for_ms,
-            } => self.trouble(from, to, trouble, now_ms + for_ms),
-            Fault::Isolate {
-                node,
-                trouble,
-                for_ms,
-            } => {
+            } => self.inject_link_fault(from, to, kind, now_ms + for_ms),
+            Fault::Isolate { node, kind, for_ms } => {
                 for other in (0..self.machines.len()).filter(|other| *other != node) {
-                    self.trouble(node, other, trouble, now_ms + for_ms);
+                    self.inject_link_fault(node, other, kind, now_ms + for_ms);
                 }
             }
-            Fault::Disk {
-                node,
-                trouble,
-                for_ms,
-            } => self.trouble_disk(node, trouble, now_ms + for_ms),
-            Fault::AllDisks { trouble, for_ms } => {
+            Fault::Disk { node, kind, for_ms } => {
+                self.inject_disk_fault(node, kind, now_ms + for_ms)
+            }
+            Fault::AllDisks { kind, for_ms } => {
                 for node in 0..self.machines.len() {
-                    self.trouble_disk(node, trouble, now_ms + for_ms);
+                    self.inject_disk_fault(node, kind, now_ms + for_ms);
                 }
             }
             Fault::ClockStep { node, offset_ms } => {
-                self.tally.clock_step();
+                self.fault_counts.clock_step();
                 self.machines[node].clock.set_offset_ms(offset_ms);
             }
         }
     }
 
-    fn trouble(&mut self, from: NodeNumber, to: NodeNumber, trouble: Trouble, until_ms: u64) {
+    fn inject_link_fault(
+        &mut self,
+        from: NodeNumber,
+        to: NodeNumber,
+        kind: LinkFault,
+        until_ms: u64,
+    ) {
         let link = (from, to);
         let links = &mut self.links;
-        if links.begin(&self.sim, &NODE_NAMES, link, trouble, until_ms) {
-            self.tally.trouble(trouble);
+        if links.begin(&self.sim, &NODE_NAMES, link, kind, until_ms) {
+            self.fault_counts.link_fault(kind);
         }
     }
 
-    fn trouble_disk(&mut self, node: NodeNumber, trouble: DiskTrouble, until_ms: u64) {
-        if self.disks.begin(&self.machines[node], trouble, until_ms) {
-            self.tally.disk_trouble(trouble);
+    fn inject_disk_fault(&mut self, node: NodeNumber, kind: DiskFaultKind, until_ms: u64) {
+        if self.disks.begin(&self.machines[node], kind, until_ms) {
+            self.fault_counts.disk_fault(kind);
         }
     }
 
     /// Kills the process on a machine and restarts it immediately.
     pub fn restart(&mut self, node: NodeNumber) {
-        self.end(node, Death::Kill, 0);
+        self.end(node, CrashKind::Kill, 0);
     }
 
     /// Crashes the process on a machine and schedules its restart.
-    fn end(&mut self, node: NodeNumber, death: Death, down_ms: u64) {
+    fn end(&mut self, node: NodeNumber, crash_kind: CrashKind, down_ms: u64) {
         if self.down[node].is_some() {
             return;
         }
         let machine = &self.machines[node];
         // Stop the disk first, so that the destructors of the process cannot write to it.
-        machine.end(death);
-        self.doomed[node] = None;
-        if death == Death::PowerCut {
+        machine.end(crash_kind);
+        self.pending_power_cuts[node] = None;
+        if crash_kind == CrashKind::PowerCut {
             self.silence(node);
         }
         self.sim.crash(NODE_NAMES[node]);
         self.down[node] = Some(self.now_ms() + down_ms);
-        self.tally.death(death);
+        self.fault_counts.crash_kind(crash_kind);
     }
 
     /// Partitions a machine that has lost power, so that its connections die without sending any
     /// packets.
     fn silence(&self, node: NodeNumber) {
         let others = (0..self.machines.len()).filter(|other| *other != node);
-        for other in others.filter(|other| !self.links.is_troubled(node, *other)) {
+        for other in others.filter(|other| !self.links.has_fault_between(node, *other)) {
             let (a, b) = (NODE_NAMES[node], NODE_NAMES[other]);
             self.sim.partition(a, b);
         }
@@ -333,7 +336,7 @@ impl World {
     fn start(&mut self, node: NodeNumber) {
         event!(self.trace, self.now_ms(), "starting {}", NODE_NAMES[node]);
         let others = (0..self.machines.len()).filter(|other| *other != node);
-        for other in others.filter(|other| !self.links.is_troubled(node, *other)) {
+        for other in others.filter(|other| !self.links.has_fault_between(node, *other)) {
             self.sim.repair(NODE_NAMES[node], NODE_NAMES[other]);
         }
         self.down[node] = None;
@@ -342,7 +345,7 @@ impl World {
 
     /// Crashes the process if its machine has lost power. Returns a violation if the process failed
     /// for any other reason.
-    fn look_after(&mut self, node: NodeNumber) -> Result<(), Violation> {
+    fn check_node(&mut self, node: NodeNumber) -> Result<(), Violation> {
         let name = NODE_NAMES[node];
         if self.down[node].is_some() {
             // Discard the failures caused by crashing the process.
@@ -350,10 +353,12 @@ impl World {
             return Ok(());
         }
         if !self.machines[node].is_powered() {
-            let down_ms = self.doomed[node].take().unwrap_or(RESTART_PAUSE_MS);
+            let down_ms = self.pending_power_cuts[node]
+                .take()
+                .unwrap_or(RESTART_PAUSE_MS);
             event!(self.trace, self.now_ms(), "{name} lost power");
-            self.end(node, Death::PowerCut, down_ms);
-            self.tally.power_cut_within_operation();
+            self.end(node, CrashKind::PowerCut, down_ms);
+            self.fault_counts.power_cut_within_operation();
             self.machines[node].take_failures();
             return Ok(());
         }

@@ -8,10 +8,10 @@ use squorum_types::service::{
 };
 use tokio::time::sleep;
 
-use super::{Call, Client, PATIENCE, Seen};
+use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::{
-    CallNumber, Change, ChangeOutcome, Changed, During, FoundNothing, QueueNumber, ReceiveUnknown,
-    Received,
+    CallNumber, Change, ChangeOutcome, Changed, EmptyReceive, Interval, QueueNumber,
+    ReceiveUnknown, Received,
 };
 use crate::queues::body;
 use crate::queues::plan::{arn_of, visibility_timeout_seconds};
@@ -27,11 +27,11 @@ pub(super) struct Consumer {
 }
 
 /// The parameters of a receive call.
-struct Intent {
+struct ReceiveParams {
     queue: QueueNumber,
     request: ReceiveRequest,
-    patience: Duration,
-    is_torn: bool,
+    time_limit: Duration,
+    is_disconnected: bool,
     call: CallNumber,
 }
 
@@ -46,38 +46,38 @@ impl Consumer {
 
     pub(super) async fn run(mut self) {
         while !self.client.is_over() {
-            let intent = self.intent();
-            let attempts = match intent.request.attempt_id.is_empty() {
+            let params = self.params();
+            let attempts = match params.request.attempt_id.is_empty() {
                 true => 1,
                 false => ATTEMPTS_MAX,
             };
             let mut taken = None;
             for _ in 0..attempts {
-                taken = self.receive(&intent).await;
+                taken = self.receive(&params).await;
                 if taken.is_some() {
                     break;
                 }
             }
             for received in taken.unwrap_or_default() {
-                self.treat(received).await;
+                self.process_message(received).await;
             }
         }
     }
 
-    fn intent(&mut self) -> Intent {
+    fn params(&mut self) -> ReceiveParams {
         let is_healed = self.client.is_healed();
         let queue = self.client.any_queue();
         self.next_call += 1;
         let call = CallNumber(self.next_call * 100 + self.number);
         let random = &mut self.client.random;
-        let is_impatient = !is_healed && random.once_in(20);
+        let has_short_timeout = !is_healed && random.once_in(20);
         let visibility_timeout_seconds = match random.below(3) {
             0 => Some(visibility_timeout_seconds(random)),
             _ => None,
         };
-        let patience = match is_impatient {
+        let time_limit = match has_short_timeout {
             true => Duration::from_millis(random.below(1_500)),
-            false => PATIENCE,
+            false => TIMEOUT,
         };
         let has_attempt_id = random.once_in(3);
         let request = ReceiveRequest {
@@ -92,87 +92,89 @@ impl Consumer {
             },
             attempt_id: String::new(),
         };
-        let is_torn = !is_healed && random.once_in(30);
-        let attempt_id = match has_attempt_id && !is_torn && self.client.is_fifo(queue) {
+        let is_disconnected = !is_healed && random.once_in(30);
+        let attempt_id = match has_attempt_id && !is_disconnected && self.client.is_fifo(queue) {
             true => format!("attempt {}", call.0),
             false => String::new(),
         };
-        Intent {
+        ReceiveParams {
             queue,
             request: ReceiveRequest {
                 attempt_id,
                 ..request
             },
-            patience,
-            is_torn,
+            time_limit,
+            is_disconnected,
             call,
         }
     }
 
     /// Makes one receive attempt. Returns `None` if the attempt was rejected or its outcome is
     /// unknown.
-    async fn receive(&mut self, intent: &Intent) -> Option<Vec<Received>> {
-        let queue = intent.queue;
+    async fn receive(&mut self, params: &ReceiveParams) -> Option<Vec<Received>> {
+        let queue = params.queue;
         let name = self.client.queue_name(queue);
-        let make = |answer| Call::Receive {
+        let make = |respond| Call::Receive {
             queue: name,
-            request: intent.request.clone(),
-            is_torn: intent.is_torn,
-            answer,
+            request: params.request.clone(),
+            is_disconnected: params.is_disconnected,
+            respond,
         };
-        let (seen, during) = self.client.call(intent.patience, make).await;
-        let (number, call) = (self.number, intent.call.0);
+        let (call_outcome, interval) = self.client.call(params.time_limit, make).await;
+        let (number, call) = (self.number, params.call.0);
         let recorder = self.client.shared.recorder.clone();
-        match seen {
-            Seen::Done(messages) if messages.is_empty() => {
-                self.client.note(format_args!(
+        match call_outcome {
+            CallOutcome::Done(messages) if messages.is_empty() => {
+                self.client.record_event(format_args!(
                     "consumer {number}: call {call} to queue {queue} returned no messages"
                 ));
                 recorder.record(|history| {
-                    history.found_nothing.push(FoundNothing { queue, during });
+                    history
+                        .empty_receives
+                        .push(EmptyReceive { queue, interval });
                 });
                 Some(Vec::new())
             }
-            Seen::Done(messages) => Some(self.take(intent, during, messages)),
-            Seen::Unknown => {
-                self.client.note(format_args!(
+            CallOutcome::Done(messages) => Some(self.take(params, interval, messages)),
+            CallOutcome::Unknown => {
+                self.client.record_event(format_args!(
                     "consumer {number}: call {call} to queue {queue} failed"
                 ));
                 recorder.record(|history| {
                     history
                         .unknown_receives
-                        .push(ReceiveUnknown { queue, during });
+                        .push(ReceiveUnknown { queue, interval });
                 });
                 None
             }
-            Seen::Rejected => None,
+            CallOutcome::Rejected => None,
         }
     }
 
     /// Validates the messages in a response and records them in the history.
     fn take(
         &mut self,
-        intent: &Intent,
-        during: During,
+        params: &ReceiveParams,
+        interval: Interval,
         messages: Vec<ReceivedMessage>,
     ) -> Vec<Received> {
-        let queue = intent.queue;
+        let queue = params.queue;
         let attributes = &self.client.shared.plan.queues[queue].attributes;
-        let seconds = intent
+        let seconds = params
             .request
             .visibility_timeout_seconds
             .unwrap_or(attributes.visibility_timeout_seconds);
         let is_fifo = self.client.is_fifo(queue);
         let mut received = Vec::new();
-        for (place, message) in messages.into_iter().enumerate() {
+        for (position_in_response, message) in messages.into_iter().enumerate() {
             let Some(tag) = body::tag(&message.body) else {
                 self.client.fault("a message body was corrupted".to_owned());
                 continue;
             };
-            self.client.note(format_args!(
+            self.client.record_event(format_args!(
                 "consumer {}: call {} to queue {queue} returned message {} for {seconds} \
                  s, handle {}",
-                self.number, intent.call.0, tag.0, message.receipt_handle
+                self.number, params.call.0, tag.0, message.receipt_handle
             ));
             if let Some(wrong) = self.wrong_source(queue, &message) {
                 self.client.fault(wrong);
@@ -194,9 +196,9 @@ impl Consumer {
                 handle: message.receipt_handle,
                 group: is_fifo.then_some(message.group_id),
                 sequence: message.sequence_number,
-                call: intent.call,
-                place,
-                during,
+                call: params.call,
+                position_in_response,
+                interval,
                 visibility_timeout_ms: u64::from(seconds) * 1_000,
             });
         }
@@ -221,7 +223,7 @@ impl Consumer {
     }
 
     /// Processes a message in a randomly chosen way.
-    async fn treat(&mut self, received: Received) {
+    async fn process_message(&mut self, received: Received) {
         if self.client.is_healed() {
             return self.delete(&received).await;
         }
@@ -256,10 +258,10 @@ impl Consumer {
                 self.client.queue_name(received.queue),
                 received.handle.clone(),
             );
-            let make = |answer| Call::Delete {
+            let make = |respond| Call::Delete {
                 queue,
                 handle,
-                answer,
+                respond,
             };
             let outcome = self.change(received, Change::Delete, make).await;
             if outcome != ChangeOutcome::Unknown || self.client.random.once_in(3) {
@@ -274,10 +276,10 @@ impl Consumer {
             visibility_timeout_seconds: seconds,
         };
         let queue = self.client.queue_name(received.queue);
-        let make = |answer| Call::ChangeVisibility {
+        let make = |respond| Call::ChangeVisibility {
             queue,
             entry,
-            answer,
+            respond,
         };
         let ms = u64::from(seconds) * 1_000;
         self.change(received, Change::VisibilityTimeout { ms }, make)
@@ -288,15 +290,15 @@ impl Consumer {
         &mut self,
         received: &Received,
         change: Change,
-        make: impl FnOnce(crate::queues::call::To<Vec<Result<(), MessageError>>>) -> Call,
+        make: impl FnOnce(crate::queues::call::ReplySender<Vec<Result<(), MessageError>>>) -> Call,
     ) -> ChangeOutcome {
-        let (seen, during) = self.client.call(PATIENCE, make).await;
-        let outcome = match seen {
-            Seen::Done(results) => self.outcome(&results),
-            Seen::Unknown => ChangeOutcome::Unknown,
-            Seen::Rejected => ChangeOutcome::Rejected,
+        let (call_outcome, interval) = self.client.call(TIMEOUT, make).await;
+        let outcome = match call_outcome {
+            CallOutcome::Done(results) => self.outcome(&results),
+            CallOutcome::Unknown => ChangeOutcome::Unknown,
+            CallOutcome::Rejected => ChangeOutcome::Rejected,
         };
-        self.client.note(format_args!(
+        self.client.record_event(format_args!(
             "consumer {}: {change:?} for message {} of queue {}: {outcome:?}",
             self.number, received.tag.0, received.queue
         ));
@@ -304,7 +306,7 @@ impl Consumer {
             history.changes.push(Changed {
                 handle: received.handle.clone(),
                 change,
-                during,
+                interval,
                 outcome,
             });
         });

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::{Call, Client, PATIENCE, Seen};
+use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::Counted;
 use crate::world::NODE_NAMES;
 
@@ -27,18 +27,18 @@ impl Counter {
             self.client.node = self.client.random.below(NODE_NAMES.len() as u64) as usize;
             let queue = self.client.any_source();
             let name = self.client.queue_name(queue);
-            let make = |answer| Call::Count {
+            let make = |respond| Call::Count {
                 queue: name,
-                answer,
+                respond,
             };
-            if let (Seen::Done(messages), during) = self.client.call(PATIENCE, make).await {
+            if let (CallOutcome::Done(messages), interval) = self.client.call(TIMEOUT, make).await {
                 self.client
-                    .note(format_args!("queue {queue} has {messages} messages"));
+                    .record_event(format_args!("queue {queue} has {messages} messages"));
                 self.client.shared.recorder.record(|history| {
                     history.counts.push(Counted {
                         queue,
                         messages,
-                        during,
+                        interval,
                     });
                 });
             }

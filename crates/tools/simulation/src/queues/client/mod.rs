@@ -24,21 +24,21 @@ use self::operator::Operator;
 use self::producer::Producer;
 use self::publisher::Publisher;
 use super::Shared;
-use super::call::{Call, To};
-use crate::door::Answer;
-use crate::history::{During, QueueNumber};
-use crate::seams::elapsed_ms;
+use super::call::{Call, ReplySender};
+use crate::endpoint::CallResult;
+use crate::environment::elapsed_ms;
+use crate::history::{Interval, QueueNumber};
 use crate::trace::event;
 use crate::world::NODE_NAMES;
 
 /// Timeout for a call. A node must respond within its own proposal timeout, so reaching this
 /// timeout is a violation.
-const PATIENCE: Duration = Duration::from_secs(12);
+const TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 100;
 
 /// The outcome of a call from the client's point of view.
 #[derive(Clone, Debug)]
-enum Seen<T> {
+enum CallOutcome<T> {
     Done(T),
     /// The call may have taken effect already, or may still take effect later.
     Unknown,
@@ -62,7 +62,7 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     }
     shared.recorder.record(|history| {
         let sources = shared.plan.queues.iter().filter_map(|queue| queue.source);
-        history.mortal = sources.collect();
+        history.redrive_sources = sources.collect();
     });
     shared.is_ready.store(true, Ordering::Relaxed);
     let (mut producers, mut others) = (JoinSet::new(), JoinSet::new());
@@ -132,13 +132,13 @@ impl Client {
         sleep(Duration::from_millis(pause_ms)).await;
     }
 
-    fn note(&self, what: std::fmt::Arguments<'_>) {
+    fn record_event(&self, what: std::fmt::Arguments<'_>) {
         event!(self.shared.trace, elapsed_ms(), "{what}");
     }
 
     /// Records an invalid response, which fails the run.
     fn fault(&self, what: String) {
-        self.note(format_args!("{what}"));
+        self.record_event(format_args!("{what}"));
         self.shared.recorder.record(|history| {
             let text = format!("at {} ms, {}: {what}", elapsed_ms(), NODE_NAMES[self.node]);
             history.faults.push(text);
@@ -149,54 +149,55 @@ impl Client {
     /// failure, the client pauses briefly and picks a random node for the next call.
     async fn call<T>(
         &mut self,
-        patience: Duration,
-        make: impl FnOnce(To<T>) -> Call,
-    ) -> (Seen<T>, During) {
+        time_limit: Duration,
+        make: impl FnOnce(ReplySender<T>) -> Call,
+    ) -> (CallOutcome<T>, Interval) {
         let began_ms = elapsed_ms();
-        let door = self.shared.doors[self.node].clone();
-        let answer = door
-            .call(patience, |to: oneshot::Sender<Result<T, ServiceError>>| {
-                make(to)
-            })
+        let endpoint = self.shared.endpoints[self.node].clone();
+        let respond = endpoint
+            .call(
+                time_limit,
+                |to: oneshot::Sender<Result<T, ServiceError>>| make(to),
+            )
             .await;
-        let during = During {
+        let interval = Interval {
             began_ms,
             ended_ms: elapsed_ms(),
         };
-        let seen = match answer {
-            Answer::Answered(Ok(value)) => return (Seen::Done(value), during),
+        let call_outcome = match respond {
+            CallResult::Response(Ok(value)) => return (CallOutcome::Done(value), interval),
             // A rejected retry may still have restarted visibility timeouts in other partitions.
-            Answer::Answered(Err(
+            CallResult::Response(Err(
                 ServiceError::Unavailable { .. } | ServiceError::AttemptNotRetryable,
             ))
-            | Answer::Broken => Seen::Unknown,
-            Answer::Answered(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
-            | Answer::Rejected => Seen::Rejected,
-            Answer::Answered(Err(error)) => {
+            | CallResult::Crashed => CallOutcome::Unknown,
+            CallResult::Response(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
+            | CallResult::Rejected => CallOutcome::Rejected,
+            CallResult::Response(Err(error)) => {
                 self.fault(format!("a valid request was rejected: {error}"));
-                Seen::Unknown
+                CallOutcome::Unknown
             }
-            Answer::Silent => {
-                if patience >= PATIENCE {
-                    self.fault(format!("no response within {} s", patience.as_secs()));
+            CallResult::TimedOut => {
+                if time_limit >= TIMEOUT {
+                    self.fault(format!("no response within {} s", time_limit.as_secs()));
                 }
-                Seen::Unknown
+                CallOutcome::Unknown
             }
         };
         self.node = self.random.below(NODE_NAMES.len() as u64) as usize;
         self.pause(RETRY_PAUSE_MS).await;
-        (seen, during)
+        (call_outcome, interval)
     }
 
     async fn create(&mut self, queue: &super::plan::QueuePlan) {
         loop {
-            let make = |answer| Call::Create {
+            let make = |respond| Call::Create {
                 queue: Box::new(queue.clone()),
-                answer,
+                respond,
             };
-            if let (Seen::Done(()), _) = self.call(PATIENCE, make).await {
+            if let (CallOutcome::Done(()), _) = self.call(TIMEOUT, make).await {
                 let name = queue.name.as_str();
-                return self.note(format_args!("created queue {name}"));
+                return self.record_event(format_args!("created queue {name}"));
             }
         }
     }

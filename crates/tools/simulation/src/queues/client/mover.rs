@@ -1,7 +1,7 @@
 //! A simulated client that periodically redrives a standard dead-letter queue. FIFO queues are
 //! excluded because a redriven message would get a new sequence number.
 
-use super::{Call, Client, PATIENCE};
+use super::{Call, Client, TIMEOUT};
 
 const PAUSE_MS_MAX: u64 = 3_000;
 
@@ -21,13 +21,13 @@ impl Mover {
         while !self.client.is_healed() {
             self.client.pause(PAUSE_MS_MAX).await;
             let name = self.client.queue_name(queue);
-            let make = |answer| Call::StartMove {
+            let make = |respond| Call::StartMove {
                 queue: name,
-                answer,
+                respond,
             };
-            let (seen, _) = self.client.call(PATIENCE, make).await;
-            self.client.note(format_args!(
-                "moving the messages of queue {queue}: {seen:?}"
+            let (call_outcome, _) = self.client.call(TIMEOUT, make).await;
+            self.client.record_event(format_args!(
+                "moving the messages of queue {queue}: {call_outcome:?}"
             ));
         }
     }

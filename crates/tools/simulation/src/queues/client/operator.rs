@@ -1,6 +1,6 @@
 //! A simulated operator that finishes the upgrade once every machine runs the new version.
 
-use super::{Call, Client, PATIENCE, Seen};
+use super::{Call, CallOutcome, Client, TIMEOUT};
 
 const PAUSE_MS_MAX: u64 = 1_000;
 
@@ -14,18 +14,18 @@ impl Operator {
     }
 
     pub(super) async fn run(mut self) {
-        let programs = self.client.shared.programs.clone();
-        while programs.are_updated() {
+        let versions = self.client.shared.versions.clone();
+        while versions.is_upgrading() {
             self.client.pause(PAUSE_MS_MAX).await;
-            if !programs.settle_if_new() {
+            if !versions.settle_if_new() {
                 continue;
             }
-            let make = |answer| Call::FinishUpgrade { answer };
-            let (seen, _) = self.client.call(PATIENCE, make).await;
+            let make = |respond| Call::FinishUpgrade { respond };
+            let (call_outcome, _) = self.client.call(TIMEOUT, make).await;
             self.client
-                .note(format_args!("finishing the upgrade: {seen:?}"));
-            if let Seen::Done(()) = seen {
-                programs.finish();
+                .record_event(format_args!("finishing the upgrade: {call_outcome:?}"));
+            if let CallOutcome::Done(()) = call_outcome {
+                versions.finish();
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use squorum_types::service::{MessageError, SendEntry};
 
-use super::{Call, Client, PATIENCE, Seen};
+use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::{QueueNumber, SendOutcome, Sent, Tag};
 use crate::queues::body;
 use crate::world::NODE_NAMES;
@@ -19,7 +19,7 @@ pub(super) struct Producer {
 
 /// A message to send.
 #[derive(Clone, Debug)]
-struct Letter {
+struct OutgoingMessage {
     tag: Tag,
     /// The FIFO message group. For standard queues this is `None`, and the group ID is derived from
     /// the tag.
@@ -40,16 +40,16 @@ impl Producer {
             let pause_ms = self.client.shared.plan.send_pause_ms_max;
             self.client.pause(pause_ms).await;
             let queue = self.client.any_source();
-            let letters = self.letters(queue);
-            self.send(queue, letters).await;
+            let messages = self.messages(queue);
+            self.send(queue, messages).await;
         }
         // After the faults are healed, every node must accept messages for every queue.
         for queue in self.client.sources() {
             for node in 0..NODE_NAMES.len() {
                 loop {
                     self.client.node = node;
-                    let letter = self.letter(queue);
-                    if self.attempt(queue, &[letter]).await.is_empty() {
+                    let message = self.message(queue);
+                    if self.attempt(queue, &[message]).await.is_empty() {
                         break;
                     }
                 }
@@ -57,25 +57,25 @@ impl Producer {
         }
     }
 
-    fn letters(&mut self, queue: QueueNumber) -> Vec<Letter> {
+    fn messages(&mut self, queue: QueueNumber) -> Vec<OutgoingMessage> {
         let count = 1 + self.client.random.below(BATCH_MAX);
-        (0..count).map(|_| self.letter(queue)).collect()
+        (0..count).map(|_| self.message(queue)).collect()
     }
 
-    fn letter(&mut self, queue: QueueNumber) -> Letter {
+    fn message(&mut self, queue: QueueNumber) -> OutgoingMessage {
         self.next += 1;
         let group = self.client.is_fifo(queue).then(|| {
             let group = self.client.random.below(GROUPS);
             format!("group {group}")
         });
-        Letter {
+        OutgoingMessage {
             tag: Tag(self.next * 100 + self.number),
             group,
         }
     }
 
-    async fn send(&mut self, queue: QueueNumber, letters: Vec<Letter>) {
-        let mut left = self.attempt(queue, &letters).await;
+    async fn send(&mut self, queue: QueueNumber, messages: Vec<OutgoingMessage>) {
+        let mut left = self.attempt(queue, &messages).await;
         if !self.client.is_fifo(queue) {
             return;
         }
@@ -85,51 +85,55 @@ impl Producer {
             left = self.attempt(queue, &left).await;
         }
         if self.client.random.once_in(12) {
-            self.attempt(queue, &letters).await;
+            self.attempt(queue, &messages).await;
         }
     }
 
     /// Sends a batch once and returns the messages that were not acknowledged.
-    async fn attempt(&mut self, queue: QueueNumber, letters: &[Letter]) -> Vec<Letter> {
-        let entries: Vec<SendEntry> = letters.iter().map(entry).collect();
+    async fn attempt(
+        &mut self,
+        queue: QueueNumber,
+        messages: &[OutgoingMessage],
+    ) -> Vec<OutgoingMessage> {
+        let entries: Vec<SendEntry> = messages.iter().map(entry).collect();
         let name = self.client.queue_name(queue);
-        let make = |answer| Call::Send {
+        let make = |respond| Call::Send {
             queue: name,
             entries,
-            answer,
+            respond,
         };
-        let (seen, during) = self.client.call(PATIENCE, make).await;
-        let outcomes: Vec<SendOutcome> = match seen {
-            Seen::Done(results) if results.len() == letters.len() => results
+        let (call_outcome, interval) = self.client.call(TIMEOUT, make).await;
+        let outcomes: Vec<SendOutcome> = match call_outcome {
+            CallOutcome::Done(results) if results.len() == messages.len() => results
                 .into_iter()
                 .map(|result| self.outcome(result))
                 .collect(),
-            Seen::Done(results) => {
+            CallOutcome::Done(results) => {
                 let count = results.len();
                 self.client.fault(format!(
                     "received {count} results for {} messages",
-                    letters.len()
+                    messages.len()
                 ));
                 return Vec::new();
             }
-            Seen::Unknown => vec![SendOutcome::Unknown; letters.len()],
-            Seen::Rejected => vec![SendOutcome::Rejected; letters.len()],
+            CallOutcome::Unknown => vec![SendOutcome::Unknown; messages.len()],
+            CallOutcome::Rejected => vec![SendOutcome::Rejected; messages.len()],
         };
         let mut left = Vec::new();
-        for (letter, outcome) in letters.iter().zip(outcomes) {
-            self.client.note(format_args!(
+        for (message, outcome) in messages.iter().zip(outcomes) {
+            self.client.record_event(format_args!(
                 "producer {}: sent message {} to queue {queue}: {outcome:?}",
-                self.number, letter.tag.0
+                self.number, message.tag.0
             ));
             if !matches!(outcome, SendOutcome::Acknowledged { .. }) {
-                left.push(letter.clone());
+                left.push(message.clone());
             }
             self.client.shared.recorder.record(|history| {
                 history.sends.push(Sent {
                     queue,
-                    tag: letter.tag,
-                    group: letter.group.clone(),
-                    during,
+                    tag: message.tag,
+                    group: message.group.clone(),
+                    interval,
                     outcome,
                 });
             });
@@ -157,12 +161,12 @@ impl Producer {
     }
 }
 
-fn entry(letter: &Letter) -> SendEntry {
-    let deduplication_id = match letter.group {
-        Some(_) => letter.tag.0.to_string(),
+fn entry(message: &OutgoingMessage) -> SendEntry {
+    let deduplication_id = match message.group {
+        Some(_) => message.tag.0.to_string(),
         None => String::new(),
     };
-    let body = body::of(letter.tag);
+    let body = body::for_tag(message.tag);
     SendEntry {
         body_md5: [1; 16],
         attributes: Default::default(),
@@ -170,9 +174,9 @@ fn entry(letter: &Letter) -> SendEntry {
         body,
         delay_seconds: None,
         deliver_at: None,
-        group_id: match &letter.group {
+        group_id: match &message.group {
             Some(group) => group.clone(),
-            None => body::tenant(letter.tag),
+            None => body::tenant(message.tag),
         },
         deduplication_id,
         deduplicates_by_content: false,

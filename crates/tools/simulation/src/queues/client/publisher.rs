@@ -8,7 +8,7 @@ use squorum_proto::topic::Notification;
 use squorum_topics::Publication;
 use squorum_types::{DeduplicationHash, MessageId};
 
-use super::{Call, Client, PATIENCE, Seen};
+use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::{Published, SendOutcome, Sent, Tag};
 use crate::queues::body;
 
@@ -60,31 +60,31 @@ impl Publisher {
             .map(|queue| client.queue_name(*queue))
             .collect();
         let id = MessageId(u128::from(client.random.next_u64()).to_be_bytes());
-        let make = |answer| Call::Publish {
+        let make = |respond| Call::Publish {
             topic_id: self.topic_id + u128::from(group.is_some()),
             publication: Box::new(publication(id, tag, group)),
             queues: names,
-            answer,
+            respond,
         };
-        let (seen, during) = client.call(PATIENCE, make).await;
-        let (outcome, of_copies) = match &seen {
-            Seen::Done(sent) => (
+        let (call_outcome, interval) = client.call(TIMEOUT, make).await;
+        let (outcome, of_copies) = match &call_outcome {
+            CallOutcome::Done(sent) => (
                 SendOutcome::Acknowledged {
                     id: sent[0].id,
                     sequence: sent[0].sequence_number,
                 },
                 SendOutcome::Unknown,
             ),
-            Seen::Unknown => (SendOutcome::Unknown, SendOutcome::Unknown),
-            Seen::Rejected => (SendOutcome::Rejected, SendOutcome::Rejected),
+            CallOutcome::Unknown => (SendOutcome::Unknown, SendOutcome::Unknown),
+            CallOutcome::Rejected => (SendOutcome::Rejected, SendOutcome::Rejected),
         };
-        client.note(format_args!("publisher: {}: {outcome:?}", tag.0));
+        client.record_event(format_args!("publisher: {}: {outcome:?}", tag.0));
         client.shared.recorder.record(|history| {
             history.sends.extend(queues.iter().map(|&queue| Sent {
                 queue,
                 tag,
                 group: group.filter(|_| client.is_fifo(queue)).map(str::to_owned),
-                during,
+                interval,
                 outcome: of_copies.clone(),
             }));
             history.publishes.push(Published {
@@ -93,7 +93,7 @@ impl Publisher {
                 outcome,
             });
         });
-        matches!(seen, Seen::Done(_))
+        matches!(call_outcome, CallOutcome::Done(_))
     }
 }
 
@@ -102,7 +102,7 @@ fn publication(id: MessageId, tag: Tag, group: Option<&str>) -> Publication {
     Publication {
         id,
         notification: Notification {
-            message: body::of(tag),
+            message: body::for_tag(tag),
             ..Notification::default()
         },
         attributes: Default::default(),

@@ -4,7 +4,7 @@ use squorum_cluster::Stamp;
 use squorum_consensus::EntryBuffer;
 use tokio::sync::oneshot;
 
-use super::batch::{Batch, Submitted, SubmittedBatch};
+use super::batch::{Batch, CommandResponse, SubmittedBatch};
 use super::entry::{self, ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::replicas::ReceivePermit;
 
@@ -17,14 +17,14 @@ const LARGE_COMMANDS: usize = 64;
 const LARGE_BYTES: usize = 64 * 1024;
 
 /// A batch that has been added to an entry and is waiting for its outcomes.
-pub(crate) struct Admitted {
+pub(crate) struct AdmittedBatch {
     /// One slot per command. A slot is `Some` if the leader responded to the command without
     /// proposing it.
-    pub(crate) answers: Vec<Option<Submitted>>,
+    pub(crate) responses: Vec<Option<CommandResponse>>,
     pub(crate) reply: oneshot::Sender<SubmittedBatch>,
     /// The permits for the receives in this batch. They are released once the entry has been
     /// applied.
-    pub(crate) _claims: Vec<ReceivePermit>,
+    pub(crate) _permits: Vec<ReceivePermit>,
 }
 
 /// Returns `true` if the batch would use a significant part of an entry's size limit.
@@ -37,20 +37,20 @@ fn bytes(batch: &Batch) -> usize {
 }
 
 #[derive(Default)]
-pub(crate) struct Draft {
+pub(crate) struct EntryBuilder {
     batches: Vec<Batch>,
     commands: usize,
     bytes: usize,
-    admitted: Vec<Admitted>,
+    admitted: Vec<AdmittedBatch>,
 }
 
-impl Draft {
+impl EntryBuilder {
     /// Returns `true` if the entry is below both its command limit and its size limit.
-    pub(crate) fn has_room(&self) -> bool {
-        self.has_room_for_commands() && self.bytes < ENTRY_BYTES_MAX
+    pub(crate) fn can_add_batch(&self) -> bool {
+        self.can_add_commands() && self.bytes < ENTRY_BYTES_MAX
     }
 
-    pub(crate) fn push(&mut self, batch: Batch, admitted: Admitted) {
+    pub(crate) fn push(&mut self, batch: Batch, admitted: AdmittedBatch) {
         self.commands += batch.commands.len();
         self.bytes += bytes(&batch);
         self.batches.push(batch);
@@ -59,7 +59,7 @@ impl Draft {
 
     /// Returns `true` if the entry is below its command limit. Small batches can be added even when
     /// the size limit has been reached.
-    pub(crate) fn has_room_for_commands(&self) -> bool {
+    pub(crate) fn can_add_commands(&self) -> bool {
         self.commands < ENTRY_COMMANDS_MAX
     }
 
@@ -73,7 +73,7 @@ impl Draft {
 
     /// Returns `true` if the entry should be proposed now, given that `pending` entries are already
     /// in flight.
-    pub(crate) fn may_go_beside(&self, pending: usize) -> bool {
+    pub(crate) fn should_propose(&self, pending: usize) -> bool {
         let is_large = self.commands >= LARGE_COMMANDS || self.bytes >= LARGE_BYTES;
         match pending {
             0 => !self.admitted.is_empty(),
@@ -83,7 +83,11 @@ impl Draft {
 
     /// Encodes the entry with the given timestamp. Also returns the batches that are waiting for
     /// its outcomes.
-    pub(crate) fn encode(self, stamp: Stamp, first_stamp: bool) -> (EntryBuffer, Vec<Admitted>) {
+    pub(crate) fn encode(
+        self,
+        stamp: Stamp,
+        first_stamp: bool,
+    ) -> (EntryBuffer, Vec<AdmittedBatch>) {
         (
             entry::encode(&self.batches, stamp, first_stamp),
             self.admitted,
@@ -97,30 +101,30 @@ mod tests {
 
     use super::*;
 
-    fn draft(commands: usize, bytes: usize) -> Draft {
-        let mut draft = Draft::default();
+    fn builder(commands: usize, bytes: usize) -> EntryBuilder {
+        let mut builder = EntryBuilder::default();
         if commands > 0 {
             let batch = Batch {
                 commands: vec![Bytes::from(vec![0; bytes]); commands],
                 ..Batch::default()
             };
-            let admitted = Admitted {
-                answers: Vec::new(),
+            let admitted = AdmittedBatch {
+                responses: Vec::new(),
                 reply: oneshot::channel().0,
-                _claims: Vec::new(),
+                _permits: Vec::new(),
             };
-            draft.push(batch, admitted);
+            builder.push(batch, admitted);
         }
-        draft
+        builder
     }
 
     #[test]
-    fn only_a_large_entry_goes_beside_another_one() {
-        assert!(!draft(0, 0).may_go_beside(0));
-        assert!(draft(1, 1).may_go_beside(0));
-        assert!(!draft(LARGE_COMMANDS - 1, 1).may_go_beside(1));
-        assert!(draft(LARGE_COMMANDS, 1).may_go_beside(1));
-        assert!(draft(1, LARGE_BYTES).may_go_beside(1));
-        assert!(!draft(LARGE_COMMANDS, 1).may_go_beside(ENTRIES_IN_FLIGHT_MAX));
+    fn only_large_entries_are_proposed_concurrently() {
+        assert!(!builder(0, 0).should_propose(0));
+        assert!(builder(1, 1).should_propose(0));
+        assert!(!builder(LARGE_COMMANDS - 1, 1).should_propose(1));
+        assert!(builder(LARGE_COMMANDS, 1).should_propose(1));
+        assert!(builder(1, LARGE_BYTES).should_propose(1));
+        assert!(!builder(LARGE_COMMANDS, 1).should_propose(ENTRIES_IN_FLIGHT_MAX));
     }
 }

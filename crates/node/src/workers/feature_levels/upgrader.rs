@@ -18,7 +18,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// Time for which all members must be healthy and running the new version before the feature level
 /// is raised automatically. Raising the level prevents a rollback, so the delay gives operators
 /// time to notice problems.
-const CALM: Duration = Duration::from_secs(3_600);
+const STABLE_PERIOD: Duration = Duration::from_secs(3_600);
 
 /// Raises the feature levels of the metadata group and the shards when it is safe to do so.
 pub(crate) struct LevelKeeper<S> {
@@ -34,11 +34,11 @@ pub(crate) struct LevelKeeper<S> {
 impl<S: Store> LevelKeeper<S> {
     /// Runs until shutdown or until every local replica has reached the highest supported level.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut calm_since = None;
+        let mut stable_since = None;
         loop {
             let round = async {
                 sleep(INTERVAL).await;
-                self.round(&mut calm_since).await
+                self.round(&mut stable_since).await
             };
             tokio::select! {
                 is_done = round => if is_done { return },
@@ -49,42 +49,42 @@ impl<S: Store> LevelKeeper<S> {
 
     /// Raises any levels that are ready to be raised. Returns `true` if there is nothing left to
     /// do.
-    async fn round(&self, calm_since: &mut Option<Instant>) -> bool {
+    async fn round(&self, stable_since: &mut Option<Instant>) -> bool {
         let level = *self.meta.feature_level.borrow();
         if Feature::Incarnations.is_enabled_at(level) {
             self.members.peers.expect_starts();
         }
         let stored = &self.meta.stored_level;
         stored.store(level, &self.store, self.apply_on).await;
-        let behind = self.shards.iter();
-        let behind: Vec<_> = behind
+        let lagging = self.shards.iter();
+        let lagging: Vec<_> = lagging
             .filter(|shard| *shard.feature_level.borrow() < level)
             .collect();
-        if behind.is_empty() && level >= self.known {
+        if lagging.is_empty() && level >= self.known {
             return stored.get() >= level;
         }
         let members = self.members.observed();
         if all_have_stored(&members, level) {
-            let led = behind.iter().filter(|s| s.group.can_serve_locally());
+            let led = lagging.iter().filter(|s| s.group.can_serve_locally());
             join_all(led.map(|shard| raise(shard, level))).await;
         }
         if level < self.known {
-            self.raise_meta(&members, calm_since).await;
+            self.raise_meta(&members, stable_since).await;
         }
         false
     }
 
-    async fn raise_meta(&self, members: &[ObservedMember], calm_since: &mut Option<Instant>) {
-        let is_well = || {
+    async fn raise_meta(&self, members: &[ObservedMember], stable_since: &mut Option<Instant>) {
+        let is_healthy = || {
             let levels = feature_levels(self.known, &self.meta, &self.shards);
             self.members.is_stable(levels)
         };
-        if straggler(members, self.known).is_some() || !is_well() {
-            *calm_since = None;
+        if straggler(members, self.known).is_some() || !is_healthy() {
+            *stable_since = None;
             return;
         }
-        let since = calm_since.get_or_insert_with(Instant::now);
-        if since.elapsed() < CALM || !self.meta.group.can_serve_locally() {
+        let since = stable_since.get_or_insert_with(Instant::now);
+        if since.elapsed() < STABLE_PERIOD || !self.meta.group.can_serve_locally() {
             return;
         }
         let level = self.known;

@@ -13,7 +13,7 @@ const OLDER: u32 = FEATURE_LEVEL - 1;
 
 /// The versions running on the machines. Clones share the same state.
 #[derive(Clone, Debug)]
-pub(super) struct Programs {
+pub(super) struct Versions {
     inner: Arc<Mutex<Inner>>,
 }
 
@@ -23,24 +23,24 @@ struct Inner {
     /// The feature level of the binary on each machine, or `None` before its first start.
     levels: [Option<u32>; NODE_NAMES.len()],
     /// Whether the cluster is bootstrapped with the previous version.
-    begins_older: bool,
+    starts_with_old_version: bool,
     /// Whether every process now starts with the new version.
     is_settled: bool,
     changes: u64,
     finished: u64,
 }
 
-impl Programs {
-    pub(super) fn new(begins_older: bool, seed: u64) -> Programs {
+impl Versions {
+    pub(super) fn new(starts_with_old_version: bool, seed: u64) -> Versions {
         let inner = Inner {
             random: Random::new(seed),
             levels: Default::default(),
-            begins_older,
-            is_settled: !begins_older,
+            starts_with_old_version,
+            is_settled: !starts_with_old_version,
             changes: 0,
             finished: 0,
         };
-        Programs {
+        Versions {
             inner: Arc::new(Mutex::new(inner)),
         }
     }
@@ -63,9 +63,9 @@ impl Programs {
     }
 
     /// Returns `true` if an upgrade is in progress.
-    pub(super) fn are_updated(&self) -> bool {
+    pub(super) fn is_upgrading(&self) -> bool {
         let inner = self.inner.lock();
-        inner.begins_older && inner.finished == 0
+        inner.starts_with_old_version && inner.finished == 0
     }
 
     /// Disallows rollbacks if every machine runs the new version. Returns `true` if rollbacks are
@@ -90,7 +90,7 @@ impl Programs {
         self.inner.lock().finished += 1;
     }
 
-    pub(super) fn facts(&self) -> [(&'static str, u64); 2] {
+    pub(super) fn stats(&self) -> [(&'static str, u64); 2] {
         let inner = self.inner.lock();
         [
             ("version changes", inner.changes),

@@ -14,14 +14,14 @@ const CREDIT_MAX: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
-pub(super) struct Pace {
+pub(super) struct TaskState {
     /// Number of messages that the task may move, in thousandths of a message.
     credit: u64,
     counted_at: Instant,
     reported: u64,
     reported_at: Instant,
     /// The next partition in the round-robin distribution of messages.
-    turn: usize,
+    next_partition: usize,
     /// Number of messages left to move in each partition. Empty until the partitions have reported.
     left: Vec<u64>,
     /// The names of source queues that no longer refer to this dead-letter queue, keyed by their
@@ -30,14 +30,14 @@ pub(super) struct Pace {
     pub(super) failure: Option<MoveFailure>,
 }
 
-impl Default for Pace {
+impl Default for TaskState {
     fn default() -> Self {
-        Pace {
+        TaskState {
             credit: 0,
             counted_at: Instant::now(),
             reported: 0,
             reported_at: Instant::now(),
-            turn: 0,
+            next_partition: 0,
             left: Vec::new(),
             origins: BTreeMap::new(),
             failure: None,
@@ -45,7 +45,7 @@ impl Default for Pace {
     }
 }
 
-impl Pace {
+impl TaskState {
     /// Records the number of messages left to move in each partition, in partition order.
     pub(super) fn set_left(&mut self, left: impl Iterator<Item = u64>) {
         self.left = left.collect();
@@ -74,13 +74,14 @@ impl Pace {
         let mut left = self.left.clone();
         left.resize(partitions, 0);
         for _ in 0..count {
-            let mut in_turn = (0..partitions).map(|step| (self.turn + step) % partitions);
-            let Some(at) = in_turn.find(|at| left[*at] > 0) else {
+            let mut round_robin =
+                (0..partitions).map(|step| (self.next_partition + step) % partitions);
+            let Some(at) = round_robin.find(|at| left[*at] > 0) else {
                 break;
             };
             left[at] -= 1;
             shares[at] += 1;
-            self.turn = (at + 1) % partitions;
+            self.next_partition = (at + 1) % partitions;
         }
         shares
     }
@@ -99,25 +100,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_add_up_and_take_turns() {
-        let mut pace = Pace::default();
-        pace.set_left([9, 9, 9].into_iter());
-        assert_eq!(pace.shares(7, 3), [3, 2, 2]);
-        assert_eq!(pace.shares(4, 3), [1, 2, 1]);
-        assert_eq!(pace.shares(2, 3), [1, 0, 1]);
-        assert_eq!(pace.shares(0, 3), [0, 0, 0]);
-        assert_eq!(pace.shares(5, 1), [5]);
+    fn shares_add_up_and_rotate() {
+        let mut state = TaskState::default();
+        state.set_left([9, 9, 9].into_iter());
+        assert_eq!(state.shares(7, 3), [3, 2, 2]);
+        assert_eq!(state.shares(4, 3), [1, 2, 1]);
+        assert_eq!(state.shares(2, 3), [1, 0, 1]);
+        assert_eq!(state.shares(0, 3), [0, 0, 0]);
+        assert_eq!(state.shares(5, 1), [5]);
     }
 
     #[test]
-    fn who_has_nothing_left_gets_no_share() {
-        let mut pace = Pace::default();
-        assert_eq!(pace.shares(5, 3), [0, 0, 0]);
-        pace.set_left([0, 14, 0].into_iter());
-        assert_eq!(pace.shares(3, 3), [0, 3, 0]);
-        pace.set_left([1, 14, 0].into_iter());
-        assert_eq!(pace.shares(4, 3), [1, 3, 0]);
-        pace.set_left([1, 1, 0].into_iter());
-        assert_eq!(pace.shares(4, 3), [1, 1, 0]);
+    fn empty_partitions_get_no_share() {
+        let mut state = TaskState::default();
+        assert_eq!(state.shares(5, 3), [0, 0, 0]);
+        state.set_left([0, 14, 0].into_iter());
+        assert_eq!(state.shares(3, 3), [0, 3, 0]);
+        state.set_left([1, 14, 0].into_iter());
+        assert_eq!(state.shares(4, 3), [1, 3, 0]);
+        state.set_left([1, 1, 0].into_iter());
+        assert_eq!(state.shares(4, 3), [1, 1, 0]);
     }
 }

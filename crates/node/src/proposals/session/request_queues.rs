@@ -15,13 +15,13 @@ const REQUESTS_MAX: usize = 4096;
 const BULK_BYTES: usize = 32 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Line {
+pub(super) enum RequestClass {
     Ordinary,
     Bulk,
 }
 
-impl Line {
-    fn of(operation: &Operation) -> Line {
+impl RequestClass {
+    fn for_operation(operation: &Operation) -> RequestClass {
         let bytes: usize = match operation {
             Operation::Send(send) => send.messages.iter().map(|it| it.envelope.len()).sum(),
             Operation::Publish(publish) => {
@@ -36,45 +36,45 @@ impl Line {
             _ => 0,
         };
         match bytes {
-            ..BULK_BYTES => Line::Ordinary,
-            _ => Line::Bulk,
+            ..BULK_BYTES => RequestClass::Ordinary,
+            _ => RequestClass::Bulk,
         }
     }
 }
 
 /// One value for each request class.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Lines<T> {
+pub(super) struct PerClass<T> {
     pub(super) ordinary: T,
     pub(super) bulk: T,
 }
 
-impl<T> Lines<T> {
-    pub(super) fn of(&mut self, line: Line) -> &mut T {
-        match line {
-            Line::Ordinary => &mut self.ordinary,
-            Line::Bulk => &mut self.bulk,
+impl<T> PerClass<T> {
+    pub(super) fn get_mut(&mut self, class: RequestClass) -> &mut T {
+        match class {
+            RequestClass::Ordinary => &mut self.ordinary,
+            RequestClass::Bulk => &mut self.bulk,
         }
     }
 }
 
 /// Creates the two request queues and returns their senders and receivers.
-pub(super) fn lines() -> (Lines<Sender<Request>>, Lines<Receiver<Request>>) {
+pub(super) fn request_queues() -> (PerClass<Sender<Request>>, PerClass<Receiver<Request>>) {
     let (ordinary, ordinary_requests) = mpsc::channel(REQUESTS_MAX);
     let (bulk, bulk_requests) = mpsc::channel(REQUESTS_MAX);
-    let requests = Lines {
+    let requests = PerClass {
         ordinary: ordinary_requests,
         bulk: bulk_requests,
     };
-    (Lines { ordinary, bulk }, requests)
+    (PerClass { ordinary, bulk }, requests)
 }
 
-impl Lines<Sender<Request>> {
+impl PerClass<Sender<Request>> {
     /// Returns the sender of the queue that `operation` belongs in.
     pub(super) fn for_operation(&self, operation: &Operation) -> &Sender<Request> {
-        match Line::of(operation) {
-            Line::Ordinary => &self.ordinary,
-            Line::Bulk => &self.bulk,
+        match RequestClass::for_operation(operation) {
+            RequestClass::Ordinary => &self.ordinary,
+            RequestClass::Bulk => &self.bulk,
         }
     }
 }
@@ -94,14 +94,14 @@ mod tests {
                 ..NewMessage::default()
             };
             let messages = vec![message; 2];
-            Line::of(&Operation::Send(Send {
+            RequestClass::for_operation(&Operation::Send(Send {
                 messages,
                 ..Send::default()
             }))
         };
-        assert_eq!(send(BULK_BYTES / 2 - 1), Line::Ordinary);
-        assert_eq!(send(BULK_BYTES / 2), Line::Bulk);
+        assert_eq!(send(BULK_BYTES / 2 - 1), RequestClass::Ordinary);
+        assert_eq!(send(BULK_BYTES / 2), RequestClass::Bulk);
         let delete = Operation::Delete(Delete::default());
-        assert_eq!(Line::of(&delete), Line::Ordinary);
+        assert_eq!(RequestClass::for_operation(&delete), RequestClass::Ordinary);
     }
 }

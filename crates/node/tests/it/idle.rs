@@ -7,14 +7,14 @@ use squorum_types::service::SendEntry;
 use crate::cluster::{Client, Cluster, NODES, block_on, entry};
 
 #[test]
-fn what_is_sent_after_a_long_silence_is_new_and_its_consumers_own() {
+fn a_send_after_a_long_idle_period_uses_the_current_time() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         let queue = client.create("standard").await;
         client.send(&queue, "", "before").await.unwrap();
         assert_eq!(client.take(&queue).await, ["before"]);
-        cluster.let_pass(Duration::from_secs(9 * 3_600));
+        cluster.advance_time(Duration::from_secs(9 * 3_600));
 
         let sent_at = cluster.now();
         client.send(&queue, "", "after").await.unwrap();
@@ -35,7 +35,7 @@ fn what_is_sent_after_a_long_silence_is_new_and_its_consumers_own() {
 }
 
 #[test]
-fn time_counts_while_all_nodes_are_down() {
+fn delays_elapse_while_all_nodes_are_down() {
     let mut cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let queue = block_on(client.create("standard"));
@@ -48,7 +48,7 @@ fn time_counts_while_all_nodes_are_down() {
     assert!(block_on(client.take(&queue)).is_empty());
     drop(client);
     (0..NODES).for_each(|index| cluster.kill(index));
-    cluster.let_pass(Duration::from_secs(900));
+    cluster.advance_time(Duration::from_secs(900));
     cluster.restart_all();
     let client = Client(cluster.node(0));
     assert_eq!(block_on(client.drain(&queue, 1)), ["delayed"]);

@@ -1,13 +1,13 @@
-use super::fault::{DiskTrouble, Trouble};
-use crate::machine::Death;
+use super::fault::{DiskFaultKind, LinkFault};
+use crate::machine::CrashKind;
 
 /// The number of faults of each type that were injected in a run.
 #[derive(Debug, Default)]
-pub(super) struct Tally {
+pub(super) struct FaultCounts {
     kills: u64,
     power_cuts: u64,
     power_cuts_within_operations: u64,
-    ends_of_all: u64,
+    cluster_crashes: u64,
     cuts: u64,
     one_way_cuts: u64,
     holds: u64,
@@ -19,11 +19,11 @@ pub(super) struct Tally {
     copies: u64,
 }
 
-impl Tally {
-    pub(super) fn death(&mut self, death: Death) {
-        match death {
-            Death::Kill => self.kills += 1,
-            Death::PowerCut => self.power_cuts += 1,
+impl FaultCounts {
+    pub(super) fn crash_kind(&mut self, crash_kind: CrashKind) {
+        match crash_kind {
+            CrashKind::Kill => self.kills += 1,
+            CrashKind::PowerCut => self.power_cuts += 1,
         }
     }
 
@@ -31,24 +31,24 @@ impl Tally {
         self.power_cuts_within_operations += 1;
     }
 
-    pub(super) fn end_of_all(&mut self) {
-        self.ends_of_all += 1;
+    pub(super) fn cluster_crash(&mut self) {
+        self.cluster_crashes += 1;
     }
 
-    pub(super) fn trouble(&mut self, trouble: Trouble) {
-        let count = match trouble {
-            Trouble::Cut => &mut self.cuts,
-            Trouble::CutTo | Trouble::CutFrom => &mut self.one_way_cuts,
-            Trouble::Hold => &mut self.holds,
-            Trouble::Slow { .. } => &mut self.slow_links,
+    pub(super) fn link_fault(&mut self, kind: LinkFault) {
+        let count = match kind {
+            LinkFault::Cut => &mut self.cuts,
+            LinkFault::CutTo | LinkFault::CutFrom => &mut self.one_way_cuts,
+            LinkFault::Hold => &mut self.holds,
+            LinkFault::Slow { .. } => &mut self.slow_links,
         };
         *count += 1;
     }
 
-    pub(super) fn disk_trouble(&mut self, trouble: DiskTrouble) {
-        match trouble {
-            DiskTrouble::Slow { .. } => self.slow_disks += 1,
-            DiskTrouble::Full { .. } => self.full_disks += 1,
+    pub(super) fn disk_fault(&mut self, kind: DiskFaultKind) {
+        match kind {
+            DiskFaultKind::Slow { .. } => self.slow_disks += 1,
+            DiskFaultKind::Full { .. } => self.full_disks += 1,
         }
     }
 
@@ -73,7 +73,7 @@ impl Tally {
     }
 
     /// Returns the counts of the fault types that both simulation layers use.
-    pub(super) fn facts(&self) -> [(&'static str, u64); 11] {
+    pub(super) fn stats(&self) -> [(&'static str, u64); 11] {
         [
             ("kills", self.kills),
             ("power cuts", self.power_cuts),
@@ -81,7 +81,7 @@ impl Tally {
                 "power cuts within operations",
                 self.power_cuts_within_operations,
             ),
-            ("cluster crashes", self.ends_of_all),
+            ("cluster crashes", self.cluster_crashes),
             ("cut links", self.cuts),
             ("one-way cuts", self.one_way_cuts),
             ("held links", self.holds),

@@ -8,21 +8,21 @@ use squorum_proto::queue::RejectionReason;
 use tokio::time::Instant;
 
 use super::GatewaySession;
-use super::numbering::{Numbered, NumberedBatch, session_id};
+use super::numbering::{NumberedBatch, NumberedCommand, session_id};
 use crate::error::unavailable;
 use crate::proposals::HOLD;
-use crate::proposals::batch::Submitted;
-use crate::proposals::numbers::{Acknowledgement, Numbers, OpenNumber};
+use crate::proposals::batch::CommandResponse;
+use crate::proposals::numbers::{Acknowledgement, OpenNumber, SequenceNumbers};
 use crate::proposals::outcome::OperationError;
 use crate::proposals::request::OpenReceive;
-use crate::proposals::route::GaveUp;
+use crate::proposals::route::RouteError;
 
 /// A batch that has been submitted, with the acknowledgement that it carried and its result.
 pub(super) struct SubmittedBatch {
     pub(super) numbered: NumberedBatch,
     pub(super) acknowledgement: Acknowledgement,
     pub(super) submitted_at: Instant,
-    pub(super) result: Result<(Vec<Submitted>, bool), GaveUp>,
+    pub(super) result: Result<(Vec<CommandResponse>, bool), RouteError>,
 }
 
 impl GatewaySession {
@@ -35,22 +35,22 @@ impl GatewaySession {
             ..
         } = proposed;
         match result {
-            Ok((answers, only_try)) => {
+            Ok((responses, is_only_attempt)) => {
                 // A batch that contains only receives on empty partitions is never written to the
                 // log, so the shard does not see its acknowledgement.
-                if answers.iter().any(Submitted::is_applied) {
+                if responses.iter().any(CommandResponse::is_applied) {
                     numbered.numbers.lock().acknowledged(&acknowledgement);
                 }
-                self.answer(numbered, answers, only_try)
+                self.reply_to_callers(numbered, responses, is_only_attempt)
             }
-            Err(gave_up) => {
+            Err(route_error) => {
                 // The command that opens the session may not have reached the shard.
                 if !self.is_open && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
                     self.renew_session();
                 }
                 for command in numbered.commands {
                     if let Some(reply) = command.reply {
-                        let reason = gave_up.reason();
+                        let reason = route_error.reason();
                         let _ = reply.send(Err(unavailable(reason).into()));
                     }
                 }
@@ -65,55 +65,55 @@ impl GatewaySession {
     /// have been applied, the command is retried in a new session. A receive whose messages were
     /// omitted from the response is resubmitted with the same sequence number, for as long as the
     /// leader keeps making progress.
-    fn answer(
+    fn reply_to_callers(
         &mut self,
         numbered: NumberedBatch,
-        answers: Vec<Submitted>,
-        only_try: bool,
+        responses: Vec<CommandResponse>,
+        is_only_attempt: bool,
     ) -> Vec<NumberedBatch> {
         assert!(
-            answers.len() == numbered.commands.len(),
+            responses.len() == numbered.commands.len(),
             "the leader should return one response per command"
         );
         let current = Arc::ptr_eq(&numbered.numbers, &self.numbers);
-        self.note_session(current, &answers);
-        let may_try_again = only_try && numbered.may_be_renumbered;
-        let (mut again, mut left_out) = (Vec::new(), Vec::new());
-        for (command, answer) in numbered.commands.into_iter().zip(answers) {
-            if matches!(answer, Submitted::LeftOut) {
-                left_out.extend(self.still_wanted(command));
-            } else if !session_is_gone(&answer) {
-                self.answer_one(command, answer);
-            } else if may_try_again && command.reply.is_some() {
+        self.update_session_state(current, &responses);
+        let may_retry = is_only_attempt && numbered.may_be_renumbered;
+        let (mut again, mut omitted) = (Vec::new(), Vec::new());
+        for (command, response) in numbered.commands.into_iter().zip(responses) {
+            if matches!(response, CommandResponse::LeftOut) {
+                omitted.extend(self.prepare_resubmission(command));
+            } else if !is_session_expired(&response) {
+                self.reply_to_caller(command, response);
+            } else if may_retry && command.reply.is_some() {
                 again.push(command);
             } else if let Some(reply) = command.reply {
                 let reason = "the outcome of the request is unknown";
                 let _ = reply.send(Err(unavailable(reason).into()));
             }
         }
-        let line = numbered.line;
-        let left_out = (!left_out.is_empty()).then(|| NumberedBatch {
-            line,
-            commands: left_out,
+        let class = numbered.class;
+        let omitted = (!omitted.is_empty()).then(|| NumberedBatch {
+            class,
+            commands: omitted,
             numbers: numbered.numbers,
             deadline: Instant::now() + HOLD,
             may_be_renumbered: false,
         });
-        let again = (!again.is_empty()).then(|| self.renumber(line, again, numbered.deadline));
-        left_out.into_iter().chain(again).collect()
+        let again = (!again.is_empty()).then(|| self.renumber(class, again, numbered.deadline));
+        omitted.into_iter().chain(again).collect()
     }
 
     /// Marks the session as open if the shard applied a command. Starts a new session if the shard
     /// no longer has this one.
-    fn note_session(&mut self, current: bool, answers: &[Submitted]) {
+    fn update_session_state(&mut self, current: bool, responses: &[CommandResponse]) {
         if !current {
             return;
         }
-        if answers.iter().any(session_is_gone) {
+        if responses.iter().any(is_session_expired) {
             tracing::warn!(group = %self.route.group_id(), "the session with the shard has expired; opening a new session");
             self.route.metrics().sessions_reopened.increment();
             self.renew_session();
-        } else if answers.iter().any(Submitted::is_applied) {
+        } else if responses.iter().any(CommandResponse::is_applied) {
             self.is_open = true;
         }
     }
@@ -122,13 +122,13 @@ impl GatewaySession {
     /// commands are harmless.
     fn renew_session(&mut self) {
         let session = session_id(&*self.entropy);
-        self.numbers = Arc::new(Mutex::new(Numbers::new(session)));
+        self.numbers = Arc::new(Mutex::new(SequenceNumbers::new(session)));
         self.is_open = false;
     }
 
     /// Prepares an applied receive for resubmission. If its caller has stopped waiting, undoes the
     /// receive and returns `None`.
-    fn still_wanted(&self, mut command: Numbered) -> Option<Numbered> {
+    fn prepare_resubmission(&self, mut command: NumberedCommand) -> Option<NumberedCommand> {
         if command
             .reply
             .as_ref()
@@ -150,15 +150,15 @@ impl GatewaySession {
         }
     }
 
-    fn answer_one(&self, command: Numbered, answer: Submitted) {
+    fn reply_to_caller(&self, command: NumberedCommand, response: CommandResponse) {
         let Some(reply) = command.reply else { return };
-        let answer = match answer {
-            Submitted::NothingThere { log_index } => {
+        let response = match response {
+            CommandResponse::NothingThere { log_index } => {
                 Err(OperationError::NothingThere { log_index })
             }
             // Omitted receives are resubmitted instead of reaching this function.
-            Submitted::LeftOut => return,
-            Submitted::Applied(mut applied) => {
+            CommandResponse::LeftOut => return,
+            CommandResponse::Applied(mut applied) => {
                 applied.receive = command
                     .is_receive
                     .then(|| self.open_receive(command.number));
@@ -169,10 +169,10 @@ impl GatewaySession {
             }
         };
         // If the caller has stopped waiting, the response is dropped here, which undoes a receive.
-        let _ = reply.send(answer);
+        let _ = reply.send(response);
     }
 }
 
-fn session_is_gone(answer: &Submitted) -> bool {
-    matches!(answer, Submitted::Applied(applied) if applied.rejection() == Some(RejectionReason::Session))
+fn is_session_expired(response: &CommandResponse) -> bool {
+    matches!(response, CommandResponse::Applied(applied) if applied.rejection() == Some(RejectionReason::Session))
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use squorum_queue::Limits;
 use squorum_types::service::ServiceError;
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 const LIMIT: usize = 100;
 /// Number of messages by which the limit may be exceeded, because a gateway's replica can lag by a
@@ -21,21 +21,21 @@ fn cluster() -> Cluster {
 
 /// Waits until a node has applied every entry that any node has applied so far. On a busy machine,
 /// a follower can lag by any number of receives.
-async fn until_heard(cluster: &Cluster, index: usize) {
+async fn wait_until_caught_up(cluster: &Cluster, index: usize) {
     let applied = |index: usize| cluster.node(index).observe().groups;
     let wanted: Vec<_> = (0..NODES).flat_map(applied).collect();
     let started = Instant::now();
     loop {
         let own = applied(index);
-        let heard = own.iter().all(|group| {
+        let is_caught_up = own.iter().all(|group| {
             let others = wanted.iter().filter(|other| other.name == group.name);
             others.map(|other| other.applied_index).max() <= Some(group.applied_index)
         });
-        if heard {
+        if is_caught_up {
             return;
         }
         assert!(
-            started.elapsed() < PATIENCE,
+            started.elapsed() < TIMEOUT,
             "node is at {own:?} and has not caught up with {wanted:?}"
         );
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -58,7 +58,7 @@ fn a_queue_of_several_partitions_has_one_limit() {
         let mut held = Vec::new();
         for (index, client) in clients.iter().enumerate() {
             let rejected = loop {
-                until_heard(&cluster, index).await;
+                wait_until_caught_up(&cluster, index).await;
                 match client.receive(&queue, 0, "").await {
                     Ok(messages) => held.extend(messages),
                     Err(error) => break error,

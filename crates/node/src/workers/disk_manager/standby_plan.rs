@@ -11,7 +11,7 @@ use crate::disk_budget::room_to_leave;
 /// Unrelated files are ignored unless they exceed the size of the disk divided by this value. The
 /// margin is needed because file system overhead and reserved blocks look like unrelated files.
 const OTHER_FILES_SHARE: u64 = 8;
-const ROOM_BYTES_MIN: u64 = 4 << 20;
+const USABLE_BYTES_MIN: u64 = 4 << 20;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OwnDisk {
@@ -41,44 +41,47 @@ pub(super) struct Situation {
 impl OwnDisk {
     /// Returns `true` if this disk is so full that sends are rejected, at least for the largest
     /// queue.
-    pub(super) fn is_short(&self) -> bool {
-        self.room_with(self.state_bytes) < self.room_needed(self.state_bytes)
+    pub(super) fn is_low_on_space(&self) -> bool {
+        self.usable_bytes_with(self.state_bytes) < self.usable_bytes_needed(self.state_bytes)
     }
 
     /// Returns the usable space that would remain if the state store had a size of `state_bytes`.
-    fn room_with(&self, state_bytes: u64) -> u64 {
+    fn usable_bytes_with(&self, state_bytes: u64) -> u64 {
         (self.space.free_bytes + self.state_bytes).saturating_sub(self.reserve_bytes + state_bytes)
     }
 
-    fn room_needed(&self, state_bytes: u64) -> u64 {
-        room_to_leave(state_bytes, self.space).max(ROOM_BYTES_MIN)
+    fn usable_bytes_needed(&self, state_bytes: u64) -> u64 {
+        room_to_leave(state_bytes, self.space).max(USABLE_BYTES_MIN)
     }
 }
 
 impl Situation {
     /// Returns `true` if files outside the data directory occupy a significant part of the disk.
-    pub(super) fn is_crowded(&self) -> bool {
+    pub(super) fn is_filled_by_other_files(&self) -> bool {
         self.other_files_bytes > self.own.space.total_bytes / OTHER_FILES_SHARE
     }
 }
 
 pub(super) fn should_stand_by(situation: &Situation) -> bool {
     let Situation { own, peers, .. } = situation;
-    if !situation.is_crowded() || peers.len() < situation.majority {
+    if !situation.is_filled_by_other_files() || peers.len() < situation.majority {
         return false;
     }
     // A replica on standby does not apply deletes, so use the size that its state would have after
     // catching up.
     let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
-    let (usable_bytes, needed_bytes) = (own.room_with(state_bytes), own.room_needed(state_bytes));
+    let (usable_bytes, needed_bytes) = (
+        own.usable_bytes_with(state_bytes),
+        own.usable_bytes_needed(state_bytes),
+    );
     if situation.is_standby {
         return usable_bytes < 2 * needed_bytes;
     }
     // Give up redundancy only if doing so allows sends to continue.
-    let with_room = peers
+    let with_space = peers
         .iter()
         .filter(|it| it.usable_bytes >= 2 * needed_bytes);
-    own.is_short() && usable_bytes < needed_bytes && with_room.count() >= situation.majority
+    own.is_low_on_space() && usable_bytes < needed_bytes && with_space.count() >= situation.majority
 }
 
 #[cfg(test)]
@@ -110,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn standby_needs_other_files_and_a_majority_with_room() {
+    fn standby_needs_other_files_and_a_majority_with_space() {
         assert!(should_stand_by(&crowded()));
         let mut own_data = crowded();
         own_data.other_files_bytes = 20 * MIB;
@@ -121,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn standby_ends_when_the_node_is_needed_or_has_room() {
+    fn standby_ends_when_the_node_is_needed_or_has_space() {
         let standby = Situation {
             is_standby: true,
             ..crowded()

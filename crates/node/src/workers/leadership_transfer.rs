@@ -26,8 +26,8 @@ pub(crate) async fn hand_over_all<S: Store>(
     view: &ClusterView,
 ) {
     let shards = shards.iter();
-    let shards = shards.map(|shard| hand_over_group(&shard.group, view));
-    let all = join(hand_over_group(&meta.group, view), join_all(shards));
+    let shards = shards.map(|shard| transfer_group(&shard.group, view));
+    let all = join(transfer_group(&meta.group, view), join_all(shards));
     if tokio::time::timeout(TIMEOUT, all).await.is_err() {
         tracing::warn!(
             "timed out while transferring leadership; this node still leads some groups"
@@ -35,7 +35,7 @@ pub(crate) async fn hand_over_all<S: Store>(
     }
 }
 
-async fn hand_over_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView) {
+async fn transfer_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView) {
     while group.leadership().leader == Some(group.node()) {
         let Some(successor) = successor(group, view) else {
             return;
@@ -59,10 +59,10 @@ fn successor<O: Send + 'static>(group: &Group<O>, view: &ClusterView) -> Option<
     let (members, _) = group.newest_membership();
     let others = replicas
         .filter(|replica| replica.node != group.node() && members.voters.contains(&replica.node));
-    let there = others.filter(|replica| view.is_alive(replica.node));
-    let there =
-        there.filter(|replica| !view.report(replica.node).is_some_and(|it| it.is_standby()));
-    let candidates = there.map(|replica| Candidate {
+    let available = others.filter(|replica| view.is_alive(replica.node));
+    let available =
+        available.filter(|replica| !view.report(replica.node).is_some_and(|it| it.is_standby()));
+    let candidates = available.map(|replica| Candidate {
         node: replica.node,
         matched_index: replica.matched_index.unwrap_or(0),
     });

@@ -15,15 +15,15 @@ const REGIONS_MAX: usize = 5;
 
 /// A rate limiter for wrong-region warnings. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NearMisses {
-    looked: Arc<Mutex<Option<Instant>>>,
+pub(super) struct RegionMismatchLog {
+    logged_at: Arc<Mutex<Option<Instant>>>,
 }
 
-impl NearMisses {
+impl RegionMismatchLog {
     /// Logs a warning if a queue with the same name as `missing` exists in other regions.
-    pub(super) fn note<S: Store>(&self, store: &S, missing: &QueueKey) {
-        let mut looked = self.looked.lock();
-        if looked.is_some_and(|at| at.elapsed() < PAUSE) {
+    pub(super) fn report<S: Store>(&self, store: &S, missing: &QueueKey) {
+        let mut logged_at = self.logged_at.lock();
+        if logged_at.is_some_and(|at| at.elapsed() < PAUSE) {
             return;
         }
         let regions = read::regions_of(store, &missing.account, &missing.name, REGIONS_MAX);
@@ -31,7 +31,7 @@ impl NearMisses {
         if regions.is_empty() {
             return;
         }
-        *looked = Some(Instant::now());
+        *logged_at = Some(Instant::now());
         let regions: Vec<_> = regions.iter().map(|region| region.as_str()).collect();
         tracing::warn!(
             queue = missing.name.as_str(),

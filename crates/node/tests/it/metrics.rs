@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use squorum_node::Observation;
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 fn observe_all(cluster: &Cluster) -> Vec<Observation> {
     (0..NODES)
@@ -12,14 +12,14 @@ fn observe_all(cluster: &Cluster) -> Vec<Observation> {
         .collect()
 }
 
-fn sum(observations: &[Observation], figure: impl Fn(&Observation) -> u64) -> u64 {
-    observations.iter().map(figure).sum()
+fn sum(observations: &[Observation], metric: impl Fn(&Observation) -> u64) -> u64 {
+    observations.iter().map(metric).sum()
 }
 
 /// Polls the nodes until `holds` returns `true`. Polling is needed because followers apply an entry
 /// shortly after it is acknowledged.
 fn until(cluster: &Cluster, what: &str, holds: impl Fn(&[Observation]) -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let observations = observe_all(cluster);
         if holds(&observations) {
@@ -31,7 +31,7 @@ fn until(cluster: &Cluster, what: &str, holds: impl Fn(&[Observation]) -> bool) 
 }
 
 #[test]
-fn the_sum_over_all_nodes_is_the_cluster() {
+fn node_metrics_add_up_to_cluster_totals() {
     const SENT: u64 = 40;
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
@@ -85,7 +85,7 @@ fn the_sum_over_all_nodes_is_the_cluster() {
 }
 
 #[test]
-fn a_poll_that_waits_is_seen_and_one_that_ends_is_not() {
+fn long_polls_are_counted_only_while_they_wait() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(1));
     let queue = block_on(client.create("orders"));
@@ -104,7 +104,7 @@ fn a_poll_that_waits_is_seen_and_one_that_ends_is_not() {
 }
 
 #[test]
-fn a_death_is_seen_by_those_who_survive() {
+fn surviving_nodes_report_a_failure() {
     let mut cluster = Cluster::start();
     let before = observe_all(&cluster);
     let leads = |node: &Observation| node.groups.iter().filter(|group| group.leads).count();
@@ -113,7 +113,7 @@ fn a_death_is_seen_by_those_who_survive() {
         .unwrap();
     cluster.kill(victim);
     let survivors: Vec<_> = (0..NODES).filter(|index| *index != victim).collect();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     let is_seen = |index: usize| {
         let now = cluster.node(index).observe();
         let changed = now.groups.iter().zip(&before[victim].groups);

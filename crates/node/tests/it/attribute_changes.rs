@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use squorum_types::AttributeChanges;
 use squorum_types::service::{Authorized, MessageError, QueueInfo, Queues, SendEntry};
 
-use crate::cluster::{Client, Cluster, PATIENCE, block_on, caller, entry};
+use crate::cluster::{Client, Cluster, TIMEOUT, block_on, caller, entry};
 
 async fn change(client: &Client, queue: &Arc<QueueInfo>, changes: AttributeChanges) {
     let caller = caller();
@@ -20,7 +20,7 @@ async fn change(client: &Client, queue: &Arc<QueueInfo>, changes: AttributeChang
 }
 
 #[test]
-fn a_poll_that_waits_receives_for_the_new_visibility_timeout() {
+fn a_waiting_poll_uses_the_new_visibility_timeout() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let visible_after = |seconds| AttributeChanges {
@@ -36,8 +36,8 @@ fn a_poll_that_waits_receives_for_the_new_visibility_timeout() {
         };
         let (first, ()) = tokio::join!(client.receive(&old, 20, ""), changed_then_sent);
         assert_eq!(first.unwrap().len(), 1);
-        cluster.let_pass(Duration::from_secs(10));
-        let deadline = Instant::now() + PATIENCE;
+        cluster.advance_time(Duration::from_secs(10));
+        let deadline = Instant::now() + TIMEOUT;
         while client.receive(&old, 1, "").await.unwrap().is_empty() {
             assert!(
                 Instant::now() < deadline,
@@ -59,11 +59,11 @@ fn a_message_is_sent_with_the_new_delay() {
         };
         change(&client, &old, changes).await;
         client.send(&old, "", "queue delay").await.unwrap();
-        let at_once = SendEntry {
+        let immediate = SendEntry {
             delay_seconds: Some(0),
             ..entry("", "no delay")
         };
-        client.send_all(&old, vec![at_once]).await.unwrap();
+        client.send_all(&old, vec![immediate]).await.unwrap();
         let described = client
             .0
             .gateway()
@@ -76,7 +76,7 @@ fn a_message_is_sent_with_the_new_delay() {
 }
 
 #[test]
-fn what_the_queue_does_not_take_any_more_is_refused_and_the_rest_is_sent() {
+fn only_messages_that_exceed_the_new_limits_are_rejected() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
@@ -110,7 +110,7 @@ fn what_the_queue_does_not_take_any_more_is_refused_and_the_rest_is_sent() {
 }
 
 #[test]
-fn content_is_no_deduplication_id_any_more() {
+fn disabling_content_based_deduplication_takes_effect_immediately() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let by_content = |allowed| AttributeChanges {

@@ -13,7 +13,7 @@ use crate::operations::Started;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Time for which all members must have been connected over TLS before plaintext connections are
 /// permanently disabled.
-const CALM: Duration = Duration::from_secs(10);
+const STABLE_PERIOD: Duration = Duration::from_secs(10);
 
 /// Disables plaintext connections between nodes once every member uses TLS.
 pub(crate) struct Encrypter<S> {
@@ -26,11 +26,11 @@ pub(crate) struct Encrypter<S> {
 impl<S: Store> Encrypter<S> {
     /// Runs until shutdown or until plaintext connections have been disabled.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut calm_since = None;
+        let mut stable_since = None;
         while !self.encryption.is_required() {
             let round = async {
                 sleep(INTERVAL).await;
-                if let Err(error) = self.round(&mut calm_since).await {
+                if let Err(error) = self.round(&mut stable_since).await {
                     tracing::debug!(%error, "could not check whether TLS can be required between nodes");
                 }
             };
@@ -41,7 +41,7 @@ impl<S: Store> Encrypter<S> {
         }
     }
 
-    async fn round(&self, calm_since: &mut Option<Instant>) -> Result<(), RecordError> {
+    async fn round(&self, stable_since: &mut Option<Instant>) -> Result<(), RecordError> {
         let Some(gateway) = self.gateway.get() else {
             return Ok(());
         };
@@ -51,12 +51,12 @@ impl<S: Store> Encrypter<S> {
             self.encryption.require();
             return Ok(());
         }
-        if !self.all_encrypt() {
-            *calm_since = None;
+        if !self.all_members_use_tls() {
+            *stable_since = None;
             return Ok(());
         }
         // Every node runs the timer, so that an election or an expired lease does not restart it.
-        let is_due = calm_since.get_or_insert_with(Instant::now).elapsed() >= CALM;
+        let is_due = stable_since.get_or_insert_with(Instant::now).elapsed() >= STABLE_PERIOD;
         if !is_due || !gateway.meta.group.can_serve_locally() {
             return Ok(());
         }
@@ -71,7 +71,7 @@ impl<S: Store> Encrypter<S> {
 
     /// Returns `true` if every member reports that it connects to all the others over TLS. Returns
     /// `false` for a single-node cluster, which has no connections to check.
-    fn all_encrypt(&self) -> bool {
+    fn all_members_use_tls(&self) -> bool {
         let (members, own) = (self.membership.get(), self.view.node());
         let mut nodes = members.active().peekable();
         let is_alone = members.active().nth(1).is_none();

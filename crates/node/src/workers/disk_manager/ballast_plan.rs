@@ -64,9 +64,9 @@ pub(super) fn next_step(disk: &Disk) -> Step {
         .min(space.total_bytes / DISK_SHARE);
     let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
     // Growing the ballast must not cause sends to be rejected.
-    let spare_room_bytes =
+    let growable_bytes =
         (budget.usable_bytes).saturating_sub(2 * room_to_leave(disk.data_bytes, space));
-    match missing_bytes.min(spare_room_bytes) {
+    match missing_bytes.min(growable_bytes) {
         bytes if bytes >= file_bytes => Step::Grow(bytes),
         _ => Step::Keep,
     }
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ballast_grows_only_into_spare_room() {
+    fn the_ballast_grows_only_into_spare_space() {
         assert_eq!(next_step(&disk(200, 0)), Step::Grow(40 * MIB));
         assert_eq!(next_step(&disk(200, 40)), Step::Keep);
         assert!(matches!(next_step(&disk(130, 0)), Step::Grow(bytes) if bytes < 30 * MIB));

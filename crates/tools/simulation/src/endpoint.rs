@@ -15,23 +15,23 @@ const CALLS_MAX: usize = 256;
 
 /// An endpoint for calling the process that is currently running on a machine. Clones refer to the
 /// same endpoint.
-pub(crate) struct Door<C> {
+pub(crate) struct Endpoint<C> {
     slot: Arc<Mutex<Option<mpsc::Sender<C>>>>,
 }
 
 /// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Answer<T> {
-    Answered(T),
+pub(crate) enum CallResult<T> {
+    Response(T),
     /// The call was not accepted and had no effect.
     Rejected,
     /// The process crashed before it responded.
-    Broken,
+    Crashed,
     /// The process did not respond before the timeout.
-    Silent,
+    TimedOut,
 }
 
-impl<C> Door<C> {
+impl<C> Endpoint<C> {
     /// Directs all future calls to a new process and returns the receiver for them.
     pub(crate) fn open(&self) -> mpsc::Receiver<C> {
         let (sender, receiver) = mpsc::channel(CALLS_MAX);
@@ -43,28 +43,28 @@ impl<C> Door<C> {
     /// response.
     pub(crate) async fn call<T>(
         &self,
-        patience: Duration,
+        time_limit: Duration,
         make: impl FnOnce(oneshot::Sender<T>) -> C,
-    ) -> Answer<T> {
-        let (answer, answered) = oneshot::channel();
-        let call = make(answer);
+    ) -> CallResult<T> {
+        let (respond, answered) = oneshot::channel();
+        let call = make(respond);
         let sent = match &*self.slot.lock() {
             Some(sender) => sender.try_send(call).is_ok(),
             None => false,
         };
         if !sent {
-            return Answer::Rejected;
+            return CallResult::Rejected;
         }
-        match timeout(patience, answered).await {
-            Ok(Ok(answer)) => Answer::Answered(answer),
-            Ok(Err(_)) => Answer::Broken,
-            Err(_) => Answer::Silent,
+        match timeout(time_limit, answered).await {
+            Ok(Ok(respond)) => CallResult::Response(respond),
+            Ok(Err(_)) => CallResult::Crashed,
+            Err(_) => CallResult::TimedOut,
         }
     }
 }
 
 /// Runs `work` and sends its result to the client. Cancels the work if the client stops waiting.
-pub(crate) async fn answer<T>(mut to: oneshot::Sender<T>, work: impl Future<Output = T>) {
+pub(crate) async fn respond<T>(mut to: oneshot::Sender<T>, work: impl Future<Output = T>) {
     tokio::select! {
         biased;
         result = work => {
@@ -75,23 +75,23 @@ pub(crate) async fn answer<T>(mut to: oneshot::Sender<T>, work: impl Future<Outp
     }
 }
 
-impl<C> Default for Door<C> {
+impl<C> Default for Endpoint<C> {
     fn default() -> Self {
-        Door {
+        Endpoint {
             slot: Arc::default(),
         }
     }
 }
 
-impl<C> Clone for Door<C> {
+impl<C> Clone for Endpoint<C> {
     fn clone(&self) -> Self {
-        Door {
+        Endpoint {
             slot: Arc::clone(&self.slot),
         }
     }
 }
 
-impl<C> fmt::Debug for Door<C> {
+impl<C> fmt::Debug for Endpoint<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Door").finish_non_exhaustive()
     }

@@ -6,13 +6,13 @@ use bytes::Bytes;
 use squorum_consensus::group_key_range;
 use squorum_store::{Cursor, View};
 
-use super::{GROUPS, LedgerError, Ledgers, Proposed, entry};
+use super::{GROUPS, LedgerError, LedgerHistory, Proposed, entry};
 use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 
 /// Checks the clients' observations against each other and against the final state of each machine.
 /// All replicas must be at the same log position.
-pub(super) fn judge(ledgers: &Ledgers, machines: &[Machine]) -> Vec<Violation> {
+pub(super) fn check(ledgers: &LedgerHistory, machines: &[Machine]) -> Vec<Violation> {
     let mut violations = stale_reads(ledgers);
     for machine in machines {
         for group in 0..GROUPS.len() {
@@ -30,7 +30,7 @@ pub(super) fn judge(ledgers: &Ledgers, machines: &[Machine]) -> Vec<Violation> {
 }
 
 /// Finds reads that began after an entry was acknowledged but did not include that entry.
-fn stale_reads(ledgers: &Ledgers) -> Vec<Violation> {
+fn stale_reads(ledgers: &LedgerHistory) -> Vec<Violation> {
     let stale = ledgers.reads.iter().filter_map(|read| {
         let missed = ledgers.proposals.iter().find(|proposed| {
             proposed.group == read.group
@@ -75,7 +75,7 @@ fn rows(machine: &Machine, group: usize) -> Result<BTreeMap<u64, Bytes>, String>
 }
 
 fn against(
-    ledgers: &Ledgers,
+    ledgers: &LedgerHistory,
     group: usize,
     rows: &BTreeMap<u64, Bytes>,
     machine: &str,
@@ -91,7 +91,7 @@ fn against(
         let (rule, what) = match proposed.result {
             Ok(outcome) if rows.get(&outcome.index) != Some(&body) => (Rule::Lost, "is missing"),
             Ok(_) if count != 1 => (Rule::Duplicated, "was applied more than once"),
-            Err(LedgerError::Nowhere) if count > 0 => {
+            Err(LedgerError::NotAppended) if count > 0 => {
                 (Rule::Invented, "was rejected but has been applied")
             }
             Err(LedgerError::Unknown) if count > 1 => {

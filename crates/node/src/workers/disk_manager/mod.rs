@@ -56,8 +56,8 @@ impl<S: Store> DiskKeeper<S> {
             loop {
                 if let Some(space) = self.log.space() {
                     let needs = self.store.disk_needs();
-                    self.keep_standby(space, needs).await;
-                    self.keep_ballast(space, needs, &mut history).await;
+                    self.update_standby(space, needs).await;
+                    self.update_ballast(space, needs, &mut history).await;
                 }
                 sleep(INTERVAL).await;
             }
@@ -68,7 +68,7 @@ impl<S: Store> DiskKeeper<S> {
         }
     }
 
-    async fn keep_ballast(&self, space: Space, needs: DiskNeeds, history: &mut History) {
+    async fn update_ballast(&self, space: Space, needs: DiskNeeds, history: &mut History) {
         let (ballast, health) = (Ballast::of(&self.data_directory), self.log.health());
         let disk = Disk {
             space,
@@ -105,7 +105,7 @@ impl<S: Store> DiskKeeper<S> {
         history.ballast_bytes = None;
     }
 
-    async fn keep_standby(&self, space: Space, needs: DiskNeeds) {
+    async fn update_standby(&self, space: Space, needs: DiskNeeds) {
         let budget = Budget::new(space, needs);
         let Some(gateway) = self.gateway.get() else {
             // During startup, the node cannot tell yet whether it is needed for a quorum. Pause
@@ -119,12 +119,13 @@ impl<S: Store> DiskKeeper<S> {
             state_bytes: self.store.stored_bytes(),
         };
         let was_standby = gateway.disks.standby.is_on();
-        let situation = match was_standby || own.is_short() {
+        let situation = match was_standby || own.is_low_on_space() {
             true => Some(self.situation(&gateway, own).await),
             false => None,
         };
         let is_standby = situation.as_ref().is_some_and(should_stand_by);
-        let is_crowded_out = situation.is_some_and(|it| it.is_crowded() && own.is_short());
+        let is_starved_by_other_files =
+            situation.is_some_and(|it| it.is_filled_by_other_files() && own.is_low_on_space());
         match (was_standby, is_standby) {
             (false, true) => tracing::warn!(
                 "files outside the data directory have filled the disk; this node is \
@@ -138,7 +139,7 @@ impl<S: Store> DiskKeeper<S> {
         self.transport.pause_shards(is_standby);
         gateway.disks.standby.set(SpaceReport {
             is_standby,
-            is_at_risk: is_crowded_out || self.log.health().no_room_for.is_some(),
+            is_at_risk: is_starved_by_other_files || self.log.health().no_room_for.is_some(),
             state_bytes: own.state_bytes,
             state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
         });
@@ -152,7 +153,7 @@ impl<S: Store> DiskKeeper<S> {
         let others = members.active().filter(|node| *node != view.node());
         let alive = others.filter(|node| view.is_alive(*node));
         let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
-        let all_know_standby = reports
+        let all_support_standby = reports
             .iter()
             .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
         let peers = reports.iter().filter_map(|report| {
@@ -161,7 +162,7 @@ impl<S: Store> DiskKeeper<S> {
             let space = report.space.unwrap_or_default();
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;
-            (all_know_standby && replicates).then_some(Peer {
+            (all_support_standby && replicates).then_some(Peer {
                 usable_bytes: report.usable_bytes.unwrap_or(u64::MAX),
                 state_bytes: space.state_bytes,
             })
