@@ -1,4 +1,4 @@
-//! The way from this gateway to whoever leads a shard.
+//! Routes batches from this gateway to the current leader of a shard.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,16 +9,16 @@ use squorum_types::{GroupId, ShardId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
+use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use super::proposer::ProposerHandle;
 use crate::metrics::NodeMetrics;
 use crate::proposals::LeaderClient;
 use crate::replicas::Outcomes;
 
-/// Between two tries when there is no event to wait for.
+/// Delay between retries when there is no event to wait for.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
 
-/// Cheap to clone.
+/// Submits batches to the leader of one shard, whether it is local or remote. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Route {
     pub(super) shard: ShardId,
@@ -29,22 +29,23 @@ pub(crate) struct Route {
     pub(super) metrics: Arc<NodeMetrics>,
 }
 
-/// Why a batch was not brought through. Its commands may have been applied, or may yet be.
+/// The reason that a batch was abandoned. Its commands may have been applied already, or may still
+/// be applied later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum GaveUp {
-    /// Nobody led the shard, or could be reached, for as long as a request is held.
+pub(crate) enum RouteError {
+    /// The shard had no reachable leader before the deadline.
     NoLeader,
-    /// This node reaches no majority, so it will not find a leader soon.
+    /// This node cannot reach a majority, so it is unlikely to find a leader soon.
     CutOff,
     Stopped,
 }
 
-impl GaveUp {
+impl RouteError {
     pub(crate) fn reason(self) -> &'static str {
         match self {
-            GaveUp::NoLeader => "no leader could be reached",
-            GaveUp::CutOff => "this node reaches no majority of the cluster",
-            GaveUp::Stopped => "node is stopping",
+            RouteError::NoLeader => "no leader could be reached",
+            RouteError::CutOff => "this node cannot reach a majority of the cluster",
+            RouteError::Stopped => "node is stopping",
         }
     }
 }
@@ -58,35 +59,37 @@ impl Route {
         self.group.id()
     }
 
-    /// Submits a batch to the leader, again and again until it was applied or the deadline is over.
-    /// True in the answer if no try before the last could have been applied.
+    /// Submits a batch to the leader, retrying until it is applied or the deadline passes.
+    ///
+    /// The returned flag is `true` if none of the earlier attempts could have been applied.
     pub(crate) async fn submit(
         &self,
         mut batch: Batch,
         deadline: Instant,
-    ) -> Result<(Vec<Submitted>, bool), GaveUp> {
+    ) -> Result<(Vec<CommandResponse>, bool), RouteError> {
         let mut may_be_applied = false;
         loop {
             let error = match self.submit_once(&batch, deadline).await {
-                Ok(answers) => return Ok((answers, !may_be_applied)),
-                Err(SubmitError::Stopped) => return Err(GaveUp::Stopped),
+                Ok(responses) => return Ok((responses, !may_be_applied)),
+                Err(SubmitError::Stopped) => return Err(RouteError::Stopped),
                 Err(error) => error,
             };
             if error == SubmitError::OutcomeUnknown {
                 may_be_applied = true;
-                // They may have messages already: the leader must answer them from the log.
+                // The receives may already have been applied. The leader must propose them again so
+                // that it returns their recorded outcomes.
                 batch.fresh_receives.clear();
             }
             if self.view.is_cut_off() {
                 self.metrics.batches_given_up.increment();
-                return Err(GaveUp::CutOff);
+                return Err(RouteError::CutOff);
             }
             if Instant::now() + RETRY_PAUSE >= deadline {
-                tracing::warn!(group = %self.group.id(), %error, "commands are given up");
+                tracing::warn!(group = %self.group.id(), %error, "could not submit commands to the shard leader before the timeout");
                 self.metrics.batches_given_up.increment();
-                return Err(GaveUp::NoLeader);
+                return Err(RouteError::NoLeader);
             }
-            tracing::debug!(group = %self.group.id(), %error, "commands are submitted again");
+            tracing::debug!(group = %self.group.id(), %error, "resubmitting commands");
             let resubmitted = match error {
                 SubmitError::OutcomeUnknown => &self.metrics.batches_resubmitted_unknown,
                 _ => &self.metrics.batches_resubmitted_not_leader,
@@ -111,7 +114,7 @@ impl Route {
             }
         };
         tokio::select! {
-            answer = submit => answer,
+            response = submit => response,
             () = deposed(&mut watch, leadership.term) => Err(SubmitError::OutcomeUnknown),
             () = self.view.cut_off() => Err(SubmitError::OutcomeUnknown),
             () = tokio::time::sleep_until(deadline) => Err(SubmitError::OutcomeUnknown),
@@ -120,7 +123,7 @@ impl Route {
 
     async fn wait_for_leader(&self, watch: &mut watch::Receiver<Leadership>, deadline: Instant) {
         let found = watch.wait_for(|leadership| leadership.leader.is_some());
-        // Either way it is submitted again: the answer tells.
+        // The caller retries however this wait ends, so the result can be ignored.
         tokio::select! {
             _ = tokio::time::timeout_at(deadline, found) => {}
             () = self.view.cut_off() => {}
@@ -128,14 +131,15 @@ impl Route {
     }
 }
 
-/// Returns when a higher term has begun: an answer from the old leader may never come.
+/// Waits until a term higher than `term` begins. After that, a response from the old leader may
+/// never arrive.
 async fn deposed(watch: &mut watch::Receiver<Leadership>, term: u64) {
     if watch
         .wait_for(|leadership| leadership.term > term)
         .await
         .is_err()
     {
-        // The group has ended; the deadline ends the rest.
+        // The group has stopped. The caller's deadline will end the wait.
         std::future::pending().await
     }
 }

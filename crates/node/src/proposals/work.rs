@@ -1,7 +1,9 @@
-//! What meta has decided about a queue comes to its end at the shards: settings, purges, drops.
+//! Propagates queue changes from the metadata group to the shards. The changes are new settings,
+//! purges and deletions.
 //!
-//! A work item is meta's state. Whoever asked for it waits while it is driven; should that end half-way, the
-//! [controller](crate::workers) finds the item and goes on. Everything proposed here may be repeated.
+//! The metadata group stores each change as a work item. The request that caused the change drives
+//! the item to completion. If that request is interrupted, the [controller](crate::workers) finds
+//! the item and finishes it. Every command proposed by this module is idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,37 +20,38 @@ use squorum_types::{QueueId, ShardId};
 use super::{MetaHandle, OperationError, ShardHandle};
 use crate::error::unavailable;
 
-/// Items that are being driven.
-type Driven = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
+/// The set of work items that tasks on this node are currently driving.
+type ActiveItems = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
 
-/// An item that is being driven, until this is dropped: a caller that goes ends it half-way.
-struct Driving {
-    driven: Driven,
+/// A guard that marks a work item as being driven. It removes the mark when dropped, even if the
+/// request is cancelled partway through.
+struct ActiveItemGuard {
+    driven: ActiveItems,
     item: (QueueId, WorkKind),
 }
 
-impl Driving {
-    fn begin(driven: &Driven, item: (QueueId, WorkKind)) -> Driving {
+impl ActiveItemGuard {
+    fn begin(driven: &ActiveItems, item: (QueueId, WorkKind)) -> ActiveItemGuard {
         driven.lock().insert(item);
-        Driving {
+        ActiveItemGuard {
             driven: Arc::clone(driven),
             item,
         }
     }
 }
 
-impl Drop for Driving {
+impl Drop for ActiveItemGuard {
     fn drop(&mut self) {
         self.driven.lock().remove(&self.item);
     }
 }
 
-/// Cheap to clone.
+/// Drives work items to completion. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct WorkDriver<S> {
     meta: MetaHandle<S>,
     shards: Arc<[ShardHandle]>,
-    driven: Driven,
+    driven: ActiveItems,
 }
 
 impl<S: Store> WorkDriver<S> {
@@ -60,21 +63,21 @@ impl<S: Store> WorkDriver<S> {
         }
     }
 
-    /// Whether somebody drives the item already.
+    /// Returns `true` if a task on this node is already driving `item`.
     pub(crate) fn is_driven(&self, item: &WorkItem) -> bool {
         self.driven.lock().contains(&(item.queue, item.kind))
     }
 
-    /// Brings one kind of work on a queue to its end.
+    /// Completes all outstanding work of the given kind for a queue.
     pub(crate) async fn drive(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
-        let _driving = Driving::begin(&self.driven, (queue, kind));
+        let _driving = ActiveItemGuard::begin(&self.driven, (queue, kind));
         self.drive_items(queue, kind).await
     }
 
     async fn drive_items(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
         while let Some(item) = self.meta.work_of(queue, kind)? {
             for shard in &item.pending_shards {
-                self.tell(&item, *shard).await?;
+                self.apply_to_shard(&item, *shard).await?;
             }
             let done = WorkDone {
                 queue,
@@ -87,12 +90,12 @@ impl<S: Store> WorkDriver<S> {
         Ok(())
     }
 
-    async fn tell(&self, item: &WorkItem, shard: ShardId) -> Result<(), ServiceError> {
+    async fn apply_to_shard(&self, item: &WorkItem, shard: ShardId) -> Result<(), ServiceError> {
         let handle = self.shards.get(usize::from(shard.0));
-        let handle = handle.ok_or(unavailable("shard is not known"))?;
+        let handle = handle.ok_or(unavailable("the shard does not exist"))?;
         let operation = match item.kind {
             WorkKind::Configure => {
-                // Gone meanwhile: the drop covers it.
+                // If the queue has been deleted since, its drop item supersedes this one.
                 let Some(info) = self.meta.queue(item.queue)? else {
                     return Ok(());
                 };

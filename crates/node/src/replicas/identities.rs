@@ -1,4 +1,4 @@
-//! Holders of access keys, as this node's replica of meta has them.
+//! A cache for looking up credentials in the local metadata replica.
 
 use std::collections::{BTreeMap, HashMap};
 use std::mem;
@@ -8,11 +8,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use squorum_identities::{AccessState, Credential, KeyUsed};
 
-/// Credentials in memory, at most: each with the policies of its holder.
+/// Maximum number of cached credentials. Each one includes the policies of its principal.
 const CACHED_MAX: usize = 4096;
 
-/// A cache in front of the replica's rows. What meta changes is forgotten before the change is
-/// acknowledged, so it is never behind the replica. Cheap to clone.
+/// A cache of credentials by access key ID. The cache is invalidated before a change to any
+/// identity is acknowledged, so it is never staler than the replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct IdentityCache {
     shared: Arc<Shared>,
@@ -20,24 +20,25 @@ pub(crate) struct IdentityCache {
 
 #[derive(Debug, Default)]
 struct Shared {
-    // Held for a lookup or an insertion.
-    known: Mutex<Known>,
-    /// Of the replica's last change; rises with every change.
+    // The lock is held only for a single lookup or insertion.
+    entries: Mutex<Entries>,
+    /// The revision of the last identity change that the replica applied. It increases with every
+    /// change.
     revision: AtomicU64,
 }
 
 #[derive(Debug, Default)]
-struct Known {
-    /// By access key id.
+struct Entries {
+    /// Cached credentials, keyed by access key ID.
     credentials: HashMap<String, Cached>,
     access: Option<AccessState>,
-    /// Uses of keys that were forgotten since they were last taken.
+    /// The last uses of keys that have been evicted since the previous call to `take_uses`.
     uses: BTreeMap<String, KeyUsed>,
 }
 
 #[derive(Debug)]
 struct Cached {
-    /// Of a session; else empty.
+    /// The session token, or empty for a long-term access key.
     token: String,
     credential: Arc<Credential>,
 }
@@ -48,65 +49,67 @@ impl IdentityCache {
     }
 
     pub(crate) fn credential(&self, id: &str, token: &str) -> Option<Arc<Credential>> {
-        let known = self.shared.known.lock();
-        let cached = known.credentials.get(id)?;
+        let entries = self.shared.entries.lock();
+        let cached = entries.credentials.get(id)?;
         (cached.token == token).then(|| Arc::clone(&cached.credential))
     }
 
-    /// Keeps what was read at a revision, unless something has changed since.
+    /// Caches a credential that was read at `revision`, unless the identities have changed since
+    /// then.
     pub(crate) fn insert(&self, token: &str, credential: &Arc<Credential>, revision: u64) {
-        let mut known = self.shared.known.lock();
+        let mut entries = self.shared.entries.lock();
         if self.revision() != revision {
             return;
         }
-        if known.credentials.len() >= CACHED_MAX {
-            known.forget();
+        if entries.credentials.len() >= CACHED_MAX {
+            entries.forget();
         }
         let cached = Cached {
             token: token.to_owned(),
             credential: Arc::clone(credential),
         };
         let id = credential.access_key_id.clone();
-        known.credentials.insert(id, cached);
+        entries.credentials.insert(id, cached);
     }
 
     pub(crate) fn access(&self) -> Option<AccessState> {
-        self.shared.known.lock().access
+        self.shared.entries.lock().access
     }
 
-    /// The same for how callers are taken.
+    /// Caches the authentication state that was read at `revision`, unless the identities have
+    /// changed since then.
     pub(crate) fn set_access(&self, access: AccessState, revision: u64) {
-        let mut known = self.shared.known.lock();
+        let mut entries = self.shared.entries.lock();
         if self.revision() == revision {
-            known.access = Some(access);
+            entries.access = Some(access);
         }
     }
 
-    /// Meta has changed something.
+    /// Invalidates the cache because the identities have changed to `revision`.
     pub(crate) fn forget(&self, revision: u64) {
-        let mut known = self.shared.known.lock();
+        let mut entries = self.shared.entries.lock();
         self.shared.revision.store(revision, Ordering::Release);
-        known.access = None;
-        known.forget();
+        entries.access = None;
+        entries.forget();
     }
 
-    /// When access keys were used last, of those that were used since this was called before.
+    /// Returns the last use of each access key that has been used since the previous call.
     pub(crate) fn take_uses(&self) -> BTreeMap<String, KeyUsed> {
-        let mut known = self.shared.known.lock();
-        known.note_uses();
-        mem::take(&mut known.uses)
+        let mut entries = self.shared.entries.lock();
+        entries.record_uses();
+        mem::take(&mut entries.uses)
     }
 }
 
-impl Known {
+impl Entries {
     fn forget(&mut self) {
-        self.note_uses();
+        self.record_uses();
         self.credentials.clear();
     }
 
-    fn note_uses(&mut self) {
+    fn record_uses(&mut self) {
         for Cached { credential, .. } in self.credentials.values() {
-            // Sessions have no use that anybody could ask for.
+            // Skip temporary credentials, because no API reports when they were last used.
             let used = credential
                 .last_use()
                 .filter(|_| credential.expires_at.is_none());
@@ -125,25 +128,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_read_before_a_change_is_not_kept() {
+    fn values_read_before_an_invalidation_are_not_cached() {
         let cache = IdentityCache::default();
-        let nobody = Arc::new(Credential::of_nobody());
+        let placeholder = Arc::new(Credential::of_nobody());
         let read_at = cache.revision();
         cache.forget(7);
-        cache.insert("", &nobody, read_at);
+        cache.insert("", &placeholder, read_at);
         cache.set_access(AccessState::Open, read_at);
         assert!(cache.credential("", "").is_none() && cache.access().is_none());
-        cache.insert("", &nobody, 7);
+        cache.insert("", &placeholder, 7);
         cache.set_access(AccessState::Closed, 7);
         assert!(cache.credential("", "").is_some() && cache.access() == Some(AccessState::Closed));
     }
 
     #[test]
-    fn uses_outlive_what_is_forgotten() {
+    fn key_uses_survive_invalidation() {
         let cache = IdentityCache::default();
-        let nobody = Arc::new(Credential::of_nobody());
-        cache.insert("", &nobody, 0);
-        let key = nobody.signing_key("20260102", "us-east-1", "sqs");
+        let placeholder = Arc::new(Credential::of_nobody());
+        cache.insert("", &placeholder, 0);
+        let key = placeholder.signing_key("20260102", "us-east-1", "sqs");
         key.note_use(squorum_types::Timestamp(5));
         cache.forget(1);
         assert_eq!(cache.take_uses().len(), 1);

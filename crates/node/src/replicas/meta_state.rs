@@ -1,4 +1,4 @@
-//! Meta as the consensus layer runs it.
+//! Connects the metadata state machine to the consensus layer.
 
 use std::sync::Arc;
 
@@ -18,20 +18,21 @@ use super::directory::Directory;
 use super::identities::IdentityCache;
 use super::recent_outcomes::RecentOutcomes;
 
-/// What an entry of the control group did. Every entry holds one command.
+/// The index and outcome of an applied metadata entry. Each entry contains exactly one command.
 #[derive(Clone, Debug)]
 pub(crate) struct AppliedCommand {
     pub(crate) index: u64,
     pub(crate) outcome: Outcome,
 }
 
-/// Applies entries to [`Meta`], and tells directory, controller and mover what they did.
+/// Applies entries to [`Meta`] and notifies the caches, the controller and the mover of the
+/// changes.
 #[derive(Debug)]
 pub(crate) struct MetaState {
     meta: Meta,
     directory: Directory,
     identities: IdentityCache,
-    news: News,
+    notifiers: TaskNotifiers,
     recent: RecentOutcomes,
     membership: MembershipSender,
     feature_level: watch::Sender<u32>,
@@ -41,16 +42,16 @@ pub(crate) struct MetaState {
     has_new_work: bool,
     moves_changed: bool,
     new_membership: Option<ClusterMembership>,
-    /// The revision.
+    /// The new identity revision, if identities have changed since the last commit.
     new_identities: Option<u64>,
 }
 
-/// What wakes those who look after meta's tasks. Cheap to clone.
+/// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct News {
-    /// For the controller.
+pub(crate) struct TaskNotifiers {
+    /// Wakes the controller when there are new work items.
     pub(crate) work: Arc<Notify>,
-    /// For the mover.
+    /// Wakes the mover when move tasks change.
     pub(crate) moves: Arc<Notify>,
 }
 
@@ -58,7 +59,7 @@ impl MetaState {
     pub(crate) fn open<S: Store>(
         store: &S,
         (directory, identities): (Directory, IdentityCache),
-        news: News,
+        notifiers: TaskNotifiers,
         recent: RecentOutcomes,
         membership: MembershipSender,
         log_clock: LogClock,
@@ -71,7 +72,7 @@ impl MetaState {
             meta,
             directory,
             identities,
-            news,
+            notifiers,
             recent,
             membership,
             log_clock,
@@ -101,7 +102,7 @@ impl MetaState {
     }
 }
 
-/// The feature level that all replicas follow; 1 before the cluster is founded.
+/// Returns the cluster's feature level, or 1 if the cluster has not been bootstrapped yet.
 fn feature_level(meta: &Meta) -> u32 {
     meta.cluster()
         .map_or(1, |cluster| cluster.feature_level.minimum)
@@ -117,8 +118,9 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         _wants_outcome: bool,
         txn: &mut Overlay<'_, S>,
     ) -> Result<AppliedCommand, StoreError> {
-        let entry = Entry::decode(entry.clone())
-            .map_err(|error| StoreError::Corruption(format!("log entry: {error}")))?;
+        let entry = Entry::decode(entry.clone()).map_err(|error| {
+            StoreError::Corruption(format!("could not decode log entry {index}: {error}"))
+        })?;
         let MetaApplyResult {
             mut outcomes,
             changed_queues,
@@ -138,8 +140,11 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             self.new_identities = Some(read::identity_revision(txn)?);
         }
         let outcome = outcomes.pop().filter(|_| outcomes.is_empty());
-        let outcome = outcome
-            .ok_or_else(|| StoreError::Corruption(format!("log entry {index}: not one command")))?;
+        let outcome = outcome.ok_or_else(|| {
+            StoreError::Corruption(format!(
+                "log entry {index} does not contain exactly one command"
+            ))
+        })?;
         let applied = AppliedCommand { index, outcome };
         self.applied.push(applied.clone());
         Ok(applied)
@@ -150,10 +155,10 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             self.directory.forget(&change.key);
         }
         if std::mem::take(&mut self.has_new_work) {
-            self.news.work.notify_one();
+            self.notifiers.work.notify_one();
         }
         if std::mem::take(&mut self.moves_changed) {
-            self.news.moves.notify_one();
+            self.notifiers.moves.notify_one();
         }
         if let Some(membership) = self.new_membership.take() {
             self.membership.publish(membership);
@@ -172,13 +177,13 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.directory.clear();
         self.identities.forget(read::identity_revision(store)?);
         self.recent.clear();
-        self.news.work.notify_one();
-        self.news.moves.notify_one();
+        self.notifiers.work.notify_one();
+        self.notifiers.moves.notify_one();
         Ok(())
     }
 }
 
-/// Every error of meta ends the node, as store errors do.
+/// Converts a metadata error into a store error. Both are fatal to the node.
 fn to_store_error(error: MetaError) -> StoreError {
     match error {
         MetaError::Store(error) => error,

@@ -1,13 +1,13 @@
-//! What this node's replica of a shard knows of its partitions, whoever leads, and which polls wait here
-//! for their messages.
+//! The readiness index, which tracks the message counts of a shard's partitions and the long polls
+//! that are waiting on them. Every replica maintains one, whether or not it is the leader.
 //!
-//! Invariants:
+//! The index maintains these invariants:
 //!
-//! 1. A waiter is woken with a [`ReceivePermit`], and there are never more claims on a partition than
-//!    messages (or message groups) that it could give.
-//! 2. A claim that ends, used or not, passes the wake-up on. So none is lost with a waiter that
-//!    has gone.
-//! 3. Waiters of a partition are woken in the order in which they came.
+//! 1. A waiter is woken with a [`ReceivePermit`]. A partition never has more permits than
+//!    deliverable messages (or message groups).
+//! 2. Dropping a permit, whether or not it was used, wakes the next waiter. A wakeup is therefore
+//!    never lost when a waiter is cancelled.
+//! 3. The waiters on a partition are woken in FIFO order.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
@@ -18,7 +18,7 @@ use squorum_queue::PartitionStatus;
 use squorum_types::{PartitionId, QueueId, Timestamp};
 use tokio::sync::{Notify, mpsc};
 
-/// The partitions of one shard. Cheap to clone.
+/// The readiness index of one shard. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ReadinessIndex {
     shared: Arc<Shared>,
@@ -26,9 +26,11 @@ pub(crate) struct ReadinessIndex {
 
 #[derive(Debug, Default)]
 struct Shared {
-    // Held for short, bounded work; never across an await, and no claim is dropped under it.
+    // The lock is held only for short, bounded work and never across an await. A permit must not be
+    // dropped while the lock is held.
     inner: Mutex<Inner>,
-    /// Something may be due earlier. A later time wakes nobody: under load nearly every entry brings one.
+    /// Notified when the next timer becomes due sooner than before. Later due times do not
+    /// notify, because under load nearly every entry adds one.
     due_changed: Notify,
 }
 
@@ -39,16 +41,16 @@ struct Inner {
     background_work: bool,
 }
 
-/// What the partitions of a board hold together.
+/// Message counts summed over a set of partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadinessTotals {
     pub(crate) visible: u64,
     pub(crate) in_flight: u64,
     pub(crate) delayed: u64,
-    /// Partitions that hold messages.
+    /// Number of partitions that contain messages.
     pub(crate) partitions: u64,
     pub(crate) oldest_sent_at: Option<Timestamp>,
-    /// Noisy tenants, each counted once for each partition that passes it over.
+    /// Number of noisy tenants. A tenant is counted once for each partition that deprioritizes it.
     pub(crate) noisy_tenants: u64,
 }
 
@@ -65,20 +67,21 @@ impl ReadinessTotals {
     }
 }
 
-/// Partitions that are looked at in one go.
+/// Maximum number of partitions to visit while holding the lock.
 const WALK_STEP: usize = 1024;
 
 #[derive(Debug, Default)]
 struct Slot {
     status: PartitionStatus,
     waiters: VecDeque<mpsc::Sender<ReceivePermit>>,
-    claims: u64,
+    permits: u64,
 }
 
-/// The right to ask a partition for messages.
+/// A permit to propose a receive on a partition.
 #[derive(Debug)]
 pub(crate) struct ReceivePermit {
-    /// `None` if there is no board to tell of the end.
+    /// The index to notify when the permit is dropped, or `None` if the permit has already been
+    /// returned.
     readiness: Option<ReadinessIndex>,
     pub(crate) partition: PartitionId,
 }
@@ -86,13 +89,14 @@ pub(crate) struct ReceivePermit {
 impl Drop for ReceivePermit {
     fn drop(&mut self) {
         if let Some(readiness) = self.readiness.take() {
-            readiness.end_claim(self.partition);
+            readiness.release_permit(self.partition);
         }
     }
 }
 
 impl ReadinessIndex {
-    /// Takes in what an entry did, and wakes waiters.
+    /// Updates the status of the partitions that applied entries have changed, and wakes their
+    /// waiters.
     pub(crate) fn update(
         &self,
         statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
@@ -110,7 +114,8 @@ impl ReadinessIndex {
         }
     }
 
-    /// Takes in what a snapshot brought: the partitions that hold messages. All others hold none now.
+    /// Replaces the contents of the index after a snapshot has been installed. Partitions that are
+    /// not in `statuses` become empty.
     pub(crate) fn replace(
         &self,
         statuses: Vec<(PartitionId, PartitionStatus)>,
@@ -124,7 +129,7 @@ impl ReadinessIndex {
         let filled = statuses
             .into_iter()
             .map(|(partition, status)| (partition, Some(status)));
-        // A partition that is in both ends as the snapshot has it.
+        // The order matters: if a partition is in both lists, its status from the snapshot wins.
         self.update(emptied.chain(filled).collect(), background_work);
     }
 
@@ -137,15 +142,16 @@ impl ReadinessIndex {
             .unwrap_or_default()
     }
 
-    /// Claims messages of a partition if there are any that nobody has claimed, or if some are due by
-    /// `now`. Those who wait go first.
+    /// Tries to acquire a permit without waiting. Succeeds if the partition has deliverable
+    /// messages that are not covered by other permits, or if messages are due by `now`. Queued
+    /// waiters have priority.
     pub(crate) fn claim(&self, partition: PartitionId, now: Timestamp) -> Option<ReceivePermit> {
         let mut inner = self.shared.inner.lock();
         let slot = inner.partitions.get_mut(&partition)?;
         let due = slot.status.next_due.is_some_and(|due| due <= now);
-        let free = slot.status.deliverable > slot.claims && slot.waiters.is_empty();
-        if free || (due && slot.claims == 0) {
-            slot.claims += 1;
+        let free = slot.status.deliverable > slot.permits && slot.waiters.is_empty();
+        if free || (due && slot.permits == 0) {
+            slot.permits += 1;
             return Some(ReceivePermit {
                 readiness: Some(self.clone()),
                 partition,
@@ -154,7 +160,7 @@ impl ReadinessIndex {
         None
     }
 
-    /// Lets `waiter` have a claim when there is something for it.
+    /// Registers `waiter` to receive a permit when the partition has a message for it.
     pub(crate) fn wait(&self, partition: PartitionId, waiter: mpsc::Sender<ReceivePermit>) {
         let mut inner = self.shared.inner.lock();
         inner
@@ -166,49 +172,50 @@ impl ReadinessIndex {
         self.wake(&mut inner, partition);
     }
 
-    /// Forgets waiters of a partition whose receivers are gone.
+    /// Removes the waiters on a partition whose receivers have been dropped.
     pub(crate) fn forget_waiters(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
             slot.waiters.retain(|waiter| !waiter.is_closed());
         }
-        inner.tidy(partition);
+        inner.remove_if_idle(partition);
     }
 
-    fn end_claim(&self, partition: PartitionId) {
+    fn release_permit(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
-            slot.claims -= 1;
+            slot.permits -= 1;
         }
         self.wake(&mut inner, partition);
-        inner.tidy(partition);
+        inner.remove_if_idle(partition);
     }
 
     fn wake(&self, inner: &mut Inner, partition: PartitionId) {
         let Some(slot) = inner.partitions.get_mut(&partition) else {
             return;
         };
-        while slot.claims < slot.status.deliverable {
+        while slot.permits < slot.status.deliverable {
             let Some(waiter) = slot.waiters.pop_front() else {
                 return;
             };
-            slot.claims += 1;
-            let claim = ReceivePermit {
+            slot.permits += 1;
+            let permit = ReceivePermit {
                 readiness: Some(self.clone()),
                 partition,
             };
-            if let Err(rejected) = waiter.try_send(claim) {
-                // The waiter has gone or has a claim on another partition. Dropping the claim
-                // would lock the board again, so it is undone by hand.
-                let (mpsc::error::TrySendError::Full(mut claim)
-                | mpsc::error::TrySendError::Closed(mut claim)) = rejected;
-                claim.readiness = None;
-                slot.claims -= 1;
+            if let Err(rejected) = waiter.try_send(permit) {
+                // The waiter was cancelled or already holds a permit for another partition. Return
+                // the permit manually, because its destructor would deadlock on the index lock.
+                let (mpsc::error::TrySendError::Full(mut permit)
+                | mpsc::error::TrySendError::Closed(mut permit)) = rejected;
+                permit.readiness = None;
+                slot.permits -= 1;
             }
         }
     }
 
-    /// The partitions with something due by `now`, at most `count`, and when the next is due.
+    /// Returns up to `count` partitions that have a timer due by `now`, and the next due time after
+    /// `now`.
     pub(crate) fn due(
         &self,
         now: Timestamp,
@@ -225,21 +232,21 @@ impl ReadinessIndex {
         (due, next)
     }
 
-    /// What all partitions hold together.
+    /// Returns the message counts summed over all partitions.
     pub(crate) fn totals(&self) -> ReadinessTotals {
         let mut totals = ReadinessTotals::default();
         self.walk(|_, status| totals.add(status));
         totals
     }
 
-    /// What each queue's partitions here hold together.
+    /// Returns the message counts of each queue, summed over its partitions in this shard.
     pub(crate) fn queues(&self) -> BTreeMap<QueueId, ReadinessTotals> {
         let mut queues: BTreeMap<_, ReadinessTotals> = BTreeMap::new();
         self.walk(|partition, status| queues.entry(partition.queue).or_default().add(status));
         queues
     }
 
-    /// The partitions with the most messages, at most `count`.
+    /// Returns up to `count` partitions with the most messages.
     pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
         let mut largest = BTreeSet::new();
         self.walk(|partition, status| {
@@ -252,16 +259,16 @@ impl ReadinessIndex {
         largest.into_iter().map(|(_, it)| it).collect()
     }
 
-    /// Looks at every partition in order. The board is given back to others after every [`WALK_STEP`]
-    /// partitions, so partitions may change meanwhile.
-    fn walk(&self, mut look: impl FnMut(PartitionId, &PartitionStatus)) {
+    /// Visits every partition in order. The lock is released after every [`WALK_STEP`] partitions,
+    /// so the result is not a consistent snapshot.
+    fn walk(&self, mut visit: impl FnMut(PartitionId, &PartitionStatus)) {
         let mut after = Bound::Unbounded;
         loop {
             let inner = self.shared.inner.lock();
             let partitions = inner.partitions.range((after, Bound::Unbounded));
             let mut last = None;
             for (partition, slot) in partitions.take(WALK_STEP) {
-                look(*partition, &slot.status);
+                visit(*partition, &slot.status);
                 last = Some(*partition);
             }
             match last {
@@ -275,7 +282,7 @@ impl ReadinessIndex {
         self.shared.inner.lock().background_work
     }
 
-    /// Returns when something may be due earlier than at the last call.
+    /// Waits until a timer may be due earlier than it was at the previous call.
     pub(crate) async fn due_changed(&self) {
         self.shared.due_changed.notified().await;
     }
@@ -297,13 +304,15 @@ impl Inner {
                 self.due.insert((due, partition));
             }
         }
-        self.tidy(partition);
+        self.remove_if_idle(partition);
     }
 
-    /// An empty partition that nobody waits for takes no memory.
-    fn tidy(&mut self, partition: PartitionId) {
+    /// Removes the partition from the index if it has no messages, permits or waiters.
+    fn remove_if_idle(&mut self, partition: PartitionId) {
         let idle = |slot: &Slot| {
-            slot.status == PartitionStatus::default() && slot.claims == 0 && slot.waiters.is_empty()
+            slot.status == PartitionStatus::default()
+                && slot.permits == 0
+                && slot.waiters.is_empty()
         };
         if self.partitions.get(&partition).is_some_and(idle) {
             self.partitions.remove(&partition);
@@ -339,34 +348,34 @@ mod tests {
     }
 
     #[test]
-    fn wakes_in_order_and_no_more_than_there_are_messages() {
+    fn wakes_one_waiter_per_message_in_fifo_order() {
         let readiness = ReadinessIndex::default();
         let (mut first, mut second, mut third) =
             (waiter(&readiness), waiter(&readiness), waiter(&readiness));
         visible(&readiness, 2);
-        let claims = (first.try_recv().unwrap(), second.try_recv().unwrap());
+        let permits = (first.try_recv().unwrap(), second.try_recv().unwrap());
         assert!(third.try_recv().is_err());
         visible(&readiness, 0);
-        drop(claims);
+        drop(permits);
         assert!(third.try_recv().is_err());
         visible(&readiness, 1);
         assert!(third.try_recv().is_ok());
     }
 
     #[test]
-    fn a_waiter_that_has_gone_passes_its_claim_on() {
+    fn a_cancelled_waiter_passes_its_permit_to_the_next() {
         let readiness = ReadinessIndex::default();
         let (first, second) = (waiter(&readiness), waiter(&readiness));
         let mut third = waiter(&readiness);
         drop(first);
         visible(&readiness, 1);
-        // The second one has the claim and goes without using it.
+        // The second waiter holds the permit and is cancelled without using it.
         drop(second);
         assert!(third.try_recv().is_ok());
     }
 
     #[test]
-    fn who_comes_later_does_not_overtake() {
+    fn new_receives_do_not_overtake_waiters() {
         let readiness = ReadinessIndex::default();
         let mut first = waiter(&readiness);
         visible(&readiness, 1);
@@ -395,27 +404,27 @@ mod tests {
     }
 
     #[test]
-    fn what_a_snapshot_does_not_bring_is_gone() {
+    fn partitions_missing_from_a_snapshot_become_empty() {
         let readiness = ReadinessIndex::default();
         visible(&readiness, 3);
         let other = PartitionId {
             index: 1,
             ..PARTITION
         };
-        let brought = PartitionStatus {
+        let from_snapshot = PartitionStatus {
             visible: 2,
             ..PartitionStatus::default()
         };
-        readiness.replace(vec![(other, brought)], false);
+        readiness.replace(vec![(other, from_snapshot)], false);
         assert_eq!(readiness.status(PARTITION), PartitionStatus::default());
-        assert_eq!(readiness.status(other), brought);
+        assert_eq!(readiness.status(other), from_snapshot);
         assert_eq!(readiness.totals().visible, 2);
-        readiness.replace(vec![(other, brought)], false);
-        assert_eq!(readiness.status(other), brought);
+        readiness.replace(vec![(other, from_snapshot)], false);
+        assert_eq!(readiness.status(other), from_snapshot);
     }
 
     #[test]
-    fn totals_are_of_all_partitions() {
+    fn totals_cover_all_partitions() {
         let readiness = ReadinessIndex::default();
         let count = 2 * WALK_STEP as u64 + 1;
         for number in 0..count {
@@ -432,7 +441,7 @@ mod tests {
             };
             readiness.update(vec![(partition, Some(status))], false);
         }
-        // Somebody waits for messages of a partition that has none.
+        // A partition that has a waiter but no messages must not be counted.
         let _waiter = waiter(&readiness);
         visible(&readiness, 0);
         let expected = ReadinessTotals {
@@ -453,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn forgets_what_is_idle() {
+    fn idle_partitions_are_removed() {
         let readiness = ReadinessIndex::default();
         drop(waiter(&readiness));
         readiness.forget_waiters(PARTITION);

@@ -1,15 +1,16 @@
-//! What runs by itself once the groups do. Most of it works for the groups that this node leads, and may
-//! repeat what another node has begun.
+//! Background tasks that run alongside the Raft groups.
+//!
+//! Most workers act only on the groups that this node leads. Leadership can change at any time, so
+//! a worker must tolerate repeating work that another node has already started.
 
 mod checkpointer;
 mod confirmer;
 mod controller;
-mod disk_keeper;
-mod encrypter;
+mod disk_manager;
 mod feature_levels;
-mod hand_over;
 mod key_rewrapper;
 mod key_uses;
+mod leadership_transfer;
 mod leaderships;
 mod membership;
 mod mover;
@@ -17,17 +18,17 @@ mod outbox_relay;
 mod principal_sweeper;
 mod service_keys;
 mod ticker;
+mod tls_enforcer;
 mod watchdog;
 
 pub(crate) use self::checkpointer::{Checkpointer, make_room};
 pub(crate) use self::confirmer::Confirmer;
 pub(crate) use self::controller::Controller;
-pub(crate) use self::disk_keeper::DiskKeeper;
-pub(crate) use self::encrypter::{Encrypter, reaches_all};
+pub(crate) use self::disk_manager::DiskKeeper;
 pub(crate) use self::feature_levels::{LevelKeeper, found_shards};
-pub(crate) use self::hand_over::hand_over_all;
 pub(crate) use self::key_rewrapper::KeyRewrapper;
 pub(crate) use self::key_uses::KeyUses;
+pub(crate) use self::leadership_transfer::hand_over_all;
 pub(crate) use self::leaderships::NodeLeaderships;
 pub(crate) use self::membership::MembershipWorker;
 pub(crate) use self::mover::Mover;
@@ -35,4 +36,5 @@ pub(crate) use self::outbox_relay::OutboxRelay;
 pub(crate) use self::principal_sweeper::PrincipalSweeper;
 pub(crate) use self::service_keys::{ServiceKeys, service_key};
 pub(crate) use self::ticker::Ticker;
+pub(crate) use self::tls_enforcer::{Encrypter, reaches_all};
 pub(crate) use self::watchdog::{SYNC_SLOW, Watchdog};

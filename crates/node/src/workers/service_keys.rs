@@ -1,8 +1,9 @@
-//! Maintains the master keys that the KMS wraps.
+//! Maintains the master keys that are wrapped by the KMS.
 //!
-//! Every node unwraps the cluster's master keys, and checks periodically that it still could after a
-//! restart. Meta's leader adds a master key whenever `--kms-key` refers to another KMS key than before;
-//! the [`KeyRewrapper`](super::Resealer) then re-wraps the stored secrets with it.
+//! Every node unwraps the cluster's master keys, and periodically checks that it would still be
+//! able to do so after a restart. When `--kms-key` refers to a different KMS key, the leader of the
+//! metadata group adds a new master key. The [`KeyRewrapper`](super::KeyRewrapper) then re-wraps
+//! the stored secrets with the new key.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use crate::routing;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
-/// The interval of the checks that call the KMS while nothing is known to be wrong.
+/// Interval between KMS checks while the KMS is healthy.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(1);
 const KEYS_MAX: usize = 64;
@@ -73,27 +74,28 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
             cluster: gateway.cluster.id.to_string(),
         };
         let failure = keys.maintain(schedule).await.err();
-        let known = &mut gateway.encryptor.kms_state.lock().failure;
-        match (&*known, &failure) {
+        let stored = &mut gateway.encryptor.kms_state.lock().failure;
+        match (&*stored, &failure) {
             (None, Some(reason)) => tracing::warn!(reason, "this node cannot use its KMS"),
             (Some(_), None) => tracing::info!("this node can use its KMS again"),
             _ => {}
         }
-        *known = failure;
+        *stored = failure;
     }
     schedule.rounds = schedule.rounds.wrapping_add(1);
     retry_unreadable(gateway, schedule.rounds).await;
 }
 
-/// Tries one unavailable data key in turn, so that its finding ends even if no consumer uses this node.
-async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, turn: usize) {
+/// Retries one unavailable data key per round. This clears the key's finding after a recovery, even
+/// if no consumer is using this node.
+async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
     let data_keys = &gateway.encryptor.data_keys;
     let names = data_keys
         .unreadable
         .prune(|queue| has_messages(gateway, queue));
     if !names.is_empty() {
         let deadline = Instant::now() + RETRY_TIMEOUT;
-        let name = &names[turn % names.len()];
+        let name = &names[round_number % names.len()];
         let _ = data_keys.get(name, Duration::ZERO, deadline).await;
     }
 }
@@ -110,7 +112,7 @@ fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
     })
 }
 
-/// Returns the record of a cluster's `number`th master key.
+/// Builds the record for the cluster's master key with the given number.
 pub(crate) fn service_key(
     number: usize,
     service: &KmsOptions,
@@ -134,10 +136,10 @@ struct MasterKeys<'a, S> {
 
 impl<S: Store> MasterKeys<'_, S> {
     async fn maintain(&self, schedule: &mut Schedule) -> Result<(), String> {
-        let known = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
-        let known = known.map_err(|error| error.to_string())?;
-        let known = known.unwrap_or_else(|| Record::new(KeyRecords::default()));
-        let keys = &known.value.keys;
+        let stored = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
+        let stored = stored.map_err(|error| error.to_string())?;
+        let stored = stored.unwrap_or_else(|| Record::new(KeyRecords::default()));
+        let keys = &stored.value.keys;
         let mut checked = Ok(());
         if let Some(newest) = keys.last() {
             let is_failing = self.gateway.kms_failure().is_some();
@@ -150,16 +152,17 @@ impl<S: Store> MasterKeys<'_, S> {
                 schedule.key_checked_at = Some(Instant::now());
             }
         }
-        // Rotation must also run after a failed check: it is what rescues a cluster whose old KMS key was
-        // disabled too early.
+        // Rotate even if the check failed. Rotation is how a cluster recovers when its old KMS key
+        // was disabled too early.
         if self.gateway.meta.group.can_serve_locally() {
-            self.rotate(known, schedule).await?;
+            self.rotate(stored, schedule).await?;
         }
         checked
     }
 
-    /// Unwraps the keys in order, because the last one in the ring encrypts. The KMS may have retired
-    /// the keys that are no longer in use.
+    /// Unwraps the keys that are missing from the key ring. They are loaded in order, because the
+    /// last key in the ring is used for encryption. Errors are ignored for older keys that are no
+    /// longer in use, since the KMS may have retired them.
     async fn load_missing(&self, keys: &[ServiceKey]) -> Result<(), KmsError> {
         let last_loaded = keys.iter().rposition(|key| self.ring.has(&key.id));
         let missing = &keys[last_loaded.map_or(0, |index| index + 1)..];
@@ -186,7 +189,8 @@ impl<S: Store> MasterKeys<'_, S> {
         Ok(())
     }
 
-    /// Returns true if the key encrypts new records, or has encrypted one that still exists.
+    /// Returns `true` if `key` is used for new records or if any existing record is encrypted with
+    /// it.
     fn is_in_use(&self, key: &ServiceKey) -> Result<bool, RecordError> {
         let encryption = self
             .gateway
@@ -200,22 +204,24 @@ impl<S: Store> MasterKeys<'_, S> {
     /// Adds a master key if the newest one is not wrapped by the KMS key that `--kms-key` refers to.
     async fn rotate(
         &self,
-        known: Record<KeyRecords>,
+        stored: Record<KeyRecords>,
         schedule: &mut Schedule,
     ) -> Result<(), String> {
-        let (keys, key_id) = (&known.value.keys, &self.service.key_id);
+        let (keys, key_id) = (&stored.value.keys, &self.service.key_id);
         let Some(newest) = keys.last().filter(|key| key.encrypted_by == *key_id) else {
-            // During a rolling change of --kms-key, nodes with the earlier value must not switch back.
+            // During a rolling change of `--kms-key`, nodes that still have the old value must not
+            // switch the cluster back.
             let was_used = keys.iter().any(|key| key.encrypted_by == *key_id);
             if was_used && !self.all_members_use(key_id) {
                 return Ok(());
             }
-            return self.add(known, &self.generate().await?).await;
+            return self.add(stored, &self.generate().await?).await;
         };
         if !key_id.contains("alias/") || !is_due(schedule.alias_checked_at) {
             return Ok(());
         }
-        // Generating a key reveals the alias's target without needing the DescribeKey permission.
+        // Generating a key reveals the target of the alias without requiring the `DescribeKey`
+        // permission.
         let generated = self.generate().await?;
         let arns = self.gateway.encryptor.kms_state.lock().arns.clone();
         if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)
@@ -227,7 +233,7 @@ impl<S: Store> MasterKeys<'_, S> {
                 new,
                 "the KMS alias refers to a new key"
             );
-            self.add(known, &generated).await?;
+            self.add(stored, &generated).await?;
         }
         schedule.alias_checked_at = Some(Instant::now());
         Ok(())
@@ -250,10 +256,10 @@ impl<S: Store> MasterKeys<'_, S> {
 
     async fn add(
         &self,
-        mut known: Record<KeyRecords>,
+        mut stored: Record<KeyRecords>,
         generated: &GeneratedKey,
     ) -> Result<(), String> {
-        let keys = &mut known.value.keys;
+        let keys = &mut stored.value.keys;
         if keys.len() >= KEYS_MAX {
             return Err(format!(
                 "the master key cannot be replaced more than {KEYS_MAX} times"
@@ -261,8 +267,8 @@ impl<S: Store> MasterKeys<'_, S> {
         }
         let now = self.gateway.meta.wall();
         keys.push(service_key(keys.len() + 1, self.service, generated, now));
-        let change = Change::default().put(&RecordKey::service_keys(), &known);
+        let change = Change::default().put(&RecordKey::service_keys(), &stored);
         let changed = self.gateway.commit(change).await;
-        changed.map_err(|error| format!("the new master key cannot be stored: {error}"))
+        changed.map_err(|error| format!("could not store the new master key: {error}"))
     }
 }

@@ -1,4 +1,4 @@
-//! Messages that are received too often come to another queue, each once, whoever dies meanwhile.
+//! Tests that messages move to and from dead-letter queues exactly once, even when nodes fail.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use crate::cluster::{Client, Cluster, NODES, block_on, caller};
 const MESSAGES: usize = 60;
 const RECEIVES_MAX: u32 = 2;
 
-fn towards(target: &QueueInfo) -> AttributeChanges {
+fn redrive_to(target: &QueueInfo) -> AttributeChanges {
     let policy = RedrivePolicy {
-        text: "as it was given".to_owned(),
+        text: "policy text".to_owned(),
         target: target.arn(),
         receives_max: RECEIVES_MAX,
     };
@@ -28,14 +28,14 @@ fn towards(target: &QueueInfo) -> AttributeChanges {
     }
 }
 
-/// Receives, without deleting anything, until nothing is left to receive.
+/// Receives without deleting until the queue has no more messages to deliver.
 async fn exhaust(client: &Client, queue: &Arc<QueueInfo>) {
     let mut empty = 0;
     while empty < 10 {
         match client.receive(queue, 0, "").await {
             Ok(messages) if messages.is_empty() => empty += 1,
             Ok(_) => empty = 0,
-            // Whoever led has just died.
+            // The leader has just been killed, so retry.
             Err(_) => {}
         }
     }
@@ -69,7 +69,7 @@ async fn take_all(
         for message in messages {
             let body = String::from_utf8(message.body.to_vec()).unwrap();
             let again = taken.insert(body, message);
-            assert!(again.is_none(), "twice: {again:?}");
+            assert!(again.is_none(), "message was received twice: {again:?}");
         }
     }
     taken
@@ -91,13 +91,13 @@ async fn send_all(client: &Client, queue: &Arc<QueueInfo>) {
 }
 
 #[test]
-fn what_is_received_too_often_is_moved_once() {
+fn messages_over_the_receive_limit_are_dead_lettered_once() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         for (dead, source) in [("dead", "source"), ("dead.fifo", "source.fifo")] {
             let dead = client.create(dead).await;
-            let source = client.create_with(source, towards(&dead)).await;
+            let source = client.create_with(source, redrive_to(&dead)).await;
             send_all(&client, &source).await;
             exhaust(&client, &source).await;
             let moved = take_all(&client, &dead, MESSAGES).await;
@@ -112,15 +112,15 @@ fn what_is_received_too_often_is_moved_once() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Programs look at once, through whatever node.
+/// A client may check the dead-letter queue immediately after the receive, through any node.
 #[test]
-fn what_a_receive_has_moved_is_there_when_it_answers() {
+fn dead_letters_are_available_when_the_receive_returns() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         for (dead, source) in [("dead", "source"), ("dead.fifo", "source.fifo")] {
             let dead = client.create(dead).await;
-            let source = client.create_with(source, towards(&dead)).await;
+            let source = client.create_with(source, redrive_to(&dead)).await;
             let group = if source.attributes.is_fifo() { "g" } else { "" };
             for round in 0..4 * NODES {
                 let client = Client(cluster.node(round % NODES));
@@ -142,12 +142,12 @@ fn what_a_receive_has_moved_is_there_when_it_answers() {
 }
 
 #[test]
-fn leaders_may_die_between_the_steps() {
+fn dead_lettering_survives_leader_failures() {
     let mut cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let (dead, source) = block_on(async {
         let dead = client.create("dead").await;
-        let source = client.create_with("source", towards(&dead)).await;
+        let source = client.create_with("source", redrive_to(&dead)).await;
         send_all(&client, &source).await;
         (dead, source)
     });
@@ -170,14 +170,14 @@ fn leaders_may_die_between_the_steps() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Nothing is stuck and nothing is lost when the dead-letter queue goes and comes back.
+/// No message may be lost or stuck when the dead-letter queue is deleted.
 #[test]
-fn a_target_that_is_gone_gives_messages_back() {
+fn messages_stay_in_the_source_if_the_dead_letter_queue_is_deleted() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         let dead = client.create("dead").await;
-        let source = client.create_with("source", towards(&dead)).await;
+        let source = client.create_with("source", redrive_to(&dead)).await;
         send_all(&client, &source).await;
         client
             .0
@@ -185,7 +185,7 @@ fn a_target_that_is_gone_gives_messages_back() {
             .delete_queue(&caller(), &Authorized::new(Arc::clone(&dead)))
             .await
             .unwrap();
-        // The shards find out when the first messages come back.
+        // The shards discover the deletion when the first transfers are returned.
         for _ in 0..30 {
             client.receive(&source, 0, "").await.unwrap();
         }
@@ -205,7 +205,7 @@ async fn first_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
     tasks.into_iter().next().unwrap()
 }
 
-async fn ended_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
+async fn finished_task(client: &Client, queue: &Arc<QueueInfo>) -> MoveTask {
     loop {
         let task = first_task(client, queue).await;
         if !task.status.is_active() {
@@ -229,11 +229,12 @@ async fn start_move(client: &Client, queue: &Arc<QueueInfo>, rate: Option<u32>) 
         .unwrap()
 }
 
-/// A source and its dead-letter queue, which has all messages of the source.
-async fn all_dead(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo>) {
+/// Creates a source queue and its dead-letter queue, and dead-letters every message. Returns the
+/// dead-letter queue first.
+async fn dead_letter_all(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo>) {
     let dead = client.create(&format!("dead{kind}")).await;
     let source = client
-        .create_with(&format!("source{kind}"), towards(&dead))
+        .create_with(&format!("source{kind}"), redrive_to(&dead))
         .await;
     send_all(client, &source).await;
     exhaust(client, &source).await;
@@ -259,16 +260,16 @@ fn a_task_sends_each_message_back_once() {
     let client = Client(cluster.node(0));
     for kind in ["", ".fifo"] {
         let (dead, source) = block_on(async {
-            let (dead, source) = all_dead(&client, kind).await;
+            let (dead, source) = dead_letter_all(&client, kind).await;
             let started = start_move(&client, &dead, Some(100)).await;
             assert_eq!((started.to_move, started.moved), (MESSAGES as u64, 0));
             (dead, source)
         });
         std::thread::sleep(Duration::from_millis(200));
-        // Leads some of the shards, perhaps meta as well.
+        // This node leads some of the shards, and possibly the metadata group.
         cluster.kill(1);
         block_on(async {
-            let task = ended_task(&client, &dead).await;
+            let task = finished_task(&client, &dead).await;
             assert_eq!(task.status, MoveStatus::Completed);
             assert_eq!(task.moved, MESSAGES as u64);
             let back = take_all(&client, &source, MESSAGES).await;
@@ -287,12 +288,12 @@ fn a_task_sends_each_message_back_once() {
 }
 
 #[test]
-fn what_a_cancelled_task_has_moved_stays_moved() {
+fn cancelling_a_task_does_not_undo_its_moves() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
-        let (dead, source) = all_dead(&client, "").await;
-        // So few a second that the first are moved long before the last.
+        let (dead, source) = dead_letter_all(&client, "").await;
+        // Use a low rate so that the task can be cancelled partway through.
         let started = start_move(&client, &dead, Some(5)).await;
         while first_task(&client, &dead).await.moved == 0 {
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -303,10 +304,13 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
             .cancel_move(&caller(), &Authorized::new(Arc::clone(&dead)), started.id)
             .await
             .unwrap();
-        let task = ended_task(&client, &dead).await;
+        let task = finished_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Cancelled);
         let moved = task.moved as usize;
-        assert!((1..MESSAGES).contains(&moved), "{moved} were moved");
+        assert!(
+            (1..MESSAGES).contains(&moved),
+            "{moved} messages were moved"
+        );
         let back = take_all(&client, &source, moved).await;
         let left = take_all(&client, &dead, MESSAGES - moved).await;
         assert_eq!(
@@ -317,13 +321,13 @@ fn what_a_cancelled_task_has_moved_stays_moved() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Messages that nobody's dead letters are, and a destination that goes meanwhile.
+/// Covers a destination that is deleted during the task, and a message that has no source queue.
 #[test]
-fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
+fn a_failed_task_reports_the_reason_and_loses_no_messages() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
-        let (dead, _source) = all_dead(&client, "").await;
+        let (dead, _source) = dead_letter_all(&client, "").await;
         let destination = client.create("destination").await;
         let start = StartMove {
             destination: Some(destination.arn()),
@@ -343,13 +347,13 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
             .delete_queue(&caller(), &Authorized::new(Arc::clone(&destination)))
             .await
             .unwrap();
-        let task = ended_task(&client, &dead).await;
+        let task = finished_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Failed(MoveFailure::NoSuchQueue));
         let gone = task.moved as usize;
-        // One that was sent to the dead-letter queue came from nowhere.
+        // A message sent directly to the dead-letter queue has no source queue.
         client.send(&dead, "", "direct").await.unwrap();
         start_move(&client, &dead, None).await;
-        let task = ended_task(&client, &dead).await;
+        let task = finished_task(&client, &dead).await;
         assert_eq!(task.status, MoveStatus::Failed(MoveFailure::NoSource));
         let left = MESSAGES + 1 - gone - task.moved as usize;
         let kept = take_all(&client, &dead, left).await;
@@ -358,17 +362,18 @@ fn a_task_that_cannot_go_on_says_why_and_loses_nothing() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Messages are their source's by its name: its id is another one now, and it names the dead-letter
-/// queue again or, in the second round, does not.
+/// The source queue is matched by name, because recreating it changes its ID. The new standard
+/// queue has a redrive policy and the new FIFO queue does not, which covers both ways of finding
+/// the source.
 #[test]
-fn a_source_that_was_made_again_takes_its_messages_back() {
+fn a_recreated_source_queue_gets_its_messages_back() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         for kind in ["", ".fifo"] {
-            let (dead, first) = all_dead(&client, kind).await;
+            let (dead, first) = dead_letter_all(&client, kind).await;
             let other = client
-                .create_with(&format!("other{kind}"), towards(&dead))
+                .create_with(&format!("other{kind}"), redrive_to(&dead))
                 .await;
             client
                 .0
@@ -376,15 +381,15 @@ fn a_source_that_was_made_again_takes_its_messages_back() {
                 .delete_queue(&caller(), &Authorized::new(Arc::clone(&first)))
                 .await
                 .unwrap();
-            cluster.let_pass(Duration::from_secs(61));
+            cluster.advance_time(Duration::from_secs(61));
             let given = match kind {
-                "" => towards(&dead),
+                "" => redrive_to(&dead),
                 _ => AttributeChanges::default(),
             };
             let second = client.create_with(first.name.as_str(), given).await;
             assert_ne!(first.id, second.id);
             start_move(&client, &dead, None).await;
-            let task = ended_task(&client, &dead).await;
+            let task = finished_task(&client, &dead).await;
             assert_eq!(task.status, MoveStatus::Completed);
             assert_eq!(task.moved, MESSAGES as u64);
             take_all(&client, &second, MESSAGES).await;

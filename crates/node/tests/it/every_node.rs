@@ -1,4 +1,4 @@
-//! Any node answers any request.
+//! Tests that every node can serve every request.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use squorum_types::{AttributeChanges, AttributeConflict, Permission, QueueTags};
 use crate::cluster::{Client, Cluster, NODES, block_on, caller};
 
 #[test]
-fn what_one_node_took_every_node_gives() {
+fn messages_can_be_sent_and_received_through_any_node() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -32,7 +32,8 @@ fn what_one_node_took_every_node_gives() {
                 .await
                 .unwrap();
             assert_eq!(description.counters.visible, 30);
-            // How many lie in a partition depends on who leads it: no client is owed a share.
+            // Messages are not spread evenly over the partitions, so keep rotating through the
+            // clients until all have been received.
             let mut bodies = Vec::new();
             for turn in 0.. {
                 bodies.extend(clients[turn % NODES].take(&queue).await);
@@ -51,7 +52,7 @@ fn what_one_node_took_every_node_gives() {
 }
 
 #[test]
-fn queues_change_for_all_nodes_at_once() {
+fn queue_changes_are_immediately_visible_on_all_nodes() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -59,8 +60,8 @@ fn queues_change_for_all_nodes_at_once() {
     block_on(async {
         for round in 0..10 {
             let name = format!("queue-{round}");
-            let (maker, user) = (&clients[round % NODES], &clients[(round + 1) % NODES]);
-            let queue = maker.create(&name).await;
+            let (creator, user) = (&clients[round % NODES], &clients[(round + 1) % NODES]);
+            let queue = creator.create(&name).await;
             user.send(&user.find(&name).await.unwrap(), "", "hello")
                 .await
                 .unwrap();
@@ -68,7 +69,7 @@ fn queues_change_for_all_nodes_at_once() {
                 delay_seconds: Some(round as u32 + 1),
                 ..AttributeChanges::default()
             };
-            maker
+            creator
                 .0
                 .gateway()
                 .set_queue_attributes(&caller(), &Authorized::new(Arc::clone(&queue)), changes)
@@ -86,14 +87,14 @@ fn queues_change_for_all_nodes_at_once() {
                 .purge_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
-            let seen = maker
+            let seen = creator
                 .0
                 .gateway()
                 .describe_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
                 .await
                 .unwrap();
             assert_eq!(seen.counters.visible, 0);
-            maker
+            creator
                 .0
                 .gateway()
                 .delete_queue(&caller(), &Authorized::new(Arc::clone(&queue)))
@@ -105,10 +106,11 @@ fn queues_change_for_all_nodes_at_once() {
     });
 }
 
-/// No node's view of a queue is ahead of what was acknowledged, and none is believed that is behind.
+/// A node must never expose an unacknowledged change to a queue, or make a decision based on a
+/// stale copy.
 #[test]
-#[allow(clippy::too_many_lines, reason = "one story")]
-fn permissions_tags_and_conflicts_are_judged_at_one_place() {
+#[allow(clippy::too_many_lines, reason = "the steps form a single scenario")]
+fn permissions_tags_and_conflicts_are_consistent_across_nodes() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -234,7 +236,7 @@ fn permissions_tags_and_conflicts_are_judged_at_one_place() {
 }
 
 #[test]
-fn a_poll_waits_on_one_node_for_what_another_takes() {
+fn a_long_poll_receives_a_message_sent_through_another_node() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
@@ -263,7 +265,8 @@ fn no_partition_starves() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // Every node's clients fill the partition that is nearest to them; one node drains all.
+        // Each node sends to its preferred partition. A single node must be able to drain all of
+        // them.
         for number in 0..300 {
             let client = &clients[number % NODES];
             client.send(&queue, "", &number.to_string()).await.unwrap();

@@ -1,14 +1,15 @@
-//! Whole nodes in one process: real logs, in-memory state, loopback between them.
+//! Integration tests that run complete nodes in one process. The nodes use real write-ahead logs,
+//! in-memory state stores and loopback connections.
 #![allow(clippy::unwrap_used)]
 
+mod attribute_changes;
 mod cluster;
 mod dead_letters;
 mod deliver_at;
 mod every_node;
 mod failover;
-mod flight;
+mod idle;
+mod in_flight_limit;
 mod membership;
-mod observing;
-mod old_versions;
+mod metrics;
 mod peek;
-mod silence;

@@ -1,4 +1,4 @@
-//! Nodes come, go and are replaced, while clients send.
+//! Tests for adding, removing and replacing nodes while clients are sending.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use squorum_node::{AdministrationError, ClusterStatus, Expulsion, MembershipStat
 use squorum_types::NodeId;
 use squorum_types::service::QueueInfo;
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
-/// Sends numbered messages to a queue through a node, until it is told to end.
+/// A background thread that sends numbered messages to a queue until it is stopped.
 struct Load {
     ends: Arc<AtomicBool>,
     thread: JoinHandle<Vec<String>>,
@@ -39,19 +39,19 @@ impl Load {
         Load { ends, thread }
     }
 
-    /// What was acknowledged.
+    /// Stops the thread and returns the bodies of the acknowledged messages.
     fn end(self) -> Vec<String> {
         self.ends.store(true, Ordering::Relaxed);
         self.thread.join().unwrap()
     }
 }
 
-/// Returns when these nodes are the active members, each a voter of every group.
-fn wait_for_members(cluster: &Cluster, asked: usize, nodes: &[NodeId]) -> ClusterStatus {
+/// Waits until `nodes` are exactly the active members and the voters of every group.
+fn wait_for_members(cluster: &Cluster, observer: usize, nodes: &[NodeId]) -> ClusterStatus {
     let expected: BTreeSet<_> = nodes.iter().map(ToString::to_string).collect();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        let status = cluster.node(asked).status();
+        let status = cluster.node(observer).status();
         let members = status.nodes.iter();
         let active = members.filter(|node| node.membership == MembershipStatus::Active);
         let active: BTreeSet<_> = active.map(|node| node.id.clone()).collect();
@@ -67,13 +67,13 @@ fn wait_for_members(cluster: &Cluster, asked: usize, nodes: &[NodeId]) -> Cluste
     }
 }
 
-fn wait_until_candidate(cluster: &Cluster, asked: usize, node: NodeId) {
-    let deadline = Instant::now() + PATIENCE;
+fn wait_for_join_request(cluster: &Cluster, observer: usize, node: NodeId) {
+    let deadline = Instant::now() + TIMEOUT;
     let waits = |status: ClusterStatus| status.waiting.iter().any(|one| one.id == node.to_string());
-    while !waits(cluster.node(asked).status()) {
+    while !waits(cluster.node(observer).status()) {
         assert!(
             Instant::now() < deadline,
-            "node {node} does not ask to be taken in"
+            "node {node} did not request to join"
         );
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -83,22 +83,22 @@ fn wait_until_candidate(cluster: &Cluster, asked: usize, node: NodeId) {
 fn a_node_whose_disk_is_lost_is_replaced_under_load() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
-    // The leader of some groups each time.
+    // Replace every node in turn. Each one leads some groups when it is killed.
     for victim in 0..NODES {
         let survivor = (victim + 1) % NODES;
         let load = Load::begin(Client(cluster.node(survivor)), queue.clone(), victim);
         std::thread::sleep(Duration::from_millis(100));
         let lost = cluster.id(victim);
         cluster.kill(victim);
-        let new = cluster.begin_empty(victim, None);
-        wait_until_candidate(&cluster, survivor, new);
+        let new = cluster.start_empty(victim, None);
+        wait_for_join_request(&cluster, survivor, new);
         let replace = || block_on(cluster.node(survivor).replace_node(lost, None));
         assert_eq!(replace().unwrap(), new);
         assert_eq!(replace().unwrap(), new);
         cluster.finish(victim);
         let ids: Vec<_> = (0..NODES).map(|index| cluster.id(index)).collect();
-        for asked in 0..NODES {
-            wait_for_members(&cluster, asked, &ids);
+        for observer in 0..NODES {
+            wait_for_members(&cluster, observer, &ids);
         }
         let sent = load.end();
         let bodies = block_on(Client(cluster.node(victim)).drain(&queue, sent.len()));
@@ -108,11 +108,11 @@ fn a_node_whose_disk_is_lost_is_replaced_under_load() {
 }
 
 #[test]
-fn a_node_that_has_lost_its_promises_comes_back_by_itself() {
+fn a_node_that_lost_its_log_rejoins_automatically() {
     let mut cluster = Cluster::start();
     let lost = cluster.id(2);
     cluster.kill(2);
-    cluster.begin_empty(2, Some(lost));
+    cluster.start_empty(2, Some(lost));
     cluster.finish(2);
     let ids: Vec<_> = (0..NODES).map(|index| cluster.id(index)).collect();
     wait_for_members(&cluster, 0, &ids);
@@ -125,8 +125,8 @@ fn a_node_joins_and_another_is_drained() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
     let load = Load::begin(Client(cluster.node(1)), queue.clone(), 0);
-    let new = cluster.begin_empty(NODES, None);
-    wait_until_candidate(&cluster, 1, new);
+    let new = cluster.start_empty(NODES, None);
+    wait_for_join_request(&cluster, 1, new);
     let nobody = block_on(cluster.node(1).add_node(NodeId(77))).unwrap_err();
     assert!(matches!(nobody, AdministrationError::NotWaiting(_)));
     assert_eq!(block_on(cluster.node(1).add_node(new)).unwrap(), new);
@@ -145,7 +145,7 @@ fn a_node_joins_and_another_is_drained() {
 }
 
 #[test]
-fn the_ghost_of_a_removed_node_is_refused() {
+fn a_removed_node_is_rejected_when_it_restarts() {
     let mut cluster = Cluster::start();
     let lost = cluster.id(0);
     let alive = block_on(cluster.node(1).remove_node(lost)).unwrap_err();
@@ -154,15 +154,15 @@ fn the_ghost_of_a_removed_node_is_refused() {
     block_on(cluster.node(1).remove_node(lost)).unwrap();
     let rest = [cluster.id(1), cluster.id(2)];
     wait_for_members(&cluster, 1, &rest);
-    // Who was removed is known after restarts too.
+    // The list of removed nodes must survive a restart.
     for index in [1, 2] {
         cluster.kill(index);
         cluster.restart(index);
         cluster.wait_ready();
     }
     cluster.restart(0);
-    let ghost = cluster.node(0);
-    assert_eq!(block_on(ghost.expelled()), Expulsion::Ghost);
-    assert!(!ghost.health().ready);
+    let removed = cluster.node(0);
+    assert_eq!(block_on(removed.expelled()), Expulsion::Ghost);
+    assert!(!removed.health().ready);
     wait_for_members(&cluster, 1, &rest);
 }

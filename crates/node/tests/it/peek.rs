@@ -1,4 +1,4 @@
-//! Any node shows what lies in a queue, and nothing changes by it.
+//! Tests that any node can peek at a queue's messages without changing them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use squorum_types::{AccountId, Region};
 
 use crate::cluster::{Client, Cluster, NODES, block_on, caller, entry};
 
-/// Every message of a state, page by page.
+/// Returns all messages in the given state, fetching them page by page.
 async fn peek_all(
     client: &Client,
     queue: &Arc<QueueInfo>,
@@ -54,14 +54,15 @@ async fn counters(client: &Client, queue: &Arc<QueueInfo>) -> QueueCounters {
 }
 
 #[test]
-fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
+fn peek_returns_each_message_once_without_changing_it() {
     let cluster = Cluster::start();
     let clients: Vec<_> = (0..NODES)
         .map(|index| Client(cluster.node(index)))
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // So many at once fill the first partition, and the last ones go to another.
+        // This many concurrent sends saturate the first partition, so the last ones go to another
+        // partition.
         let all: Vec<_> = (0..1_050).map(|number| number.to_string()).collect();
         let sends = all.iter().map(|body| clients[0].send(&queue, "", body));
         join_all(sends).await.into_iter().for_each(Result::unwrap);
@@ -79,7 +80,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
             let visible = peek_all(client, &queue, MessageState::Visible, 5 + index).await;
             let partitions: BTreeSet<_> =
                 visible.iter().map(|one| one.position.partition).collect();
-            assert!(partitions.len() > 1, "all messages lie in one partition");
+            assert!(partitions.len() > 1, "all messages are in one partition");
             let distinct: BTreeSet<_> = bodies(&visible).into_iter().collect();
             assert_eq!(
                 (visible.len(), distinct.len()),
@@ -102,7 +103,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
             assert_eq!(delayed[0].visible_at, Some(due));
         }
         assert_eq!(counters(&clients[0], &queue).await, before);
-        // Who receives them is the first to do so.
+        // Peeking must not have increased the receive count.
         let received = clients[0].receive(&queue, 1, "").await.unwrap();
         assert!(received.iter().all(|message| message.receive_count == 1));
     });
@@ -110,7 +111,7 @@ fn every_node_shows_each_message_once_and_leaves_it_as_it_is() {
 }
 
 #[test]
-fn order_in_a_group_is_that_of_its_sends_also_after_a_death() {
+fn peek_preserves_fifo_order_after_failover() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
     let expected: Vec<_> = (0..30).map(|number| format!("{number:02}")).collect();
@@ -134,7 +135,7 @@ fn order_in_a_group_is_that_of_its_sends_also_after_a_death() {
 }
 
 #[test]
-fn a_purge_between_two_pages_leaves_nothing_to_show_but_what_came_after() {
+fn peek_returns_only_new_messages_after_a_purge_between_pages() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
@@ -173,7 +174,7 @@ fn a_purge_between_two_pages_leaves_nothing_to_show_but_what_came_after() {
 }
 
 #[test]
-fn a_queue_that_is_gone_is_not_found_by_any_node() {
+fn a_deleted_queue_is_not_found_by_any_node() {
     let cluster = Cluster::start();
     block_on(async {
         let queue = Client(cluster.node(0)).create("standard").await;

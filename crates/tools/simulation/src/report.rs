@@ -1,4 +1,4 @@
-//! What a run ends with.
+//! The report that is printed at the end of a run.
 
 use std::fmt;
 
@@ -13,8 +13,8 @@ pub struct Report {
     pub events: u64,
     pub simulated_ms: u64,
     pub violations: Vec<Violation>,
-    /// How much happened: a run in which nothing did proves nothing.
-    pub facts: Vec<(&'static str, u64)>,
+    /// Counts of the events in the run. They show whether the run exercised anything.
+    pub stats: Vec<(&'static str, u64)>,
 }
 
 impl Report {
@@ -23,7 +23,7 @@ impl Report {
         trace: &Trace,
         simulated_ms: u64,
         violations: Vec<Violation>,
-        facts: Vec<(&'static str, u64)>,
+        stats: Vec<(&'static str, u64)>,
     ) -> Report {
         Report {
             seed,
@@ -31,12 +31,12 @@ impl Report {
             events: trace.events(),
             simulated_ms,
             violations,
-            facts,
+            stats,
         }
     }
 }
 
-/// One line, and one more for each violation.
+/// Formats the report as a summary line followed by one line per violation.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
@@ -47,7 +47,7 @@ impl fmt::Display for Report {
             self.simulated_ms,
             self.violations.len()
         )?;
-        for (name, number) in &self.facts {
+        for (name, number) in &self.stats {
             write!(f, " {}={number}", name.replace(' ', "_"))?;
         }
         for violation in &self.violations {

@@ -1,4 +1,4 @@
-//! Converts between the messages of the wire and typed values.
+//! Conversions between protobuf messages and the types used for batches and their results.
 
 use prost::Message;
 use squorum_proto::gateway::submit_response::Result as SubmitResult;
@@ -7,11 +7,14 @@ use squorum_proto::queue::{Command, Outcome};
 use squorum_queue::StoredMessage;
 use squorum_types::{NodeId, ShardId, Timestamp};
 
-use crate::proposals::batch::{Batch, SubmitError, Submitted, SubmittedBatch};
+use crate::proposals::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use crate::proposals::outcome::CommandResult;
 
-/// The shard of another node's batch; `Err` says what is wrong with it. Commands that cannot be decoded
-/// must not reach the log: every replica would stop at them.
+/// Validates a batch from another node and returns its shard. On failure, returns the name of the
+/// invalid field.
+///
+/// A command that cannot be decoded must never reach the log, because every replica would fail when
+/// applying it.
 pub(crate) fn checked_shard(batch: &Batch) -> Result<ShardId, &'static str> {
     for command in &batch.commands {
         let command = Command::decode(command.clone()).map_err(|_| "command")?;
@@ -22,10 +25,10 @@ pub(crate) fn checked_shard(batch: &Batch) -> Result<ShardId, &'static str> {
     u16::try_from(batch.shard).map(ShardId).map_err(|_| "shard")
 }
 
-pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse {
-    let result = match answers {
-        Ok(answers) => SubmitResult::Outcomes(proto::CommandOutcomes {
-            outcomes: answers.into_iter().map(command_outcome).collect(),
+pub(crate) fn submit_response(responses: SubmittedBatch) -> proto::SubmitResponse {
+    let result = match responses {
+        Ok(responses) => SubmitResult::Outcomes(proto::CommandOutcomes {
+            outcomes: responses.into_iter().map(command_outcome).collect(),
         }),
         Err(SubmitError::NotLeader { leader }) => {
             SubmitResult::NotLeader(not_leader_message(leader))
@@ -38,9 +41,9 @@ pub(crate) fn submit_response(answers: SubmittedBatch) -> proto::SubmitResponse 
     }
 }
 
-fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
-    match answer {
-        Submitted::Applied(CommandResult {
+fn command_outcome(response: CommandResponse) -> proto::CommandOutcome {
+    match response {
+        CommandResponse::Applied(CommandResult {
             kind,
             messages,
             moved,
@@ -52,14 +55,14 @@ fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
             messages: messages.into_iter().map(message_of).collect(),
             moved,
         },
-        Submitted::NothingThere { log_index } => proto::CommandOutcome {
+        CommandResponse::NothingThere { log_index } => proto::CommandOutcome {
             result: Some(command_outcome::Result::NothingThere(proto::NothingThere {
                 log_index,
             })),
             messages: Vec::new(),
             moved: false,
         },
-        Submitted::LeftOut => proto::CommandOutcome {
+        CommandResponse::LeftOut => proto::CommandOutcome {
             result: Some(command_outcome::Result::LeftOut(proto::LeftOut {})),
             messages: Vec::new(),
             moved: false,
@@ -67,8 +70,9 @@ fn command_outcome(answer: Submitted) -> proto::CommandOutcome {
     }
 }
 
-/// The answers to `count` commands. Anything that makes no sense is an unknown outcome.
-pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBatch {
+/// Decodes the responses to a batch of `count` commands. A malformed response is treated as an
+/// unknown outcome.
+pub(crate) fn decode_responses(result: Option<SubmitResult>, count: usize) -> SubmittedBatch {
     match result {
         Some(SubmitResult::Outcomes(outcomes)) if outcomes.outcomes.len() == count => outcomes
             .outcomes
@@ -82,18 +86,18 @@ pub(crate) fn answers(result: Option<SubmitResult>, count: usize) -> SubmittedBa
     }
 }
 
-fn submitted(outcome: proto::CommandOutcome) -> Option<Submitted> {
+fn submitted(outcome: proto::CommandOutcome) -> Option<CommandResponse> {
     Some(match outcome.result? {
-        command_outcome::Result::Outcome(applied) => Submitted::Applied(CommandResult {
+        command_outcome::Result::Outcome(applied) => CommandResponse::Applied(CommandResult {
             kind: applied.kind?,
             messages: outcome.messages.into_iter().map(stored_message).collect(),
             moved: outcome.moved,
             receive: None,
         }),
-        command_outcome::Result::NothingThere(nothing) => Submitted::NothingThere {
+        command_outcome::Result::NothingThere(nothing) => CommandResponse::NothingThere {
             log_index: nothing.log_index,
         },
-        command_outcome::Result::LeftOut(_) => Submitted::LeftOut,
+        command_outcome::Result::LeftOut(_) => CommandResponse::LeftOut,
     })
 }
 

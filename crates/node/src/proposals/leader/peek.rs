@@ -1,4 +1,4 @@
-//! Looks at messages, in the words of the wire and in ours.
+//! Conversions between protobuf messages and the types used to peek at a partition.
 
 use squorum_proto::gateway as proto;
 use squorum_queue::{Peeked, PeekedRow};
@@ -7,33 +7,33 @@ use squorum_types::{PartitionId, Timestamp};
 
 use super::convert::{message_of, stored_message};
 
-/// A look at one partition.
+/// The parameters of a peek at one partition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PeekQuestion {
     pub(crate) partition: PartitionId,
     pub(crate) state: MessageState,
     pub(crate) from: Option<PeekPlace>,
-    /// At most.
+    /// Maximum number of messages to return.
     pub(crate) count_max: usize,
 }
 
 impl From<PeekQuestion> for proto::PeekRequest {
-    fn from(question: PeekQuestion) -> proto::PeekRequest {
-        let state = match question.state {
+    fn from(query: PeekQuestion) -> proto::PeekRequest {
+        let state = match query.state {
             MessageState::Visible => proto::MessageState::Visible,
             MessageState::InFlight => proto::MessageState::InFlight,
             MessageState::Delayed => proto::MessageState::Delayed,
         };
         proto::PeekRequest {
-            partition: Some(question.partition.into()),
+            partition: Some(query.partition.into()),
             state: state.into(),
-            from: question.from.map(place_message),
-            count_max: u32::try_from(question.count_max).unwrap_or(u32::MAX),
+            from: query.from.map(place_message),
+            count_max: u32::try_from(query.count_max).unwrap_or(u32::MAX),
         }
     }
 }
 
-/// What a request asks for; `Err` says what is wrong with it.
+/// Decodes a peek request. On failure, returns the name of the invalid field.
 pub(crate) fn question(request: &proto::PeekRequest) -> Result<PeekQuestion, &'static str> {
     let partition = request.partition.as_ref().ok_or("partition")?;
     let state = match request.state() {
@@ -65,9 +65,9 @@ pub(crate) fn answer(peeked: Peeked) -> proto::PeekedMessages {
     }
 }
 
-/// `None` if the answer makes no sense.
-pub(crate) fn peeked(answer: proto::PeekedMessages) -> Option<Peeked> {
-    let messages = answer.messages.into_iter().map(|peeked| {
+/// Decodes a peek response. Returns `None` if the response is malformed.
+pub(crate) fn peeked(response: proto::PeekedMessages) -> Option<Peeked> {
+    let messages = response.messages.into_iter().map(|peeked| {
         Some(PeekedRow {
             place: place(peeked.place?).ok()?,
             message: stored_message(peeked.message?),
@@ -78,8 +78,8 @@ pub(crate) fn peeked(answer: proto::PeekedMessages) -> Option<Peeked> {
     });
     Some(Peeked {
         messages: messages.collect::<Option<_>>()?,
-        next: answer.next.map(place).transpose().ok()?,
-        rows: answer.looked_at as usize,
+        next: response.next.map(place).transpose().ok()?,
+        rows: response.looked_at as usize,
     })
 }
 

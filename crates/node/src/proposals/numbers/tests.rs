@@ -13,8 +13,8 @@ use squorum_types::{PartitionId, QueueId, ShardId};
 use super::*;
 
 #[test]
-fn acknowledges_exactly_what_is_not_open() {
-    let mut numbers = Numbers::new(7);
+fn acknowledges_exactly_the_closed_numbers() {
+    let mut numbers = SequenceNumbers::new(7);
     let nothing = |below| Acknowledgement {
         below,
         ranges: Vec::new(),
@@ -39,28 +39,28 @@ fn acknowledges_exactly_what_is_not_open() {
 }
 
 #[test]
-fn what_was_heard_is_not_sent_again_and_what_was_lost_is() {
-    let mut numbers = Numbers::new(7);
+fn only_unconfirmed_ranges_are_sent_again() {
+    let mut numbers = SequenceNumbers::new(7);
     (0..9).for_each(|_| _ = numbers.open());
     numbers.close(3);
     numbers.close(5);
     let first = numbers.acknowledgement();
     assert_eq!(first.ranges.len(), 2);
-    // It is lost, or under way still.
+    // The first acknowledgement was lost or is still in flight, so it is repeated.
     assert_eq!(numbers.acknowledgement(), first);
-    // Meanwhile a range has grown: the shard has heard only of its former part.
+    // A range grows while the acknowledgement is in flight, so the shard has seen only part of it.
     numbers.close(6);
     numbers.acknowledged(&first);
     let second = numbers.acknowledgement();
     assert_eq!(second.ranges, [NumberRange { first: 5, last: 6 }]);
     numbers.acknowledged(&second);
     assert_eq!(numbers.acknowledgement().ranges, []);
-    // Two ranges become one.
+    // Closing the number between two ranges merges them.
     numbers.close(4);
     let third = numbers.acknowledgement();
     assert_eq!(third.ranges, [NumberRange { first: 3, last: 6 }]);
     numbers.acknowledged(&third);
-    // The last one ends where the next number begins.
+    // The last range ends just before the next number to be assigned.
     numbers.close(9);
     let fourth = numbers.acknowledgement();
     assert_eq!(fourth.ranges, [NumberRange { first: 9, last: 9 }]);
@@ -71,8 +71,8 @@ fn what_was_heard_is_not_sent_again_and_what_was_lost_is() {
 }
 
 #[test]
-fn every_range_has_its_turn() {
-    let mut numbers = Numbers::new(7);
+fn no_range_is_starved() {
+    let mut numbers = SequenceNumbers::new(7);
     let count = 3 * RANGES_MAX as u64 + 10;
     for number in 1..=2 * count {
         assert_eq!(numbers.open(), number);
@@ -80,7 +80,7 @@ fn every_range_has_its_turn() {
     for number in 1..=count {
         numbers.close(2 * number);
     }
-    // None is heard of, and each comes again and again all the same.
+    // No acknowledgement is ever confirmed, so every range must be sent repeatedly.
     for _ in 0..3 {
         let mut sent = BTreeSet::new();
         for _ in 0..4 {
@@ -93,29 +93,30 @@ fn every_range_has_its_turn() {
     }
 }
 
-/// A shard, and a gateway's session with it.
-struct World {
+/// A shard and one gateway session.
+struct Fixture {
     store: MemoryStore,
     shard: Shard,
-    numbers: Numbers,
+    numbers: SequenceNumbers,
 }
 
-impl World {
-    fn new() -> World {
+impl Fixture {
+    fn new() -> Fixture {
         let store = MemoryStore::new();
         let shard = Shard::open(&store, ShardId(1), Limits::default()).unwrap();
-        let mut world = World {
+        let mut fixture = Fixture {
             store,
             shard,
-            numbers: Numbers::new(7),
+            numbers: SequenceNumbers::new(7),
         };
-        let opens = world.numbers.open();
-        world.submit(vec![(opens, Operation::OpenSession(OpenSession {}))], false);
-        world.numbers.close(opens);
-        world
+        let opens = fixture.numbers.open();
+        fixture.submit(vec![(opens, Operation::OpenSession(OpenSession {}))], false);
+        fixture.numbers.close(opens);
+        fixture
     }
 
-    /// Applies a batch of deletes, and hears of it unless its answer is lost.
+    /// Applies a batch of deletes and records its acknowledgement. If `lost` is set, the batch is
+    /// dropped instead.
     fn delete(&mut self, numbers: &[u64], lost: bool) -> Vec<CommandOutcome> {
         let partition = PartitionId {
             queue: QueueId(1),
@@ -161,31 +162,34 @@ impl World {
     }
 }
 
-fn is_refused_as(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
+fn is_rejected_with(outcome: &CommandOutcome, rejection: RejectionReason) -> bool {
     matches!(&outcome.outcome.kind, Some(Kind::Rejected(rejected)) if rejected.rejection() == rejection)
 }
 
-/// Numbers that stay open, as those of answers that slow clients still read, each beside others that
-/// do not: as many ranges as there can be. Some batches are given up, their acknowledgements with
-/// them.
+/// Keeps alternate sequence numbers open, as slow clients would, to produce the largest possible
+/// number of ranges. Some batches are lost along with their acknowledgements.
 #[test]
 fn open_numbers_do_not_fill_the_window_of_a_shard() {
     for stay_open in [1_000, 4_000] {
-        let mut world = World::new();
+        let mut fixture = Fixture::new();
         let mut open = BTreeSet::new();
         let mut passed = 0;
         for round in 0.. {
-            let batch: Vec<u64> = (0..100).map(|_| world.numbers.open()).collect();
-            let outcomes = world.delete(&batch, round % 7 == 3);
+            let batch: Vec<u64> = (0..100).map(|_| fixture.numbers.open()).collect();
+            let outcomes = fixture.delete(&batch, round % 7 == 3);
             for outcome in &outcomes {
-                let full = is_refused_as(outcome, RejectionReason::WindowFull);
-                assert!(!full, "after {passed} with {} open", open.len());
+                let full = is_rejected_with(outcome, RejectionReason::WindowFull);
+                assert!(
+                    !full,
+                    "window is full after {passed} closed and {} open numbers",
+                    open.len()
+                );
             }
             for number in batch {
                 if open.len() < stay_open && number % 2 == 0 {
                     open.insert(number);
                 } else {
-                    world.numbers.close(number);
+                    fixture.numbers.close(number);
                     passed += 1;
                 }
             }
@@ -193,12 +197,12 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
                 break;
             }
         }
-        // The shard has let go of nothing that is open.
+        // The shard must still have the outcome of an open number.
         let first = *open.first().unwrap();
-        let again = world.delete(&[first], false);
-        assert!(is_refused_as(&again[0], RejectionReason::VersionUnknown));
-        // And what is closed does not come back.
-        let closed = world.delete(&[first + 1], false);
-        assert!(is_refused_as(&closed[0], RejectionReason::Session));
+        let again = fixture.delete(&[first], false);
+        assert!(is_rejected_with(&again[0], RejectionReason::VersionUnknown));
+        // A closed number must not be accepted again.
+        let closed = fixture.delete(&[first + 1], false);
+        assert!(is_rejected_with(&closed[0], RejectionReason::Session));
     }
 }

@@ -1,13 +1,15 @@
-//! The gateway's side of a shard: numbers operations and brings them through.
+//! A gateway's session with a shard. The session assigns sequence numbers to operations and submits
+//! them in batches.
 //!
-//! Whatever arrived while the batches before were under way goes into the next one. A batch whose
-//! outcome is not known is submitted again under the same numbers, to whoever leads by then, until
-//! the hold time is over: so each operation runs once, whatever happens to leaders.
+//! Requests that arrive while a batch is in flight are collected into the next batch. If the
+//! outcome of a batch is unknown, the session resubmits it to the current leader with the same
+//! sequence numbers until it times out. The shard detects duplicates, so an operation is never
+//! executed twice, even across leader changes.
 
-mod answers;
-mod bell;
-mod lines;
+mod notifier;
 mod numbering;
+mod request_queues;
+mod responses;
 
 use std::sync::Arc;
 
@@ -21,148 +23,158 @@ use squorum_types::Entropy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-use self::answers::SubmittedBatch;
-use self::bell::Bell;
-use self::lines::{Line, Lines, lines};
+use self::notifier::QueueNotifier;
 use self::numbering::{NumberedBatch, session_id};
+use self::request_queues::{PerClass, RequestClass, request_queues};
+use self::responses::SubmittedBatch;
 use super::batch::Batch;
-use super::gathering::Gathering;
-use super::numbers::Numbers;
+use super::linger::Linger;
+use super::numbers::SequenceNumbers;
 use super::request::{PendingRelease, Reply, Request, Terms};
 use super::route::Route;
 use crate::error::unavailable;
 
-/// Bulk batches under way at once. Two keep the way to the leader and its disk busy together. Of the
-/// ordinary ones there is one: while it is under way the next one grows, and what a batch costs hardly
-/// depends on its size.
+/// Maximum number of bulk batches in flight. Two are enough to keep both the network and the
+/// leader's disk busy.
+///
+/// Ordinary batches are sent one at a time. Their cost barely depends on their size, so it is
+/// better to let the next batch grow.
 const BULK_IN_FLIGHT_MAX: usize = 2;
 const ORDINARY_IN_FLIGHT_MAX: usize = 1;
 
-/// Where operations for one shard go. Cheap to clone.
+/// A handle for submitting operations to one shard. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
-    requests: Lines<mpsc::Sender<Request>>,
-    bell: Arc<Bell>,
+    requests: PerClass<mpsc::Sender<Request>>,
+    notifier: Arc<QueueNotifier>,
 }
 
 impl SessionHandle {
-    /// Has an operation applied and answers its outcome. Dropping the future does not take the
-    /// operation back, but undoes a receive.
+    /// Proposes an operation and returns its outcome once it has been applied.
+    ///
+    /// Dropping the future does not cancel the operation. If the operation is a receive, it is
+    /// undone afterwards.
     pub(crate) async fn propose(&self, operation: Operation) -> Reply {
         self.propose_with(operation, Terms::default()).await
     }
 
     pub(crate) async fn propose_with(&self, operation: Operation, terms: Terms) -> Reply {
-        let (reply, answer) = oneshot::channel();
-        let line = self.requests.for_operation(&operation);
+        let (reply, response) = oneshot::channel();
+        let queue = self.requests.for_operation(&operation);
         let request = Request {
             operation,
             reply,
             terms,
         };
         let stopped = || unavailable("node is stopping");
-        line.send(request).await.map_err(|_| stopped())?;
-        self.bell.joined(line.max_capacity() - line.capacity());
-        answer.await.map_err(|_| stopped())?
+        queue.send(request).await.map_err(|_| stopped())?;
+        self.notifier
+            .notify_if_reached(queue.max_capacity() - queue.capacity());
+        response.await.map_err(|_| stopped())?
     }
 }
 
-/// This node's session with one shard. Runs until its handles or the shutdown are gone.
+/// The task that runs this node's session with one shard. It runs until shutdown or until all of
+/// its handles are dropped.
 pub(crate) struct GatewaySession {
     route: Route,
     entropy: Arc<dyn Entropy>,
-    requests: Lines<mpsc::Receiver<Request>>,
-    gathering: Gathering,
-    bell: Arc<Bell>,
-    /// Batches under way.
-    pending: Lines<usize>,
+    requests: PerClass<mpsc::Receiver<Request>>,
+    linger: Linger,
+    notifier: Arc<QueueNotifier>,
+    /// Number of batches in flight for each request class.
+    pending: PerClass<usize>,
     releases: mpsc::UnboundedReceiver<PendingRelease>,
     release_sender: mpsc::UnboundedSender<PendingRelease>,
-    numbers: Arc<Mutex<Numbers>>,
-    /// Whether the shard knows the session. Before, one batch is under way at a time: a second one
-    /// could overtake the first, which opens it.
+    numbers: Arc<Mutex<SequenceNumbers>>,
+    /// Whether the shard has opened the session. Until it has, only one batch may be in flight,
+    /// because a second batch could overtake the one that opens the session.
     is_open: bool,
 }
 
 impl GatewaySession {
     pub(crate) fn new(route: Route, entropy: Arc<dyn Entropy>) -> (GatewaySession, SessionHandle) {
-        let (line_ends, requests) = lines();
+        let (senders, requests) = request_queues();
         let (release_sender, releases) = mpsc::unbounded_channel();
-        let numbers = Arc::new(Mutex::new(Numbers::new(session_id(&*entropy))));
+        let numbers = Arc::new(Mutex::new(SequenceNumbers::new(session_id(&*entropy))));
         let session = GatewaySession {
             route,
             entropy,
             requests,
-            gathering: Gathering::of_session(),
-            bell: Arc::default(),
-            pending: Lines::default(),
+            linger: Linger::for_session(),
+            notifier: Arc::default(),
+            pending: PerClass::default(),
             releases,
             release_sender,
             numbers,
             is_open: false,
         };
-        let (requests, bell) = (line_ends, Arc::clone(&session.bell));
-        (session, SessionHandle { requests, bell })
+        let (requests, notifier) = (senders, Arc::clone(&session.notifier));
+        (session, SessionHandle { requests, notifier })
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         let mut pending = FuturesUnordered::new();
         loop {
             let is_free = self.is_open || pending.is_empty();
-            let gathers = self.gathers();
-            let ordinary = is_free && !gathers && self.pending.ordinary < ORDINARY_IN_FLIGHT_MAX;
+            let is_lingering = self.is_lingering();
+            let ordinary =
+                is_free && !is_lingering && self.pending.ordinary < ORDINARY_IN_FLIGHT_MAX;
             let bulk = is_free && self.pending.bulk < BULK_IN_FLIGHT_MAX;
             let numbered = tokio::select! {
                 biased;
                 Some(submitted) = pending.next() => {
                     let submitted: SubmittedBatch = submitted;
-                    self.returned(&submitted);
+                    self.record_completion(&submitted);
                     for again in self.finish(submitted) {
-                        *self.pending.of(again.line) += 1;
+                        *self.pending.get_mut(again.class) += 1;
                         pending.push(self.submit(again));
                     }
                     continue;
                 }
                 Some(release) = self.releases.recv(), if ordinary => {
-                    let mut commands = self.opening();
+                    let mut commands = self.opening_commands();
                     commands.extend(self.number_release(release));
-                    self.gather(Line::Ordinary, commands)
+                    self.build_batch(RequestClass::Ordinary, commands)
                 }
                 Some(request) = self.requests.ordinary.recv(), if ordinary => {
-                    self.gather_with(Line::Ordinary, request)
+                    self.build_batch_from(RequestClass::Ordinary, request)
                 }
                 Some(request) = self.requests.bulk.recv(), if bulk => {
-                    self.gather_with(Line::Bulk, request)
+                    self.build_batch_from(RequestClass::Bulk, request)
                 }
-                () = self.bell.rung(), if gathers => continue,
-                () = self.gathering.over(), if gathers => continue,
+                () = self.notifier.notified(), if is_lingering => continue,
+                () = self.linger.expired(), if is_lingering => continue,
                 () = stopped(&mut shutdown) => return,
             };
-            *self.pending.of(numbered.line) += 1;
+            *self.pending.get_mut(numbered.class) += 1;
             pending.push(self.submit(numbered));
         }
     }
 
-    /// Whether the ordinary line waits for more requests.
-    fn gathers(&mut self) -> bool {
-        let line = &self.requests.ordinary;
-        self.bell.set(self.gathering.awaited(line.len()));
-        // A request may have joined before the bell was set.
-        self.gathering.awaited(line.len()).is_some()
+    /// Returns `true` if the session should wait for more ordinary requests before it submits a
+    /// batch.
+    fn is_lingering(&mut self) -> bool {
+        let queue = &self.requests.ordinary;
+        self.notifier.set(self.linger.target(queue.len()));
+        // Check again, because a request may have arrived before the notifier was armed.
+        self.linger.target(queue.len()).is_some()
     }
 
-    fn returned(&mut self, submitted: &SubmittedBatch) {
-        let NumberedBatch { line, commands, .. } = &submitted.numbered;
-        *self.pending.of(*line) -= 1;
-        if *line == Line::Ordinary {
+    fn record_completion(&mut self, submitted: &SubmittedBatch) {
+        let NumberedBatch {
+            class, commands, ..
+        } = &submitted.numbered;
+        *self.pending.get_mut(*class) -= 1;
+        if *class == RequestClass::Ordinary {
             let waiting = self.requests.ordinary.len();
-            self.gathering
-                .answered(commands.len(), waiting, submitted.submitted_at);
+            self.linger
+                .record_round(commands.len(), waiting, submitted.submitted_at);
         }
     }
 
-    /// Submits the commands; the future ends with what became of them. Its flag says whether they
-    /// were certainly not applied by an earlier try.
+    /// Submits a batch and returns a future for its result. The flag in the result is `true` if no
+    /// earlier attempt could have been applied.
     fn submit(
         &self,
         numbered: NumberedBatch,

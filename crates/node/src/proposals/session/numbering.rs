@@ -1,4 +1,4 @@
-//! Requests become commands with numbers, and those a batch.
+//! Assigns sequence numbers to requests and groups them into batches.
 
 use std::sync::Arc;
 
@@ -12,63 +12,74 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::GatewaySession;
-use super::lines::Line;
+use super::request_queues::RequestClass;
 use crate::proposals::HOLD;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
-use crate::proposals::numbers::{Numbers, OpenNumber};
+use crate::proposals::numbers::{OpenNumber, SequenceNumbers};
 use crate::proposals::request::{PendingRelease, Reply, Request, Terms};
 
-/// A command that was given a number.
-pub(super) struct Numbered {
+/// A command that has been assigned a sequence number.
+pub(super) struct NumberedCommand {
     pub(super) number: OpenNumber,
-    /// Encoded: the one copy of its bodies that this node holds.
+    /// The encoded command. This is the gateway's only copy of the message bodies.
     pub(super) command: Bytes,
     pub(super) is_receive: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
     pub(super) terms: Terms,
-    /// Of a release: keeps the receive's number open until the release is done.
+    /// For a release, keeps the sequence number of the receive open until the release completes.
     pub(super) _released: Option<PendingRelease>,
 }
 
 /// Commands that are submitted as one batch.
 pub(super) struct NumberedBatch {
-    pub(super) line: Line,
-    pub(super) commands: Vec<Numbered>,
-    pub(super) numbers: Arc<Mutex<Numbers>>,
+    pub(super) class: RequestClass,
+    pub(super) commands: Vec<NumberedCommand>,
+    pub(super) numbers: Arc<Mutex<SequenceNumbers>>,
     pub(super) deadline: Instant,
-    /// Whether the commands get new numbers if the shard has forgotten the session: none of them was
-    /// renumbered before, and none has run.
+    /// Whether the commands can be retried with new sequence numbers if the session has expired.
+    /// This requires that none of them has been executed or renumbered before.
     pub(super) may_be_renumbered: bool,
 }
 
 impl GatewaySession {
-    /// What the first batch of a session begins with. To be called before anything else is numbered:
-    /// the shard refuses a session that nothing has opened.
-    pub(super) fn opening(&self) -> Vec<Numbered> {
+    /// Returns the command that opens the session if this is its first batch, and nothing
+    /// otherwise.
+    ///
+    /// Call this before numbering any other command, because the shard rejects commands from a
+    /// session that has not been opened.
+    pub(super) fn opening_commands(&self) -> Vec<NumberedCommand> {
         let opens = self.numbers.lock().is_new();
         opens.then(|| self.open_session()).into_iter().collect()
     }
 
-    /// The request, and everything that waits in its line, as far as it fits into a batch.
-    pub(super) fn gather_with(&mut self, line: Line, request: Request) -> NumberedBatch {
-        let mut commands = self.opening();
+    /// Builds a batch from `request` and as many queued requests of the same class as will fit.
+    pub(super) fn build_batch_from(
+        &mut self,
+        class: RequestClass,
+        request: Request,
+    ) -> NumberedBatch {
+        let mut commands = self.opening_commands();
         commands.push(self.number(request));
-        self.gather(line, commands)
+        self.build_batch(class, commands)
     }
 
-    /// The commands, and everything that waits in the line, as far as it fits into a batch.
-    pub(super) fn gather(&mut self, line: Line, mut commands: Vec<Numbered>) -> NumberedBatch {
+    /// Builds a batch from `commands` and as many queued requests of the given class as will fit.
+    pub(super) fn build_batch(
+        &mut self,
+        class: RequestClass,
+        mut commands: Vec<NumberedCommand>,
+    ) -> NumberedBatch {
         let bytes = commands.iter().map(|command| command.command.len());
         let mut bytes: usize = bytes.sum();
         while commands.len() < ENTRY_COMMANDS_MAX && bytes < ENTRY_BYTES_MAX {
-            let next = if line == Line::Ordinary
+            let next = if class == RequestClass::Ordinary
                 && let Ok(release) = self.releases.try_recv()
             {
                 match self.number_release(release) {
                     Some(command) => command,
                     None => continue,
                 }
-            } else if let Ok(request) = self.requests.of(line).try_recv() {
+            } else if let Ok(request) = self.requests.get_mut(class).try_recv() {
                 self.number(request)
             } else {
                 break;
@@ -77,7 +88,7 @@ impl GatewaySession {
             commands.push(next);
         }
         NumberedBatch {
-            line,
+            class,
             commands,
             numbers: Arc::clone(&self.numbers),
             deadline: Instant::now() + HOLD,
@@ -85,11 +96,11 @@ impl GatewaySession {
         }
     }
 
-    fn open_session(&self) -> Numbered {
+    fn open_session(&self) -> NumberedCommand {
         self.numbered(Operation::OpenSession(OpenSession {}))
     }
 
-    fn numbered(&self, operation: Operation) -> Numbered {
+    fn numbered(&self, operation: Operation) -> NumberedCommand {
         let number = OpenNumber {
             number: self.numbers.lock().open(),
             numbers: Arc::clone(&self.numbers),
@@ -99,7 +110,7 @@ impl GatewaySession {
             number: number.number,
             operation: Some(operation),
         };
-        Numbered {
+        NumberedCommand {
             number,
             command: command.encode_to_vec().into(),
             is_receive,
@@ -109,22 +120,23 @@ impl GatewaySession {
         }
     }
 
-    pub(super) fn number(&self, request: Request) -> Numbered {
-        Numbered {
+    pub(super) fn number(&self, request: Request) -> NumberedCommand {
+        NumberedCommand {
             reply: Some(request.reply),
             terms: request.terms,
             ..self.numbered(request.operation)
         }
     }
 
-    /// `None` for a receive of a session that is gone: nothing can be undone there.
-    pub(super) fn number_release(&self, release: PendingRelease) -> Option<Numbered> {
+    /// Assigns a sequence number to a release. Returns `None` if the receive belongs to an expired
+    /// session, because it can no longer be undone.
+    pub(super) fn number_release(&self, release: PendingRelease) -> Option<NumberedCommand> {
         if !release.is_of(&self.numbers) {
             return None;
         }
         self.route.metrics().releases.increment();
         let numbered = self.numbered(release.operation());
-        Some(Numbered {
+        Some(NumberedCommand {
             _released: Some(release),
             ..numbered
         })
@@ -132,18 +144,18 @@ impl GatewaySession {
 
     pub(super) fn renumber(
         &self,
-        line: Line,
-        commands: Vec<Numbered>,
+        class: RequestClass,
+        commands: Vec<NumberedCommand>,
         deadline: Instant,
     ) -> NumberedBatch {
-        let mut renumbered = self.opening();
-        renumbered.extend(commands.into_iter().map(|command| Numbered {
+        let mut renumbered = self.opening_commands();
+        renumbered.extend(commands.into_iter().map(|command| NumberedCommand {
             reply: command.reply,
             terms: command.terms,
             ..self.numbered(operation_of(&command.command))
         }));
         NumberedBatch {
-            line,
+            class,
             commands: renumbered,
             numbers: Arc::clone(&self.numbers),
             deadline,
@@ -155,10 +167,10 @@ impl GatewaySession {
 fn operation_of(command: &Bytes) -> Operation {
     let command = Command::decode(command.clone());
     let operation = command.ok().and_then(|command| command.operation);
-    operation.expect("this node encoded it")
+    operation.expect("a command encoded by this node should decode")
 }
 
-/// Never 0, which names no session.
+/// Generates a random session ID. The ID is never 0, which means "no session".
 pub(super) fn session_id(entropy: &dyn Entropy) -> u64 {
     entropy.next_u64().max(1)
 }

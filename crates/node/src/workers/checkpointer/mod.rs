@@ -1,17 +1,23 @@
-//! Flushes the state now and then, so that the log can be purged.
+//! Periodically flushes the state store so that the write-ahead log can be truncated.
 //!
-//! The order is what makes it safe: first every group's position is marked, then the store is
-//! flushed, then the groups report their marks as their snapshots and purge up to them. A crash
-//! between any two steps leaves a log that reaches further back than needed.
+//! A checkpoint has three steps, and its safety depends on their order:
 //!
-//! Each group keeps its share of the log for followers that are a little behind. A segment of the log
-//! goes when no group needs it, so those that write little must not keep theirs for ever: what lies
-//! before a checkpoint goes once all groups together have written what is kept of the whole log.
+//! 1. Record the applied position of every group.
+//! 2. Flush the state store.
+//! 3. Report each recorded position as the group's snapshot, and purge the log up to it.
 //!
-//! On a disk with little room checkpoints come early, nothing is kept but what followers are being
-//! sent, and the store gives back at once what consumers delete.
+//! A crash between any two steps only leaves more log than is needed.
+//!
+//! Each group retains a share of the log for followers that are slightly behind. A segment can be
+//! removed only when no group needs it, so a quiet group must not retain its entries indefinitely.
+//! The entries before a checkpoint are therefore purged once all groups combined have written the
+//! full retention size since that checkpoint.
+//!
+//! When disk space is low, checkpoints run more often, and the log retains only the entries that
+//! are still being sent to followers. The store also reclaims the space of deleted messages
+//! immediately.
 
-mod past;
+mod history;
 mod start;
 
 use std::sync::Arc;
@@ -24,7 +30,7 @@ use squorum_store::{Store, StoreError};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use self::past::PastCheckpoints;
+use self::history::CheckpointHistory;
 pub(crate) use self::start::make_room;
 use crate::disk_budget::{Budget, Level};
 use crate::metrics::NodeMetrics;
@@ -33,10 +39,10 @@ use crate::options::CheckpointOptions;
 use crate::proposals::{MetaHandle, ShardHandle};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Between two checkpoints while there is little room on the disk.
+/// Interval between checkpoints while disk space is low.
 const EARLY_INTERVAL: Duration = Duration::from_secs(1);
-/// A follower that a leader has not heard for so long is away.
-const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// A follower that has not responded for this long is considered unreachable.
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Checkpointer<S> {
     pub(crate) options: CheckpointOptions,
@@ -53,23 +59,24 @@ impl<S: Store> Checkpointer<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.checkpoint_repeatedly() => {}
-            () = self.make_room_repeatedly() => {}
+            () = self.reclaim_space_repeatedly() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
 
     async fn checkpoint_repeatedly(&self) {
         let mut last = Instant::now();
-        // The log of before the start counts, so that a crash loop does not grow it.
+        // Start at zero so that log written before the restart counts towards the threshold.
+        // Otherwise a crash loop would grow the log without limit.
         let mut written_at_last = 0;
-        let mut past = PastCheckpoints::new(self.options.log_bytes_kept);
+        let mut history = CheckpointHistory::new(self.options.log_bytes_kept);
         let mut lacks_space = false;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let health = self.log.health();
             let grown = health.written_bytes - written_at_last;
-            let is_scarce = lacks_space || self.level() > Level::Plenty;
-            let interval = match is_scarce {
+            let is_low_on_space = lacks_space || self.level() > Level::Plenty;
+            let interval = match is_low_on_space {
                 true => self.options.interval.min(EARLY_INTERVAL),
                 false => self.options.interval,
             };
@@ -79,35 +86,37 @@ impl<S: Store> Checkpointer<S> {
             }
             written_at_last = health.written_bytes;
             last = Instant::now();
-            let checkpoint = self.checkpoint(&mut past, health.written_bytes, is_scarce);
+            let checkpoint = self.checkpoint(&mut history, health.written_bytes, is_low_on_space);
             match checkpoint.await {
                 Ok(()) => {
                     if std::mem::take(&mut lacks_space) {
-                        tracing::info!("the state can be written to disk again");
+                        tracing::info!("checkpoints are succeeding again");
                     }
                     let took = last.elapsed();
                     self.metrics.checkpoints.record(took);
                     let took_ms = took.as_millis() as u64;
-                    tracing::debug!(took_ms, log_bytes = grown, "checkpoint is done");
+                    tracing::debug!(took_ms, log_bytes = grown, "checkpoint complete");
                 }
                 Err(CheckpointFailure::Store(error)) if error.is_no_space() => {
                     if !std::mem::replace(&mut lacks_space, true) {
-                        tracing::warn!(%error, "the disk is full: the state stays in memory and in the log");
+                        tracing::warn!(%error, "could not write a checkpoint because the disk is full; changes \
+                             remain in memory and in the write-ahead log");
                     }
                 }
-                // The groups and the log report their failures themselves, and the process ends. The
-                // store's failure shows in the node's health, and ends the process at the next commit.
+                // Logging is enough. The groups and the log report their own failures as fatal. A
+                // store failure appears in the node's health and stops the process at the next
+                // commit.
                 Err(error) => tracing::error!(%error, "checkpoint failed"),
             }
         }
     }
 
-    /// `written_bytes` is what was written to the log before.
+    /// Runs one checkpoint. `written_bytes` is the total number of bytes written to the log so far.
     async fn checkpoint(
         &self,
-        past: &mut PastCheckpoints,
+        history: &mut CheckpointHistory,
         written_bytes: u64,
-        is_scarce: bool,
+        is_low_on_space: bool,
     ) -> Result<(), CheckpointFailure> {
         let meta_mark = self.meta.group.begin_checkpoint();
         let marks: Vec<_> = self
@@ -119,19 +128,19 @@ impl<S: Store> Checkpointer<S> {
         self.apply_on.run(move || store.flush()).await?;
         let indexes = std::iter::once(&meta_mark).chain(&marks);
         let indexes = indexes.map(CheckpointMark::index).collect();
-        let mut given_up = past.note(written_bytes, indexes).into_iter().flatten();
-        let mut given_up = || given_up.next().flatten();
-        let mark = giving_up(&self.meta.group, meta_mark, given_up(), is_scarce);
+        let mut purge_index = history.record(written_bytes, indexes).into_iter().flatten();
+        let mut purge_index = || purge_index.next().flatten();
+        let mark = giving_up(&self.meta.group, meta_mark, purge_index(), is_low_on_space);
         finish(&self.meta.group, mark).await?;
         for (shard, mark) in self.shards.iter().zip(marks) {
-            let mark = giving_up(&shard.group, mark, given_up(), is_scarce);
+            let mark = giving_up(&shard.group, mark, purge_index(), is_low_on_space);
             finish(&shard.group, mark).await?;
         }
         Ok(())
     }
 
-    /// While there is little room the store gives back at once what consumers deleted.
-    async fn make_room_repeatedly(&self) {
+    /// Reclaims the space of deleted messages as soon as possible whenever disk space is low.
+    async fn reclaim_space_repeatedly(&self) {
         let mut may_rewrite = None;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -141,7 +150,7 @@ impl<S: Store> Checkpointer<S> {
             if Some(budget.store_may_rewrite) != may_rewrite {
                 match self.store.allow_rewrites(budget.store_may_rewrite) {
                     Ok(()) => may_rewrite = Some(budget.store_may_rewrite),
-                    Err(error) => tracing::debug!(%error, "the store goes on as before"),
+                    Err(error) => tracing::debug!(%error, "could not pause or resume compactions"),
                 }
             }
             if budget.level == Level::Plenty {
@@ -154,7 +163,7 @@ impl<S: Store> Checkpointer<S> {
                     || (is_full && store.reclaim(budget.rewrite_bytes_max)?))
             };
             if let Err(error) = self.apply_on.run(reclaim).await {
-                tracing::warn!(%error, "deleted messages still take their space");
+                tracing::warn!(%error, "could not reclaim the disk space of deleted messages");
             }
         }
     }
@@ -177,22 +186,25 @@ impl<S: Store> Checkpointer<S> {
     }
 }
 
-/// The log up to `given_up` goes in any case. With little room, all goes that the followers that are
-/// heard have: a snapshot for one that lacks entries would take more.
+/// Sets the index up to which a group's log is purged regardless of the retention setting.
+///
+/// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to the
+/// last entry that all reachable followers have. Purging further would force a snapshot transfer,
+/// which needs even more space.
 fn giving_up<O: Send + 'static>(
     group: &Group<O>,
     mark: CheckpointMark,
-    given_up: Option<u64>,
-    is_scarce: bool,
+    purge_index: Option<u64>,
+    is_low_on_space: bool,
 ) -> CheckpointMark {
-    if !is_scarce {
-        return mark.giving_up(given_up);
+    if !is_low_on_space {
+        return mark.giving_up(purge_index);
     }
     let others = group.replication().into_iter();
-    let others = others.filter(|other| other.heard_ago.is_some_and(|ago| ago < SILENCE_MAX));
+    let others = others.filter(|other| other.heard_ago.is_some_and(|ago| ago < UNREACHABLE_AFTER));
     let others = others.map(|other| other.matched_index);
     let early = others.chain([mark.index()]).min().flatten();
-    mark.giving_up(given_up.max(early))
+    mark.giving_up(purge_index.max(early))
 }
 
 async fn finish<O: Send + 'static>(

@@ -1,4 +1,4 @@
-//! Many seeds of one layer.
+//! Runs a campaign, which is a set of seeds for one simulation layer.
 
 mod run;
 mod seeds;
@@ -10,12 +10,12 @@ use std::thread;
 
 use anyhow::{bail, ensure};
 
-use self::run::{Ran, run};
+use self::run::{SeedResult, run};
 pub(crate) use self::seeds::{Seeds, regressions};
 
-/// In a campaign of so many seeds, everything that a run can count has to happen. A campaign that
-/// lacks a kind of fault says nothing about that kind.
-const SEEDS_FOR_EVERYTHING: usize = 100;
+/// Number of seeds at which a campaign must exercise every counted event at least once. A campaign
+/// that never injects a type of fault provides no evidence about it.
+const FULL_COVERAGE_SEEDS: usize = 100;
 
 #[derive(Debug)]
 pub(crate) struct Campaign {
@@ -24,15 +24,19 @@ pub(crate) struct Campaign {
     pub(crate) parallel: usize,
 }
 
-type Results = BTreeMap<u64, Ran>;
+type Results = BTreeMap<u64, SeedResult>;
 
 impl Campaign {
-    /// Runs all seeds, and some of them again.
+    /// Runs all seeds, and then reruns up to `replays` of them to check that they are
+    /// deterministic.
     pub(crate) fn run(self, replays: usize) -> anyhow::Result<()> {
         let results = self.run_all(&self.seeds, |_| false)?;
-        let failed: Vec<_> = results.iter().filter(|(_, ran)| !ran.is_well).collect();
-        for (seed, ran) in &failed {
-            println!("FAILED seed {seed}: {}", ran.text.trim_end());
+        let failed: Vec<_> = results
+            .iter()
+            .filter(|(_, run_result)| !run_result.passed)
+            .collect();
+        for (seed, run_result) in &failed {
+            println!("FAILED seed {seed}: {}", run_result.text.trim_end());
         }
         let totals = totals(&results);
         let simulated_ms = totals.get("simulated_ms").copied().unwrap_or(0);
@@ -49,59 +53,72 @@ impl Campaign {
             _ => self.replay(&results, replays)?,
         };
         ensure!(failed.is_empty(), "{} seeds failed", failed.len());
-        ensure!(differing == 0, "{differing} seeds did not replay");
-        if results.len() >= SEEDS_FOR_EVERYTHING {
+        ensure!(
+            differing == 0,
+            "{differing} seeds produced a different trace when replayed"
+        );
+        if results.len() >= FULL_COVERAGE_SEEDS {
             let mut never = totals.iter().filter(|(_, total)| **total == 0);
             if let Some((name, _)) = never.next() {
-                bail!("{name} was 0 in all seeds: the campaign says nothing about it");
+                bail!("{name} was 0 for every seed, so the campaign did not test it");
             }
         }
         Ok(())
     }
 
-    /// Runs seeds until one breaks `rule`.
+    /// Runs seeds until one of them violates `rule`. Fails if none does.
     pub(crate) fn expect(self, rule: &str) -> anyhow::Result<()> {
-        let breaks = |ran: &Ran| ran.violation(rule).is_some();
+        let breaks = |run_result: &SeedResult| run_result.violation(rule).is_some();
         let results = self.run_all(&self.seeds, breaks)?;
         let mut found = results
             .iter()
-            .filter_map(|(seed, ran)| Some((seed, ran.violation(rule)?)));
+            .filter_map(|(seed, run_result)| Some((seed, run_result.violation(rule)?)));
         if let Some((seed, violation)) = found.next() {
             println!("seed {seed} of {}: {violation}", results.len());
             return Ok(());
         }
-        for (seed, ran) in results.iter().filter(|(_, ran)| !ran.is_well) {
-            println!("seed {seed}, something else: {}", ran.text.trim_end());
+        for (seed, run_result) in results.iter().filter(|(_, run_result)| !run_result.passed) {
+            println!(
+                "seed {seed} failed for a different reason: {}",
+                run_result.text.trim_end()
+            );
         }
-        bail!("none of {} seeds broke the rule {rule}", results.len())
+        bail!(
+            "none of the {} seeds violated the rule {rule}",
+            results.len()
+        )
     }
 
-    /// Runs some seeds again, spread over all. Answers how many had another trace.
+    /// Reruns an evenly spaced sample of the seeds. Returns the number that produced a different
+    /// trace.
     fn replay(&self, results: &Results, replays: usize) -> anyhow::Result<usize> {
         let stride = results.len().div_ceil(replays);
         let seeds: Vec<u64> = results.keys().copied().step_by(stride).collect();
         let again = self.run_all(&seeds, |_| false)?;
         let mut differing = 0;
-        for (seed, ran) in &again {
-            let hash = ran.field("hash");
+        for (seed, run_result) in &again {
+            let hash = run_result.field("hash");
             if hash.is_none() || hash != results[seed].field("hash") {
-                println!("seed {seed} did not replay: {}", ran.text.trim_end());
+                println!(
+                    "seed {seed} produced a different trace when replayed: {}",
+                    run_result.text.trim_end()
+                );
                 differing += 1;
             }
         }
         println!(
-            "{} of {} seeds replayed",
+            "{} of {} seeds replayed identically",
             again.len() - differing,
             again.len()
         );
         Ok(differing)
     }
 
-    /// Runs seeds, as many at a time as wanted, until `is_last` is true for one.
+    /// Runs seeds in parallel. Stops early once `is_last` returns `true` for a result.
     fn run_all(
         &self,
         seeds: &[u64],
-        is_last: impl Fn(&Ran) -> bool + Sync,
+        is_last: impl Fn(&SeedResult) -> bool + Sync,
     ) -> anyhow::Result<Results> {
         let next = AtomicUsize::new(0);
         let is_over = AtomicBool::new(false);
@@ -112,10 +129,10 @@ impl Campaign {
                 let Some(seed) = seeds.get(position) else {
                     return Ok(());
                 };
-                let ran = run(self.layer, *seed)?;
-                is_over.fetch_or(is_last(&ran), Ordering::Relaxed);
+                let run_result = run(self.layer, *seed)?;
+                is_over.fetch_or(is_last(&run_result), Ordering::Relaxed);
                 let mut results = results.lock().map_err(|_| anyhow::anyhow!("poisoned"))?;
-                results.insert(*seed, ran);
+                results.insert(*seed, run_result);
             }
             Ok(())
         };
@@ -126,7 +143,7 @@ impl Campaign {
             for worker in workers {
                 match worker.join() {
                     Ok(result) => result?,
-                    Err(_) => bail!("a worker of the campaign panicked"),
+                    Err(_) => bail!("a campaign worker thread panicked"),
                 }
             }
             anyhow::Ok(())
@@ -137,17 +154,17 @@ impl Campaign {
     }
 }
 
-/// Everything that the seeds counted, added up.
+/// Sums each statistic over all seeds.
 fn totals(results: &Results) -> BTreeMap<&str, u64> {
     let mut totals = BTreeMap::new();
-    for (name, number) in results.values().flat_map(Ran::facts) {
+    for (name, number) in results.values().flat_map(SeedResult::stats) {
         *totals.entry(name).or_default() += number;
     }
     totals
 }
 
 fn describe(totals: &BTreeMap<&str, u64>) -> String {
-    let facts = totals.iter().filter(|(name, _)| **name != "simulated_ms");
-    let facts = facts.map(|(name, total)| format!("{} {total}", name.replace('_', " ")));
-    facts.collect::<Vec<_>>().join(", ")
+    let stats = totals.iter().filter(|(name, _)| **name != "simulated_ms");
+    let stats = stats.map(|(name, total)| format!("{} {total}", name.replace('_', " ")));
+    stats.collect::<Vec<_>>().join(", ")
 }

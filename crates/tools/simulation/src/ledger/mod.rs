@@ -1,9 +1,11 @@
-//! Consensus alone: groups of three replicate ledgers, over the real log, transport and snapshots.
+//! Simulates the consensus layer on its own. Groups of three nodes replicate ledgers using the real
+//! write-ahead log, transport and snapshots.
 //!
-//! A ledger shows every mistake: each entry is a row of its own, and all are chained into one digest.
+//! A ledger exposes any replication error, because it stores each entry as a separate row and
+//! chains all entries into one digest.
 
+mod checker;
 mod client;
-mod judge;
 mod node;
 
 use std::sync::Arc;
@@ -14,7 +16,7 @@ use squorum_types::{GroupId, Random};
 use tokio::sync::oneshot;
 
 use crate::Trace;
-use crate::door::Door;
+use crate::endpoint::Endpoint;
 use crate::oracle::{Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
@@ -22,46 +24,46 @@ use crate::trace::event;
 use crate::world::{self, World};
 
 const GROUPS: [GroupId; 2] = [GroupId(1), GroupId(2)];
-/// Until the first fault, so that the groups have leaders.
+/// Delay before the first fault, which gives the groups time to elect leaders.
 const QUIET_MS: u64 = 500;
-/// How long the groups may take to agree again.
+/// Maximum time for the replicas to converge after all faults have been healed.
 const HEALING_MS_MAX: u64 = 10_000;
 
-/// What a client asks of a node.
+/// A request from a client to a node.
 #[derive(Debug)]
 enum Call {
     Propose {
         group: usize,
         number: u64,
-        answer: oneshot::Sender<Result<Outcome, LedgerError>>,
+        respond: oneshot::Sender<Result<Outcome, LedgerError>>,
     },
-    /// The applied index, if the node may answer from its own state.
+    /// Returns the applied index if the node is allowed to serve reads from its local state.
     ReadLocally {
         group: usize,
-        answer: oneshot::Sender<Option<u64>>,
+        respond: oneshot::Sender<Option<u64>>,
     },
-    /// The index that a quorum confirms.
+    /// Returns a read index that a quorum has confirmed.
     ReadByQuorum {
         group: usize,
-        answer: oneshot::Sender<Option<u64>>,
+        respond: oneshot::Sender<Option<u64>>,
     },
     Transfer {
         group: usize,
         to: usize,
-        answer: oneshot::Sender<()>,
+        respond: oneshot::Sender<()>,
     },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LedgerError {
-    /// The entry is nowhere, and will be nowhere.
-    Nowhere,
+    /// The entry was not appended to any log and never will be.
+    NotAppended,
     Unknown,
 }
 
-/// What clients did and saw.
+/// All client operations of one run.
 #[derive(Clone, Debug, Default)]
-struct Ledgers {
+struct LedgerHistory {
     proposals: Vec<Proposed>,
     reads: Vec<Read>,
 }
@@ -84,23 +86,24 @@ struct Read {
     is_local: bool,
 }
 
-/// What the clients share with the run.
+/// State that is shared between the clients and the simulation driver.
 #[derive(Clone, Debug, Default)]
 struct Shared {
-    doors: [Door<Call>; 3],
-    ledgers: Arc<Mutex<Ledgers>>,
-    /// The troubles are over: one more entry of each group through each node, then the end.
+    endpoints: [Endpoint<Call>; 3],
+    ledgers: Arc<Mutex<LedgerHistory>>,
+    /// Set when all faults have been healed. Each client then commits one more entry to every group
+    /// and exits.
     is_healed: Arc<std::sync::atomic::AtomicBool>,
 }
 
-/// Runs a seed.
+/// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
     let shared = Shared::default();
     let mut planning = Random::new(random.next_u64());
-    let trouble_until_ms = QUIET_MS + world::trouble_ms(&mut planning);
+    let faults_until_ms = QUIET_MS + world::fault_phase_ms(&mut planning);
     let nodes = world::NODE_NAMES.len();
-    let faults = world::plan(&mut planning, nodes, QUIET_MS, trouble_until_ms);
+    let faults = world::plan(&mut planning, nodes, QUIET_MS, faults_until_ms);
     let software = {
         let shared = shared.clone();
         move |machine| node::run(machine, shared.clone())
@@ -110,67 +113,68 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     world.plan(faults);
     let mut replicas = Replicas::new(GROUPS);
     let mut violations = Vec::new();
-    if let Err(violation) = drive(&mut world, &mut replicas, &shared, trouble_until_ms) {
+    if let Err(violation) = drive(&mut world, &mut replicas, &shared, faults_until_ms) {
         violations.push(violation);
     }
     let ledgers = shared.ledgers.lock().clone();
     if violations.is_empty() {
-        violations = judge::judge(&ledgers, world.machines());
+        violations = checker::check(&ledgers, world.machines());
     }
     let acknowledged = ledgers.proposals.iter().filter(|p| p.result.is_ok());
-    let mut facts = vec![
+    let mut stats = vec![
         ("proposals", ledgers.proposals.len() as u64),
         ("acknowledged", acknowledged.count() as u64),
         ("reads", ledgers.reads.len() as u64),
     ];
-    facts.extend(replicas.facts());
-    facts.extend(world.facts());
+    stats.extend(replicas.stats());
+    stats.extend(world.stats());
     replicas.absorb_into(&trace, world.machines());
-    Report::new(seed, &trace, world.now_ms(), violations, facts)
+    Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
 
 fn drive(
     world: &mut World,
     replicas: &mut Replicas,
     shared: &Shared,
-    trouble_until_ms: u64,
+    faults_until_ms: u64,
 ) -> Result<(), Violation> {
     let mut healed_ms = None;
     loop {
         let done = world.step()?;
         let now_ms = world.now_ms();
-        if now_ms >= trouble_until_ms && healed_ms.is_none() {
+        if now_ms >= faults_until_ms && healed_ms.is_none() {
             world.heal();
             shared
                 .is_healed
                 .store(true, std::sync::atomic::Ordering::Relaxed);
             healed_ms = Some(now_ms);
         }
-        // Level now, not before the last entry.
-        let is_level = replicas.are_level(world.machines(), now_ms)?;
-        if done && is_level {
+        // Check at every step, because the replicas must agree after the last entry rather than at
+        // some earlier point.
+        let is_converged = replicas.have_converged(world.machines(), now_ms)?;
+        if done && is_converged {
             return Ok(());
         }
         if healed_ms.is_some_and(|at_ms| now_ms > at_ms + HEALING_MS_MAX) {
             let what = if done {
-                "the replicas are not at the same position"
+                "the replicas have not converged"
             } else {
-                "not every group takes entries through every node"
+                "some clients still cannot commit an entry to every group"
             };
-            let text = format!("{HEALING_MS_MAX} ms after everything was well again, {what}");
+            let text = format!("{HEALING_MS_MAX} ms after all faults were healed, {what}");
             return Err(Violation::new(Rule::Liveness, text));
         }
     }
 }
 
-/// The entry that a number stands for: of any length, and never twice the same.
+/// Returns the payload of the entry with the given number. Payloads are unique and vary in length.
 fn entry(number: u64) -> bytes::Bytes {
     let mut body = number.to_le_bytes().to_vec();
     body.resize(8 + (number % 4_001) as usize, number as u8);
     body.into()
 }
 
-/// A line of the trace for what a client saw.
-fn note(trace: &Trace, at_ms: u64, what: std::fmt::Arguments<'_>) {
+/// Records a client event in the trace.
+fn record_event(trace: &Trace, at_ms: u64, what: std::fmt::Arguments<'_>) {
     event!(trace, at_ms, "client: {what}");
 }

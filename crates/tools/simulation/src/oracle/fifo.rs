@@ -1,4 +1,4 @@
-//! Order within FIFO message groups.
+//! Checks the order of messages within each FIFO message group.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ pub(super) fn check(messages: &Messages<'_>) -> Vec<Violation> {
     let mut violations = Vec::new();
     for ((queue, group), mut members) in groups {
         members.sort_by_key(|member| member.sequence);
-        let found = sends_out_of_order(&members).chain(gave_out_of_order(&members));
+        let found = sends_out_of_order(&members).chain(deliveries_out_of_order(&members));
         violations.extend(found.map(|(rule, text)| Violation {
             rule,
             text: format!("queue {queue}, group {group}: {text}"),
@@ -38,20 +38,20 @@ pub(super) fn check(messages: &Messages<'_>) -> Vec<Violation> {
     violations
 }
 
-/// A send that began after another was acknowledged has the higher number.
+/// Checks that a send that began after another was acknowledged has a higher sequence number.
 fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule, String)> {
     let mut latest_begin: Option<(u64, u64)> = None;
     let mut found = Vec::new();
     for member in members {
-        // Members come by sequence number: none may have been acknowledged before an earlier one
-        // was first sent.
+        // The messages are sorted by sequence number. A message must not have been acknowledged
+        // before one of its predecessors was first sent.
         if let (Some((tag, began_ms)), Some(acknowledged_ms)) =
             (latest_begin, member.message.acknowledged_ms())
             && acknowledged_ms < began_ms
         {
             let text = format!(
-                "message {} was acknowledged at {acknowledged_ms} ms, message {tag} sent only at \
-                 {began_ms} ms has a lower number",
+                "message {} was acknowledged at {acknowledged_ms} ms, but message {tag} \
+                 was not sent until {began_ms} ms and has a lower sequence number",
                 member.tag
             );
             found.push((Rule::Order, text));
@@ -64,8 +64,9 @@ fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule,
     found.into_iter()
 }
 
-/// When a message is given, all before it have been deleted, or come before it in the same answer.
-fn gave_out_of_order<'m>(
+/// Checks that when a message is delivered, each of its predecessors has been deleted or appears
+/// earlier in the same response.
+fn deliveries_out_of_order<'m>(
     members: &'m [Member<'_, '_>],
 ) -> impl Iterator<Item = (Rule, String)> + 'm {
     members.iter().enumerate().flat_map(|(position, member)| {
@@ -75,8 +76,8 @@ fn gave_out_of_order<'m>(
         receives.filter_map(move |received| {
             let skipped = earlier.iter().find(|before| is_skipped(before, received))?;
             let text = format!(
-                "message {} came at {} ms, message {} before it was not deleted",
-                member.tag, received.during.ended_ms, skipped.tag
+                "message {} was received at {} ms, before its predecessor {} had been deleted",
+                member.tag, received.interval.ended_ms, skipped.tag
             );
             Some((Rule::Order, text))
         })
@@ -87,16 +88,14 @@ fn is_skipped(before: &Member<'_, '_>, received: &Received) -> bool {
     let existed = before
         .message
         .existed_ms()
-        .is_some_and(|at_ms| at_ms < received.during.began_ms);
+        .is_some_and(|at_ms| at_ms < received.interval.began_ms);
     let may_be_deleted = before
         .message
         .may_be_deleted_ms()
-        .is_some_and(|at_ms| at_ms <= received.during.ended_ms);
-    let precedes = before
-        .message
-        .receives
-        .iter()
-        .any(|other| other.call == received.call && other.place < received.place);
-    // A dead letter keeps nothing of its group from coming.
-    existed && !may_be_deleted && !precedes && !before.message.has_died()
+        .is_some_and(|at_ms| at_ms <= received.interval.ended_ms);
+    let precedes = before.message.receives.iter().any(|other| {
+        other.call == received.call && other.position_in_response < received.position_in_response
+    });
+    // A dead-lettered message no longer blocks its message group.
+    existed && !may_be_deleted && !precedes && !before.message.was_dead_lettered()
 }

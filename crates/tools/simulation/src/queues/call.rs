@@ -1,4 +1,5 @@
-//! What clients ask of a node, in a front end's place.
+//! The requests that simulated clients send to a node. This module takes the place of the AWS front
+//! end.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -12,68 +13,76 @@ use squorum_types::{AccountId, Caller, QueueName, Region};
 use tokio::sync::oneshot;
 
 use super::plan::{QueuePlan, arn_of};
-use crate::door::answer;
+use crate::endpoint::respond;
 use crate::machine::SimStore;
 
-pub(super) type To<T> = oneshot::Sender<Result<T, ServiceError>>;
+pub(super) type ReplySender<T> = oneshot::Sender<Result<T, ServiceError>>;
 pub(super) type PerMessage<T> = Vec<Result<T, MessageError>>;
 
 #[derive(Debug)]
 pub(super) enum Call {
     Create {
         queue: Box<QueuePlan>,
-        answer: To<()>,
+        respond: ReplySender<()>,
     },
     Send {
         queue: QueueName,
         entries: Vec<SendEntry>,
-        answer: To<PerMessage<SentMessage>>,
+        respond: ReplySender<PerMessage<SentMessage>>,
     },
     Publish {
         topic_id: u128,
-        /// Without its recipients.
+        /// The publication. Its recipients are filled in from `queues` on the node.
         publication: Box<Publication>,
         queues: Vec<QueueName>,
-        answer: To<Vec<SentMessage>>,
+        respond: ReplySender<Vec<SentMessage>>,
     },
     Receive {
         queue: QueueName,
         request: ReceiveRequest,
-        /// The client's connection breaks in the midst of the answer: the client gets nothing.
-        is_torn: bool,
-        answer: To<Vec<ReceivedMessage>>,
+        /// Whether the connection breaks while the response is being written, so that the client
+        /// receives nothing.
+        is_disconnected: bool,
+        respond: ReplySender<Vec<ReceivedMessage>>,
     },
     Delete {
         queue: QueueName,
         handle: String,
-        answer: To<PerMessage<()>>,
+        respond: ReplySender<PerMessage<()>>,
     },
     ChangeVisibility {
         queue: QueueName,
         entry: ChangeVisibilityEntry,
-        answer: To<PerMessage<()>>,
+        respond: ReplySender<PerMessage<()>>,
     },
-    /// Sends a dead-letter queue's messages back to where they came from, unless that is under way.
-    StartMove { queue: QueueName, answer: To<()> },
-    /// The cluster is to use all that the new program knows.
-    FinishUpgrade { answer: To<()> },
-    /// Messages of the queue in any state.
-    Count { queue: QueueName, answer: To<u64> },
+    /// Starts moving a dead-letter queue's messages back to their source, unless a move task is
+    /// already running.
+    StartMove {
+        queue: QueueName,
+        respond: ReplySender<()>,
+    },
+    /// Raises the cluster's feature level to the level of the new version.
+    FinishUpgrade { respond: ReplySender<()> },
+    /// Returns the total number of messages in the queue, in all states.
+    Count {
+        queue: QueueName,
+        respond: ReplySender<u64>,
+    },
 }
 
-/// Works on a call until it is answered or its client has gone.
-#[allow(clippy::too_many_lines, reason = "a few lines for each call")]
+/// Serves a call. The call is cancelled if its client stops waiting.
+#[allow(clippy::too_many_lines, reason = "one short match arm per call")]
 pub(super) async fn serve(node: Node<SimStore>, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
-        Call::Create { queue, answer: to } => {
+        Call::Create { queue, respond: to } => {
             let request = CreateQueue {
                 name: queue.name,
                 attributes: queue.attributes,
                 given: Default::default(),
                 tags: Default::default(),
             };
-            answer(to, async {
+            respond(to, async {
                 gateway
                     .create_queue(&caller, Authorized::new(request))
                     .await
@@ -84,9 +93,9 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         Call::Send {
             queue,
             entries,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
                     .send(&caller, &Authorized::new(queue), entries)
@@ -98,9 +107,9 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             topic_id,
             mut publication,
             queues,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 gateway.catch_up().await?;
                 for (number, queue) in (1..).zip(&queues) {
                     publication.recipients.push(Recipient {
@@ -121,15 +130,15 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         Call::Receive {
             queue,
             request,
-            is_torn,
-            answer,
-        } => receive(gateway, &caller, &queue, request, is_torn, answer).await,
+            is_disconnected,
+            respond,
+        } => receive(gateway, &caller, &queue, request, is_disconnected, respond).await,
         Call::Delete {
             queue,
             handle,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
                     .delete(&caller, &Authorized::new(queue), vec![handle])
@@ -140,9 +149,9 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         Call::ChangeVisibility {
             queue,
             entry,
-            answer: to,
+            respond: to,
         } => {
-            answer(to, async {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 gateway
                     .change_visibility(&caller, &Authorized::new(queue), vec![entry])
@@ -150,8 +159,8 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
-        Call::StartMove { queue, answer: to } => {
-            answer(to, async {
+        Call::StartMove { queue, respond: to } => {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 let start = StartMove {
                     destination: None,
@@ -168,20 +177,20 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
-        Call::FinishUpgrade { answer: to } => {
-            answer(to, async {
+        Call::FinishUpgrade { respond: to } => {
+            respond(to, async {
                 match node.finish_upgrade().await {
                     Ok(_) => Ok(()),
                     Err(UpgradeError::Service(error)) => Err(error),
                     Err(UpgradeError::Straggler(_)) => Err(ServiceError::Unavailable {
-                        reason: "not every member is heard with the new program",
+                        reason: "not every member has reported the new version",
                     }),
                 }
             })
             .await;
         }
-        Call::Count { queue, answer: to } => {
-            answer(to, async {
+        Call::Count { queue, respond: to } => {
+            respond(to, async {
                 let queue = gateway.find_queue(&caller, &caller.account, &queue).await?;
                 let counters = gateway
                     .describe_queue(&caller, &Authorized::new(queue))
@@ -199,8 +208,8 @@ async fn receive(
     caller: &Caller,
     queue: &QueueName,
     request: ReceiveRequest,
-    is_torn: bool,
-    mut to: To<Vec<ReceivedMessage>>,
+    is_disconnected: bool,
+    mut to: ReplySender<Vec<ReceivedMessage>>,
 ) {
     let received = async {
         let queue = gateway.find_queue(caller, &caller.account, queue).await?;
@@ -211,15 +220,15 @@ async fn receive(
     tokio::select! {
         biased;
         result = received => match result {
-            // Dropped without a confirmation: the messages go back.
-            Ok(_) if is_torn => {}
+            // Dropping the delivery without confirming it returns the messages to the queue.
+            Ok(_) if is_disconnected => {}
             Ok(delivery) => {
                 if to.send(Ok(delivery.messages.clone())).is_ok() {
                     delivery.confirm();
                 }
             }
             Err(error) => {
-                // The client may have gone.
+                // The client may have stopped waiting.
                 let _ = to.send(Err(error));
             }
         },

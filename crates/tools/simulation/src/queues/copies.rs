@@ -1,4 +1,5 @@
-//! Copies of nodes that start beside them, as restored backups and cloned machines do.
+//! Simulates a copy of a node that starts alongside the original, such as a restored backup or a
+//! cloned machine.
 
 use squorum_consensus::testing::Position;
 use squorum_types::GroupId;
@@ -7,21 +8,22 @@ use super::{SHARDS, Shared, node};
 use crate::machine::Machine;
 use crate::world::World;
 
-/// A copy starts so long after its member has gone on from it: by then the others have noted that
-/// on disk. Earlier, nobody could tell the two apart once the member is down.
-const KNOWN_MS: u64 = 4_000;
-/// Within this time the member tells the others that it has gone on, and they note it. If it dies
-/// earlier, nobody can tell its copy from it, so no copy starts.
-const TOLD_MS: u64 = 1_500;
+/// Delay between the original advancing past its copy and the copy starting. By then the other
+/// members have recorded the original's progress on disk. Before that, they could not distinguish
+/// the two if the original were down.
+const START_DELAY_MS: u64 = 4_000;
+/// Time that the original needs to report its progress to the other members. If it crashes sooner,
+/// the copy is indistinguishable from it, so the simulation does not start the copy.
+const REPORT_MS: u64 = 1_500;
 
-/// A copy of a machine's disks.
+/// The time at which to copy a machine's disks, and the machine to copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CopyPlan {
     pub(super) at_ms: u64,
     pub(super) node: usize,
 }
 
-/// What becomes of a copy.
+/// The state of a simulated copy.
 #[derive(Debug)]
 pub(super) enum Copy {
     Planned(CopyPlan),
@@ -29,17 +31,17 @@ pub(super) enum Copy {
         machine: Machine,
         log_ends: Vec<(GroupId, u64)>,
     },
-    /// The member has gone on.
+    /// The original has applied entries that the copy does not have.
     Old {
         machine: Machine,
         since_ms: u64,
     },
-    /// It runs, or there is none.
+    /// The copy has been started, or the run has no copy.
     Done,
 }
 
 impl Copy {
-    /// A millisecond has passed.
+    /// Advances the state by one simulation step.
     pub(super) fn step(self, world: &mut World, shared: &Shared) -> Copy {
         let now_ms = world.now_ms();
         match self {
@@ -51,22 +53,22 @@ impl Copy {
             }
             Copy::Taken { machine, log_ends } => {
                 let member = &world.machines()[machine.number()];
-                // Its disk was lost.
+                // The original has lost its disk and is now a different node.
                 if member.node_id() != machine.node_id() {
                     return Copy::Done;
                 }
-                if has_gone_on(member, &log_ends) {
+                if has_advanced(member, &log_ends) {
                     let since_ms = now_ms;
                     return Copy::Old { machine, since_ms };
                 }
                 Copy::Taken { machine, log_ends }
             }
             Copy::Old { machine, since_ms }
-                if since_ms + TOLD_MS > now_ms && world.is_down(machine.number()) =>
+                if since_ms + REPORT_MS > now_ms && world.is_down(machine.number()) =>
             {
                 Copy::Done
             }
-            Copy::Old { machine, since_ms } if since_ms + KNOWN_MS <= now_ms => {
+            Copy::Old { machine, since_ms } if since_ms + START_DELAY_MS <= now_ms => {
                 let shared = shared.clone();
                 world.start_copy(machine, move |machine| {
                     node::run_copy(machine, shared.clone())
@@ -78,7 +80,7 @@ impl Copy {
     }
 }
 
-fn has_gone_on(member: &Machine, log_ends: &[(GroupId, u64)]) -> bool {
+fn has_advanced(member: &Machine, log_ends: &[(GroupId, u64)]) -> bool {
     let store = member.store();
     log_ends.iter().any(|(group, end)| {
         let position = Position::read(&store, *group).unwrap_or_default();

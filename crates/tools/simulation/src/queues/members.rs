@@ -1,4 +1,4 @@
-//! Who is a member of the cluster, as the machines' disks have it.
+//! Reads the cluster membership directly from the machines' state stores.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +6,9 @@ use squorum_meta::{MemberState, read};
 
 use crate::machine::Machine;
 
-/// Whether the nodes on all machines, and no others, are active members: each has everything then.
-pub(super) fn are_whole(machines: &[Machine]) -> bool {
+/// Returns `true` if the members are exactly the nodes on `machines` and all of them are active. In
+/// that case every node has a full replica.
+pub(super) fn are_all_active(machines: &[Machine]) -> bool {
     let memberships = machines
         .iter()
         .filter_map(|machine| read::membership(&machine.store()).ok());

@@ -1,4 +1,4 @@
-//! The whole node: clients send to queues and receive from them through every node.
+//! Simulates complete nodes, with clients that send and receive messages through every node.
 
 mod body;
 mod call;
@@ -7,7 +7,7 @@ mod copies;
 mod members;
 mod node;
 mod plan;
-mod programs;
+mod versions;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,57 +18,58 @@ use squorum_types::{GroupId, Random};
 use self::call::Call;
 use self::copies::Copy;
 use self::plan::{DiskLoss, Plan};
-use self::programs::Programs;
+use self::versions::Versions;
 use crate::Trace;
-use crate::door::Door;
+use crate::endpoint::Endpoint;
 use crate::history::{History, Published, Recorder, SendOutcome};
-use crate::oracle::{self, Rule, Rules, Violation};
+use crate::oracle::{self, OracleOptions, Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::trace::event;
 use crate::world::World;
 
-/// Shards of the cluster: few, so that each has much to do.
+/// Number of shards. It is small so that every shard is busy.
 const SHARDS: u16 = 3;
-/// How long a cluster may take to found itself and create the queues.
+/// Maximum time for the cluster to bootstrap and create the queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-/// After everything is well again, at least one message is deleted in every such period until none
-/// is left, the visibility timeouts of earlier deliveries aside.
+/// Maximum time without a delete while the queues drain after faults are healed. The longest
+/// visibility timeout is added to this limit.
 const DELIVERY_MS_MAX: u64 = 10_000;
-/// Draining may take this many times the longest period in which nothing happens.
+/// Maximum total time to drain the queues, as a multiple of the limit on time without progress.
 const DRAIN_LIMITS_MAX: u64 = 5;
-/// The queues have to be silent for so long until they count as empty.
-const SILENCE_MS: u64 = 2_000;
+/// Time for which the queues must stay empty before they are considered drained.
+const EMPTY_MS: u64 = 2_000;
 const DRAINED_INTERVAL_MS: u64 = 100;
-/// Replicas that get no commands have to be at the same position within this time.
-const LEVEL_MS_MAX: u64 = 10_000;
+/// Maximum time for idle replicas to converge.
+const CONVERGENCE_MS_MAX: u64 = 10_000;
 
-/// What the clients share with the run.
+/// State that is shared between the clients and the simulation driver.
 #[derive(Clone, Debug)]
 struct Shared {
     plan: Arc<Plan>,
-    programs: Programs,
-    doors: [Door<Call>; 3],
+    versions: Versions,
+    endpoints: [Endpoint<Call>; 3],
     recorder: Recorder,
     trace: Trace,
-    /// The queues exist.
+    /// Set once the queues have been created.
     is_ready: Arc<AtomicBool>,
-    /// Nothing goes wrong any more: send a little, receive and delete everything.
+    /// Set once all faults have been healed. The clients then send a few final messages and drain
+    /// the queues.
     is_healed: Arc<AtomicBool>,
-    /// All sends are done.
+    /// Set once all producers have finished.
     is_sent: Arc<AtomicBool>,
-    /// All is delivered and deleted: the end.
+    /// Set once every message has been received and deleted. The clients then exit.
     is_drained: Arc<AtomicBool>,
 }
 
-/// Runs a seed.
+/// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
     let plan = Arc::new(Plan::new(&mut Random::new(random.next_u64())));
     let shared = Shared {
         plan: Arc::clone(&plan),
-        programs: Programs::new(plan.begins_older, random.next_u64()),
-        doors: Default::default(),
+        versions: Versions::new(plan.starts_with_old_version, random.next_u64()),
+        endpoints: Default::default(),
         recorder: Recorder::default(),
         trace: trace.clone(),
         is_ready: Arc::default(),
@@ -88,22 +89,22 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         violations.push(violation);
     }
     let history = shared.recorder.history();
-    let rules = Rules {
+    let rules = OracleOptions {
         is_drained: shared.is_drained.load(Ordering::Relaxed),
         ..plan.rules()
     };
-    violations.extend(oracle::judge(&history, &rules));
+    violations.extend(oracle::check(&history, &rules));
     replicas.absorb_into(&trace, world.machines());
-    let mut facts = facts(&history);
-    facts.extend(replicas.facts());
-    facts.extend(world.facts());
-    facts.extend(shared.programs.facts());
-    facts.push(("lost disks", world.lost_disks()));
-    facts.push(("copies of nodes", world.copies()));
-    Report::new(seed, &trace, world.now_ms(), violations, facts)
+    let mut stats = stats(&history);
+    stats.extend(replicas.stats());
+    stats.extend(world.stats());
+    stats.extend(shared.versions.stats());
+    stats.push(("lost disks", world.lost_disks()));
+    stats.push(("copies of nodes", world.copies()));
+    Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
 
-fn facts(history: &History) -> Vec<(&'static str, u64)> {
+fn stats(history: &History) -> Vec<(&'static str, u64)> {
     let messages = history.messages();
     let acknowledged = messages.values().filter(|m| m.acknowledged_ms().is_some());
     let deleted = messages.values().filter(|m| m.deleted_ms(0).is_some());
@@ -118,29 +119,30 @@ fn facts(history: &History) -> Vec<(&'static str, u64)> {
         ("receives", history.receives.len() as u64),
         (
             "dead letters",
-            messages.values().filter(|m| m.has_died()).count() as u64,
+            messages.values().filter(|m| m.was_dead_lettered()).count() as u64,
         ),
         ("deleted", deleted.count() as u64),
         ("unknown receives", history.unknown_receives.len() as u64),
-        ("found nothing", history.found_nothing.len() as u64),
+        ("empty receives", history.empty_receives.len() as u64),
         ("counts", history.counts.len() as u64),
     ]
 }
 
-/// Where a run stands.
+/// The current phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    Founding,
-    Trouble { until_ms: u64 },
+    Bootstrapping,
+    Faults { until_ms: u64 },
     Draining(Drain),
     Comparing { since_ms: u64 },
 }
 
-/// How far the queues are drained.
+/// The progress of draining the queues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Drain {
     since_ms: u64,
-    /// The fewest messages that were left so far, and since when there are no fewer.
+    /// The lowest number of remaining messages seen so far. `stuck_since_ms` is the time at which
+    /// it was reached.
     left: usize,
     stuck_since_ms: u64,
     empty_since_ms: Option<u64>,
@@ -156,14 +158,15 @@ impl Drain {
         }
     }
 
-    fn look(&mut self, left: usize, is_empty: bool, now_ms: u64) {
+    fn observe(&mut self, left: usize, is_empty: bool, now_ms: u64) {
         if left < self.left {
             (self.left, self.stuck_since_ms) = (left, now_ms);
         }
         self.empty_since_ms = is_empty.then(|| self.empty_since_ms.unwrap_or(now_ms));
     }
 
-    /// Slow clients need time for what has gathered, but something has to happen all the time.
+    /// Returns `true` if draining has stalled or is taking too long overall. Slow clients need time
+    /// to clear the backlog, but they must make steady progress.
     fn is_stuck(&self, now_ms: u64, limit_ms: u64) -> bool {
         let is_stuck = now_ms > self.stuck_since_ms + limit_ms;
         let is_endless = now_ms > self.since_ms + DRAIN_LIMITS_MAX * limit_ms;
@@ -177,26 +180,26 @@ fn drive(
     shared: &Shared,
     random: &mut Random,
 ) -> Result<(), Violation> {
-    let mut phase = Phase::Founding;
+    let mut phase = Phase::Bootstrapping;
     let mut losses = VecDeque::new();
     let mut copy = Copy::Done;
     loop {
         let done = world.step()?;
         let now_ms = world.now_ms();
-        if let Phase::Trouble { .. } = phase {
+        if let Phase::Faults { .. } = phase {
             lose_disks(world, &mut losses);
             copy = copy.step(world, shared);
         }
-        let is_level = replicas.are_level(world.machines(), now_ms)?;
+        let is_converged = replicas.have_converged(world.machines(), now_ms)?;
         match phase {
-            Phase::Comparing { .. } if done && is_level => return Ok(()),
-            Phase::Comparing { since_ms } if now_ms > since_ms + LEVEL_MS_MAX => {
-                let text = format!("the replicas are not at the same position at {now_ms} ms");
+            Phase::Comparing { .. } if done && is_converged => return Ok(()),
+            Phase::Comparing { since_ms } if now_ms > since_ms + CONVERGENCE_MS_MAX => {
+                let text = format!("the replicas have not converged at {now_ms} ms");
                 return Err(Violation::new(Rule::Liveness, text));
             }
-            Phase::Founding => {
+            Phase::Bootstrapping => {
                 phase = next_phase(phase, world, shared, random)?;
-                if let Phase::Trouble { until_ms } = phase {
+                if let Phase::Faults { until_ms } = phase {
                     losses = shared.plan.disk_losses(random, now_ms, until_ms).into();
                     let plan = shared.plan.copy(random, now_ms);
                     copy = plan.map_or(Copy::Done, Copy::Planned);
@@ -207,13 +210,14 @@ fn drive(
     }
 }
 
-/// Only while all members are whole: two of three disks are one too many.
+/// Injects the next disk loss that is due. It waits until every member has a full replica, because
+/// the cluster cannot survive losing two of three disks.
 fn lose_disks(world: &mut World, losses: &mut VecDeque<DiskLoss>) {
     let now_ms = world.now_ms();
     let Some(loss) = losses.front().filter(|loss| loss.at_ms <= now_ms) else {
         return;
     };
-    if members::are_whole(world.machines()) {
+    if members::are_all_active(world.machines()) {
         world.lose_disk(loss.node, loss.down_ms);
         losses.pop_front();
     }
@@ -228,16 +232,16 @@ fn next_phase(
     let now_ms = world.now_ms();
     let liveness = |text: String| Violation::new(Rule::Liveness, text);
     match phase {
-        Phase::Founding if shared.is_ready.load(Ordering::Relaxed) => {
-            let until_ms = now_ms + shared.plan.trouble_ms;
+        Phase::Bootstrapping if shared.is_ready.load(Ordering::Relaxed) => {
+            let until_ms = now_ms + shared.plan.fault_phase_ms;
             world.plan(shared.plan.faults(random, now_ms, until_ms));
-            Ok(Phase::Trouble { until_ms })
+            Ok(Phase::Faults { until_ms })
         }
-        Phase::Founding if now_ms > BOOTSTRAP_MS_MAX => {
-            Err(liveness(format!("no cluster after {now_ms} ms")))
-        }
-        Phase::Trouble { until_ms } if now_ms >= until_ms => {
-            for node in shared.programs.settle() {
+        Phase::Bootstrapping if now_ms > BOOTSTRAP_MS_MAX => Err(liveness(format!(
+            "the cluster has not bootstrapped after {now_ms} ms"
+        ))),
+        Phase::Faults { until_ms } if now_ms >= until_ms => {
+            for node in shared.versions.settle() {
                 world.restart(node);
             }
             world.heal();
@@ -248,17 +252,17 @@ fn next_phase(
             let left = undelivered(shared);
             let is_empty = left.is_empty() && shared.is_sent.load(Ordering::Relaxed);
             let limit_ms = DELIVERY_MS_MAX + shared.plan.visibility_timeout_ms_max();
-            drain.look(left.len(), is_empty, now_ms);
+            drain.observe(left.len(), is_empty, now_ms);
             if drain.is_stuck(now_ms, limit_ms) {
                 let text = format!(
-                    "{} ms after all was well again, {}",
+                    "{} ms after all faults were healed, {}",
                     now_ms - drain.since_ms,
                     describe(&left)
                 );
                 return Err(liveness(text));
             }
             let empty_since_ms = drain.empty_since_ms;
-            if empty_since_ms.is_some_and(|at_ms| now_ms > at_ms + SILENCE_MS) {
+            if empty_since_ms.is_some_and(|at_ms| now_ms > at_ms + EMPTY_MS) {
                 event!(shared.trace, now_ms, "the queues are empty");
                 shared.is_drained.store(true, Ordering::Relaxed);
                 return Ok(Phase::Comparing { since_ms: now_ms });
@@ -269,7 +273,7 @@ fn next_phase(
     }
 }
 
-/// Messages that exist for sure and that nobody has deleted, by queue and tag.
+/// Returns the queue and tag of every message that certainly exists and has not been deleted.
 fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
     shared.recorder.read(|history| {
         let messages = history.messages();
@@ -278,15 +282,15 @@ fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
         });
         let left = left
             .map(|(key, _)| *key)
-            .chain(oracle::topics::owed(history, &messages));
+            .chain(oracle::topics::missing_copies(history, &messages));
         left.map(|(queue, tag)| (queue, tag.0)).collect()
     })
 }
 
 fn describe(left: &[(usize, u64)]) -> String {
     if left.is_empty() {
-        return "not every node takes messages for every queue".to_owned();
+        return "some nodes still do not accept messages for every queue".to_owned();
     }
     let shown = &left[..left.len().min(8)];
-    format!("{} messages are not delivered: {shown:?}", left.len())
+    format!("{} messages have not been delivered: {shown:?}", left.len())
 }

@@ -1,8 +1,8 @@
-//! The disks that are slow or full, and until when.
+//! Tracks the active disk faults and their end times.
 
 use std::collections::BTreeMap;
 
-use super::fault::{DiskTrouble, NodeNumber};
+use super::fault::{DiskFaultKind, NodeNumber};
 use crate::machine::Machine;
 
 #[derive(Debug, Default)]
@@ -12,24 +12,25 @@ pub(super) struct Disks {
 }
 
 impl Disks {
-    /// False if the disk has this trouble already.
-    pub(super) fn begin(&mut self, machine: &Machine, trouble: DiskTrouble, until_ms: u64) -> bool {
-        let troubled = match trouble {
-            DiskTrouble::Slow { .. } => &mut self.slow,
-            DiskTrouble::Full { .. } => &mut self.full,
+    /// Starts a fault on a machine's disk. Returns `false` if the disk already has a fault of the
+    /// same type.
+    pub(super) fn begin(&mut self, machine: &Machine, kind: DiskFaultKind, until_ms: u64) -> bool {
+        let active = match kind {
+            DiskFaultKind::Slow { .. } => &mut self.slow,
+            DiskFaultKind::Full { .. } => &mut self.full,
         };
-        if troubled.contains_key(&machine.number()) {
+        if active.contains_key(&machine.number()) {
             return false;
         }
-        troubled.insert(machine.number(), until_ms);
-        match trouble {
-            DiskTrouble::Slow { sync_ms } => machine.slow_syncs(sync_ms),
-            DiskTrouble::Full { usable_bytes } => machine.fill_disk(usable_bytes),
+        active.insert(machine.number(), until_ms);
+        match kind {
+            DiskFaultKind::Slow { sync_ms } => machine.slow_syncs(sync_ms),
+            DiskFaultKind::Full { usable_bytes } => machine.fill_disk(usable_bytes),
         }
         true
     }
 
-    /// Ends the troubles whose time is over.
+    /// Heals the faults that have expired.
     pub(super) fn end(&mut self, machines: &[Machine], now_ms: u64) {
         for (node, _) in self.slow.extract_if(.., |_, until_ms| *until_ms <= now_ms) {
             machines[node].slow_syncs(0);

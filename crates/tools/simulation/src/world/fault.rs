@@ -1,108 +1,112 @@
-//! What goes wrong in a run, and when: pure, from the seed. Lost disks and copied machines are in
-//! `queues/plan.rs`: groups alone do not survive them.
+//! Derives the schedule of faults from the seed.
+//!
+//! Disk losses and copied machines are planned in `queues/plan.rs`, because the consensus layer
+//! cannot survive them on its own.
 
 use squorum_store::memory::Operation;
 use squorum_types::Random;
 
-use crate::machine::{Death, Moment};
+use crate::machine::{CrashKind, PowerCutPoint};
 
-/// A node of the world, by its place.
+/// The index of a node in the simulated world.
 pub(super) type NodeNumber = usize;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The process ends and starts again after a while.
+    /// One process crashes and restarts after `down_ms`.
     Restart {
         node: NodeNumber,
-        death: Death,
+        crash_kind: CrashKind,
         down_ms: u64,
     },
-    /// All processes end at once.
-    RestartAll { death: Death, down_ms: u64 },
-    /// The power goes in the middle of something.
+    /// All processes crash at the same time.
+    RestartAll { crash_kind: CrashKind, down_ms: u64 },
+    /// A machine loses power in the middle of a disk operation.
     PowerCutSoon {
         node: NodeNumber,
-        moment: Moment,
+        cut_point: PowerCutPoint,
         down_ms: u64,
     },
     Link {
         from: NodeNumber,
         to: NodeNumber,
-        trouble: Trouble,
+        kind: LinkFault,
         for_ms: u64,
     },
-    /// The same trouble on all links of a node.
+    /// All links of one node have the same fault.
     Isolate {
         node: NodeNumber,
-        trouble: Trouble,
+        kind: LinkFault,
         for_ms: u64,
     },
-    /// A disk works badly.
+    /// One disk becomes slow or full.
     Disk {
         node: NodeNumber,
-        trouble: DiskTrouble,
+        kind: DiskFaultKind,
         for_ms: u64,
     },
-    /// All disks work badly: they have the same load, and the same entries fill them.
-    AllDisks { trouble: DiskTrouble, for_ms: u64 },
-    /// The wall clock steps to true time plus this. It is always the same node's, so that the median of
-    /// three is right.
+    /// All disks become slow or full. This is realistic because they have the same load and store
+    /// the same entries.
+    AllDisks { kind: DiskFaultKind, for_ms: u64 },
+    /// A wall clock jumps to the simulated time plus `offset_ms`. Only one node's clock ever jumps,
+    /// so the median of the three clocks stays correct.
     ClockStep { node: NodeNumber, offset_ms: i64 },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trouble {
-    /// Nothing gets through, in either direction.
+pub enum LinkFault {
+    /// Messages are dropped in both directions.
     Cut,
-    /// Nothing gets through from the first node to the other.
+    /// Messages from the first node to the second are dropped.
     CutTo,
-    /// Nothing gets through to the first node from the other.
+    /// Messages from the second node to the first are dropped.
     CutFrom,
-    /// What is sent arrives when the trouble is over, all at once.
+    /// Messages are held back and then delivered together when the fault ends.
     Hold,
-    /// Every message takes so long.
+    /// Every message is delayed by `latency_ms`.
     Slow { latency_ms: u64 },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiskTrouble {
-    /// A sync of the log takes so long at least.
+pub enum DiskFaultKind {
+    /// Every sync of the log takes at least `sync_ms`.
     Slow { sync_ms: u64 },
-    /// There is room for so many bytes more.
+    /// The disk has only `usable_bytes` of free space.
     Full { usable_bytes: u64 },
 }
 
-/// A fault and its moment.
+/// A fault and the time at which it is injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Planned {
     pub at_ms: u64,
     pub fault: Fault,
 }
 
-/// How far a clock steps.
+/// Maximum size of a clock jump.
 const CLOCK_OFFSET_MS_MAX: i64 = 3_600_000;
-/// How far it steps about every other time: near enough for the cluster to follow.
+/// Maximum size of a small clock jump. About half of all jumps are small enough for the cluster to
+/// follow.
 const SMALL_CLOCK_OFFSET_MS_MAX: i64 = 400;
 
-/// The slowest disk that groups have to live with.
+/// The slowest sync that the groups are required to tolerate.
 const SYNC_MS_MAX: u64 = 500;
-/// Some segments of the log.
-const ROOM_BYTES_MAX: u64 = 1 << 20;
+/// Maximum free space on a full disk. It is enough for a few log segments.
+const FREE_BYTES_MAX: u64 = 1 << 20;
 
-/// How long things go wrong in a run: many short runs find more than few long ones, but some bugs
-/// need one fault after the other.
-pub fn trouble_ms(random: &mut Random) -> u64 {
+/// Chooses the duration of the fault phase. Many short runs find more bugs than a few long ones,
+/// but some bugs need a sequence of faults.
+pub fn fault_phase_ms(random: &mut Random) -> u64 {
     4_000 + random.below(12_000)
 }
 
-/// What goes wrong between `begin_ms` and `end_ms` in a world of `nodes`.
+/// Plans the faults between `begin_ms` and `end_ms` for a cluster of `nodes` nodes.
 pub fn plan(random: &mut Random, nodes: usize, begin_ms: u64, end_ms: u64) -> Vec<Planned> {
     let mut plan = Vec::new();
     let mut at_ms = begin_ms + random.below(500);
     while at_ms < end_ms {
         let fault = fault(random, nodes);
         plan.push(Planned { at_ms, fault });
-        // Mostly one trouble after the other, now and then the next one in the midst of it.
+        // Most faults are spaced apart, but some start while the previous fault is still active.
         at_ms += if random.once_in(3) {
             random.below(600)
         } else {
@@ -115,42 +119,45 @@ pub fn plan(random: &mut Random, nodes: usize, begin_ms: u64, end_ms: u64) -> Ve
 fn fault(random: &mut Random, nodes: usize) -> Fault {
     let node = random.below(nodes as u64) as usize;
     let other = (node + 1 + random.below(nodes as u64 - 1) as usize) % nodes;
-    let death = if random.once_in(2) {
-        Death::Kill
+    let crash_kind = if random.once_in(2) {
+        CrashKind::Kill
     } else {
-        Death::PowerCut
+        CrashKind::PowerCut
     };
     let down_ms = duration(random);
     match random.below(24) {
         0..5 => Fault::Restart {
             node,
-            death,
+            crash_kind,
             down_ms,
         },
-        5 | 6 => Fault::RestartAll { death, down_ms },
+        5 | 6 => Fault::RestartAll {
+            crash_kind,
+            down_ms,
+        },
         7..10 => Fault::PowerCutSoon {
             node,
-            moment: moment(random),
+            cut_point: cut_point(random),
             down_ms,
         },
         10..13 => Fault::Link {
             from: node,
             to: other,
-            trouble: trouble(random),
+            kind: link_fault(random),
             for_ms: duration(random),
         },
         13..18 => Fault::Isolate {
             node,
-            trouble: trouble(random),
+            kind: link_fault(random),
             for_ms: duration(random),
         },
         18 | 19 => Fault::Disk {
             node,
-            trouble: disk_trouble(random),
+            kind: disk_fault(random),
             for_ms: duration(random),
         },
         20 | 21 => Fault::AllDisks {
-            trouble: disk_trouble(random),
+            kind: disk_fault(random),
             for_ms: duration(random),
         },
         _ => Fault::ClockStep {
@@ -170,17 +177,17 @@ fn clock_offset_ms(random: &mut Random) -> i64 {
     }
 }
 
-fn moment(random: &mut Random) -> Moment {
+fn cut_point(random: &mut Random) -> PowerCutPoint {
     let operation = match random.below(5) {
         0 | 1 => {
             let operations = random.below(40);
-            return Moment::Log { operations };
+            return PowerCutPoint::Log { operations };
         }
         2 => Operation::Commit,
         3 => Operation::Flush,
         _ => Operation::ReplaceRange,
     };
-    Moment::Store {
+    PowerCutPoint::Store {
         operation,
         after: match operation {
             Operation::Commit => random.below(20) as u32,
@@ -190,29 +197,30 @@ fn moment(random: &mut Random) -> Moment {
     }
 }
 
-fn trouble(random: &mut Random) -> Trouble {
+fn link_fault(random: &mut Random) -> LinkFault {
     match random.below(8) {
-        0..3 => Trouble::Cut,
-        3 => Trouble::CutTo,
-        4 => Trouble::CutFrom,
-        5 | 6 => Trouble::Hold,
-        _ => Trouble::Slow {
+        0..3 => LinkFault::Cut,
+        3 => LinkFault::CutTo,
+        4 => LinkFault::CutFrom,
+        5 | 6 => LinkFault::Hold,
+        _ => LinkFault::Slow {
             latency_ms: 5 + random.below(120),
         },
     }
 }
 
-fn disk_trouble(random: &mut Random) -> DiskTrouble {
+fn disk_fault(random: &mut Random) -> DiskFaultKind {
     if random.once_in(2) {
         let sync_ms = 10 + random.below(SYNC_MS_MAX - 9);
-        DiskTrouble::Slow { sync_ms }
+        DiskFaultKind::Slow { sync_ms }
     } else {
-        let usable_bytes = random.below(ROOM_BYTES_MAX);
-        DiskTrouble::Full { usable_bytes }
+        let usable_bytes = random.below(FREE_BYTES_MAX);
+        DiskFaultKind::Full { usable_bytes }
     }
 }
 
-/// Short durations, ones about as long as an election, and ones longer than every timeout.
+/// Chooses a duration that is either short, about as long as an election, or longer than any
+/// timeout.
 fn duration(random: &mut Random) -> u64 {
     match random.below(3) {
         0 => 10 + random.below(200),
@@ -226,7 +234,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_plans_one_thing_and_all_seeds_plan_everything() {
+    fn plans_are_deterministic_and_cover_the_fault_types() {
         let plan_of = |seed| plan(&mut Random::new(seed), 3, 1_000, 20_000);
         assert_eq!(plan_of(7), plan_of(7));
         assert_ne!(plan_of(7), plan_of(8));
@@ -239,16 +247,16 @@ mod tests {
         assert!(any(|fault| matches!(
             fault,
             Fault::RestartAll {
-                death: Death::PowerCut,
+                crash_kind: CrashKind::PowerCut,
                 ..
             }
         )));
         let within = |wanted| {
             let is_within = |planned: &Planned| {
-                let Fault::PowerCutSoon { moment, .. } = planned.fault else {
+                let Fault::PowerCutSoon { cut_point, .. } = planned.fault else {
                     return false;
                 };
-                matches!(moment, Moment::Store { operation, .. } if operation == wanted)
+                matches!(cut_point, PowerCutPoint::Store { operation, .. } if operation == wanted)
             };
             all.iter().any(is_within)
         };
@@ -258,15 +266,15 @@ mod tests {
             fault,
             Fault::ClockStep { offset_ms: ..0, .. }
         )));
-        for trouble in [
-            Trouble::Cut,
-            Trouble::CutTo,
-            Trouble::CutFrom,
-            Trouble::Hold,
+        for kind in [
+            LinkFault::Cut,
+            LinkFault::CutTo,
+            LinkFault::CutFrom,
+            LinkFault::Hold,
         ] {
             assert!(all.iter().any(|planned| matches!(
                 planned.fault,
-                Fault::Isolate { trouble: found, .. } if found == trouble
+                Fault::Isolate { kind: found, .. } if found == kind
             )));
         }
         for planned in &all {

@@ -1,4 +1,4 @@
-//! The links between nodes and what is wrong with them. A link has one trouble at a time, because
+//! Tracks the faults on the links between nodes. A link has at most one fault at a time, because
 //! turmoil cannot combine them.
 
 use std::collections::BTreeMap;
@@ -6,56 +6,56 @@ use std::time::Duration;
 
 use turmoil::Sim;
 
-use super::fault::{NodeNumber, Trouble};
+use super::fault::{LinkFault, NodeNumber};
 
-/// Milliseconds that a message takes where nothing is wrong, at most.
+/// Maximum latency of a healthy link.
 pub(super) const LATENCY_MS_MAX: u64 = 3;
 
 #[derive(Debug, Default)]
 pub(super) struct Links {
-    /// By the two ends, in the order in which the trouble names them.
-    troubled: BTreeMap<(NodeNumber, NodeNumber), Troubled>,
+    /// The active faults, keyed by the `(from, to)` pair with which they were started.
+    active: BTreeMap<(NodeNumber, NodeNumber), ActiveFault>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Troubled {
-    trouble: Trouble,
+struct ActiveFault {
+    kind: LinkFault,
     until_ms: u64,
 }
 
 impl Links {
-    pub(super) fn is_troubled(&self, a: NodeNumber, b: NodeNumber) -> bool {
-        self.troubled.contains_key(&(a, b)) || self.troubled.contains_key(&(b, a))
+    pub(super) fn has_fault_between(&self, a: NodeNumber, b: NodeNumber) -> bool {
+        self.active.contains_key(&(a, b)) || self.active.contains_key(&(b, a))
     }
 
-    /// False if there is trouble with the link already.
+    /// Starts a fault on a link. Returns `false` if the link already has a fault.
     pub(super) fn begin(
         &mut self,
         sim: &Sim<'_>,
         names: &[&'static str],
         (from, to): (NodeNumber, NodeNumber),
-        trouble: Trouble,
+        kind: LinkFault,
         until_ms: u64,
     ) -> bool {
-        if self.is_troubled(from, to) {
+        if self.has_fault_between(from, to) {
             return false;
         }
         let (a, b) = (names[from], names[to]);
-        match trouble {
-            Trouble::Cut => sim.partition(a, b),
-            Trouble::CutTo => sim.partition_oneway(a, b),
-            Trouble::CutFrom => sim.partition_oneway(b, a),
-            Trouble::Hold => sim.hold(a, b),
-            Trouble::Slow { latency_ms } => {
+        match kind {
+            LinkFault::Cut => sim.partition(a, b),
+            LinkFault::CutTo => sim.partition_oneway(a, b),
+            LinkFault::CutFrom => sim.partition_oneway(b, a),
+            LinkFault::Hold => sim.hold(a, b),
+            LinkFault::Slow { latency_ms } => {
                 sim.set_link_latency(a, b, Duration::from_millis(latency_ms));
             }
         }
-        let troubled = Troubled { trouble, until_ms };
-        self.troubled.insert((from, to), troubled);
+        let active = ActiveFault { kind, until_ms };
+        self.active.insert((from, to), active);
         true
     }
 
-    /// Ends the troubles whose time is over. Answers the links.
+    /// Heals the faults that have expired and returns their links.
     pub(super) fn end(
         &mut self,
         sim: &Sim<'_>,
@@ -63,16 +63,17 @@ impl Links {
         now_ms: u64,
     ) -> Vec<(NodeNumber, NodeNumber)> {
         let over: Vec<_> = self
-            .troubled
-            .extract_if(.., |_, troubled| troubled.until_ms <= now_ms)
+            .active
+            .extract_if(.., |_, active| active.until_ms <= now_ms)
             .collect();
-        for ((from, to), troubled) in &over {
+        for ((from, to), active) in &over {
             let (a, b) = (names[*from], names[*to]);
-            match troubled.trouble {
-                // Both directions: a power cut may have silenced the other one meanwhile.
-                Trouble::Cut | Trouble::CutTo | Trouble::CutFrom => sim.repair(a, b),
-                Trouble::Hold => sim.release(a, b),
-                Trouble::Slow { .. } => {
+            match active.kind {
+                // Repair both directions, because a power cut may have cut the other direction in
+                // the meantime.
+                LinkFault::Cut | LinkFault::CutTo | LinkFault::CutFrom => sim.repair(a, b),
+                LinkFault::Hold => sim.release(a, b),
+                LinkFault::Slow { .. } => {
                     sim.set_link_latency(a, b, Duration::from_millis(1));
                     sim.set_link_max_message_latency(a, b, Duration::from_millis(LATENCY_MS_MAX));
                 }
@@ -81,7 +82,7 @@ impl Links {
         over.into_iter().map(|(link, _)| link).collect()
     }
 
-    /// Ends all of them, and leaves no link cut.
+    /// Heals all faults and repairs every link.
     pub(super) fn end_all(&mut self, sim: &Sim<'_>, names: &[&'static str]) {
         self.end(sim, names, u64::MAX);
         for (position, a) in names.iter().enumerate() {

@@ -1,10 +1,10 @@
-//! Asks for the queues' counters now and then.
+//! A simulated client that periodically reads the message counts of the queues.
 
 use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::{Call, Client, PATIENCE, Seen};
+use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::Counted;
 use crate::world::NODE_NAMES;
 
@@ -22,22 +22,23 @@ impl Counter {
     pub(super) async fn run(mut self) {
         while !self.client.is_over() {
             sleep(INTERVAL).await;
-            // Every node has to tell the truth, the one that is cut off too.
+            // Pick a random node each time, because even a partitioned node must never return a
+            // stale count.
             self.client.node = self.client.random.below(NODE_NAMES.len() as u64) as usize;
             let queue = self.client.any_source();
             let name = self.client.queue_name(queue);
-            let make = |answer| Call::Count {
+            let make = |respond| Call::Count {
                 queue: name,
-                answer,
+                respond,
             };
-            if let (Seen::Done(messages), during) = self.client.call(PATIENCE, make).await {
+            if let (CallOutcome::Done(messages), interval) = self.client.call(TIMEOUT, make).await {
                 self.client
-                    .note(format_args!("queue {queue} has {messages} messages"));
+                    .record_event(format_args!("queue {queue} has {messages} messages"));
                 self.client.shared.recorder.record(|history| {
                     history.counts.push(Counted {
                         queue,
                         messages,
-                        during,
+                        interval,
                     });
                 });
             }

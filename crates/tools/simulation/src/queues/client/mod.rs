@@ -1,4 +1,5 @@
-//! Clients: they create the queues, then send, receive, delete and count, through any node.
+//! The simulated clients. They create the queues and then send, receive, delete and count messages
+//! through randomly chosen nodes.
 
 mod consumer;
 mod counter;
@@ -23,28 +24,29 @@ use self::operator::Operator;
 use self::producer::Producer;
 use self::publisher::Publisher;
 use super::Shared;
-use super::call::{Call, To};
-use crate::door::Answer;
-use crate::history::{During, QueueNumber};
-use crate::seams::elapsed_ms;
+use super::call::{Call, ReplySender};
+use crate::endpoint::CallResult;
+use crate::environment::elapsed_ms;
+use crate::history::{Interval, QueueNumber};
 use crate::trace::event;
 use crate::world::NODE_NAMES;
 
-/// A node answers within its hold time; nobody has to wait longer.
-const PATIENCE: Duration = Duration::from_secs(12);
+/// Timeout for a call. A node must respond within its own proposal timeout, so reaching this
+/// timeout is a violation.
+const TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 100;
 
-/// What became of a call, as its client sees it.
+/// The outcome of a call from the client's point of view.
 #[derive(Clone, Debug)]
-enum Seen<T> {
+enum CallOutcome<T> {
     Done(T),
-    /// It may have happened, or may yet.
+    /// The call may have taken effect already, or may still take effect later.
     Unknown,
-    /// It did not happen.
+    /// The call had no effect.
     Rejected,
 }
 
-/// Runs until the run is over.
+/// Runs all clients until the queues have been drained.
 pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     let mut random = Random::new(seed);
     let mut base = |number| Client {
@@ -53,13 +55,14 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
         node: number as usize % NODE_NAMES.len(),
     };
     let mut creator = base(0);
-    // Dead-letter queues come after those whose messages they get, and have to be there before.
+    // Create the queues in reverse order. Dead-letter queues are last in the plan but must exist
+    // before their source queues.
     for queue in shared.plan.queues.iter().rev() {
         creator.create(queue).await;
     }
     shared.recorder.record(|history| {
         let sources = shared.plan.queues.iter().filter_map(|queue| queue.source);
-        history.mortal = sources.collect();
+        history.redrive_sources = sources.collect();
     });
     shared.is_ready.store(true, Ordering::Relaxed);
     let (mut producers, mut others) = (JoinSet::new(), JoinSet::new());
@@ -83,11 +86,11 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     Ok(())
 }
 
-/// What all kinds of clients have.
+/// The state that all types of client have in common.
 struct Client {
     shared: Shared,
     random: Random,
-    /// Whom it talks to until a call fails.
+    /// The node that this client sends to. The client picks a node again when a call fails.
     node: usize,
 }
 
@@ -104,7 +107,7 @@ impl Client {
         self.random.below(self.shared.plan.queues.len() as u64) as usize
     }
 
-    /// A queue that messages are sent to.
+    /// Picks a random queue that is not a dead-letter queue.
     fn any_source(&mut self) -> QueueNumber {
         let sources = self.sources();
         sources[self.random.below(sources.len() as u64) as usize]
@@ -129,71 +132,72 @@ impl Client {
         sleep(Duration::from_millis(pause_ms)).await;
     }
 
-    fn note(&self, what: std::fmt::Arguments<'_>) {
+    fn record_event(&self, what: std::fmt::Arguments<'_>) {
         event!(self.shared.trace, elapsed_ms(), "{what}");
     }
 
-    /// Something that no client may ever see.
+    /// Records an invalid response, which fails the run.
     fn fault(&self, what: String) {
-        self.note(format_args!("{what}"));
+        self.record_event(format_args!("{what}"));
         self.shared.recorder.record(|history| {
             let text = format!("at {} ms, {}: {what}", elapsed_ms(), NODE_NAMES[self.node]);
             history.faults.push(text);
         });
     }
 
-    /// Makes a call to the client's node, and says when that was. After a failure the client waits
-    /// a little and tries another one next.
+    /// Sends a call to the client's current node and returns its outcome and timing. After a
+    /// failure, the client pauses briefly and picks a random node for the next call.
     async fn call<T>(
         &mut self,
-        patience: Duration,
-        make: impl FnOnce(To<T>) -> Call,
-    ) -> (Seen<T>, During) {
+        time_limit: Duration,
+        make: impl FnOnce(ReplySender<T>) -> Call,
+    ) -> (CallOutcome<T>, Interval) {
         let began_ms = elapsed_ms();
-        let door = self.shared.doors[self.node].clone();
-        let answer = door
-            .call(patience, |to: oneshot::Sender<Result<T, ServiceError>>| {
-                make(to)
-            })
+        let endpoint = self.shared.endpoints[self.node].clone();
+        let respond = endpoint
+            .call(
+                time_limit,
+                |to: oneshot::Sender<Result<T, ServiceError>>| make(to),
+            )
             .await;
-        let during = During {
+        let interval = Interval {
             began_ms,
             ended_ms: elapsed_ms(),
         };
-        let seen = match answer {
-            Answer::Answered(Ok(value)) => return (Seen::Done(value), during),
+        let call_outcome = match respond {
+            CallResult::Response(Ok(value)) => return (CallOutcome::Done(value), interval),
             // A rejected retry may still have restarted visibility timeouts in other partitions.
-            Answer::Answered(Err(
+            CallResult::Response(Err(
                 ServiceError::Unavailable { .. } | ServiceError::AttemptNotRetryable,
             ))
-            | Answer::Broken => Seen::Unknown,
-            Answer::Answered(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
-            | Answer::Rejected => Seen::Rejected,
-            Answer::Answered(Err(error)) => {
-                self.fault(format!("a call that is right was refused: {error}"));
-                Seen::Unknown
+            | CallResult::Crashed => CallOutcome::Unknown,
+            CallResult::Response(Err(ServiceError::Throttled | ServiceError::DiskFull { .. }))
+            | CallResult::Rejected => CallOutcome::Rejected,
+            CallResult::Response(Err(error)) => {
+                self.fault(format!("a valid request was rejected: {error}"));
+                CallOutcome::Unknown
             }
-            Answer::Silent => {
-                if patience >= PATIENCE {
-                    self.fault(format!("no answer within {} s", patience.as_secs()));
+            CallResult::TimedOut => {
+                if time_limit >= TIMEOUT {
+                    self.fault(format!("no response within {} s", time_limit.as_secs()));
                 }
-                Seen::Unknown
+                CallOutcome::Unknown
             }
         };
         self.node = self.random.below(NODE_NAMES.len() as u64) as usize;
         self.pause(RETRY_PAUSE_MS).await;
-        (seen, during)
+        (call_outcome, interval)
     }
 
     async fn create(&mut self, queue: &super::plan::QueuePlan) {
         loop {
-            let make = |answer| Call::Create {
+            let make = |respond| Call::Create {
                 queue: Box::new(queue.clone()),
-                answer,
+                respond,
             };
-            if let (Seen::Done(()), _) = self.call(PATIENCE, make).await {
+            if let (CallOutcome::Done(()), _) = self.call(TIMEOUT, make).await {
                 let name = queue.name.as_str();
-                return self.note(format_args!("queue {name} is there"));
+                return self.record_event(format_args!("created queue {name}"));
             }
         }
     }

@@ -1,4 +1,4 @@
-//! How fast a task goes, and what its driver remembers from step to step.
+//! The rate limiter of a move task, and the state that the mover carries between steps.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,34 +9,35 @@ use squorum_types::limits::MOVES_PER_SECOND;
 use squorum_types::service::{MoveFailure, MoveTask};
 use tokio::time::Instant;
 
-/// Time that a task may make up for, after its driver was held up.
+/// Maximum time for which a task accumulates credit while the mover is delayed.
 const CREDIT_MAX: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
-pub(super) struct Pace {
-    /// Thousandths of messages that may be moved.
+pub(super) struct TaskState {
+    /// Number of messages that the task may move, in thousandths of a message.
     credit: u64,
     counted_at: Instant,
     reported: u64,
     reported_at: Instant,
-    /// The partition that gets the first of what cannot be shared out evenly.
-    turn: usize,
-    /// What every partition has still to move; empty until they have said so.
+    /// The next partition in the round-robin distribution of messages.
+    next_partition: usize,
+    /// Number of messages left to move in each partition. Empty until the partitions have reported.
     left: Vec<u64>,
-    /// Names of the queues that messages came from and that do not name this one any more.
+    /// The names of source queues that no longer refer to this dead-letter queue, keyed by their
+    /// original IDs.
     pub(super) origins: BTreeMap<QueueId, QueueKey>,
     pub(super) failure: Option<MoveFailure>,
 }
 
-impl Default for Pace {
+impl Default for TaskState {
     fn default() -> Self {
-        Pace {
+        TaskState {
             credit: 0,
             counted_at: Instant::now(),
             reported: 0,
             reported_at: Instant::now(),
-            turn: 0,
+            next_partition: 0,
             left: Vec::new(),
             origins: BTreeMap::new(),
             failure: None,
@@ -44,20 +45,20 @@ impl Default for Pace {
     }
 }
 
-impl Pace {
-    /// What every partition has still to move, in their order.
+impl TaskState {
+    /// Records the number of messages left to move in each partition, in partition order.
     pub(super) fn set_left(&mut self, left: impl Iterator<Item = u64>) {
         self.left = left.collect();
     }
 
-    /// Messages to move now.
+    /// Returns the number of messages that the rate limit allows in this step.
     pub(super) fn count(&mut self, task: &MoveTask) -> u32 {
         let rate = task.messages_per_second_max;
         let rate = u64::from(rate.unwrap_or(*MOVES_PER_SECOND.end() as u32));
         let passed = self.counted_at.elapsed().min(CREDIT_MAX);
         self.counted_at = Instant::now();
         self.credit = (self.credit + rate * passed.as_millis() as u64).min(rate * 1_000);
-        // What is there to move is not known before partitions were asked.
+        // The first step moves nothing, because the partitions have not reported their counts yet.
         let count = match self.left.is_empty() {
             true => 0,
             false => self.credit / 1_000,
@@ -66,19 +67,21 @@ impl Pace {
         count as u32
     }
 
-    /// Shares `count` out over the partitions, as far as each has something left.
+    /// Divides `count` among the partitions in round-robin order. No partition is assigned more
+    /// messages than it has left.
     pub(super) fn shares(&mut self, count: u32, partitions: usize) -> Vec<u32> {
         let mut shares = vec![0; partitions];
         let mut left = self.left.clone();
         left.resize(partitions, 0);
         for _ in 0..count {
-            let mut in_turn = (0..partitions).map(|step| (self.turn + step) % partitions);
-            let Some(at) = in_turn.find(|at| left[*at] > 0) else {
+            let mut round_robin =
+                (0..partitions).map(|step| (self.next_partition + step) % partitions);
+            let Some(at) = round_robin.find(|at| left[*at] > 0) else {
                 break;
             };
             left[at] -= 1;
             shares[at] += 1;
-            self.turn = (at + 1) % partitions;
+            self.next_partition = (at + 1) % partitions;
         }
         shares
     }
@@ -97,25 +100,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_add_up_and_take_turns() {
-        let mut pace = Pace::default();
-        pace.set_left([9, 9, 9].into_iter());
-        assert_eq!(pace.shares(7, 3), [3, 2, 2]);
-        assert_eq!(pace.shares(4, 3), [1, 2, 1]);
-        assert_eq!(pace.shares(2, 3), [1, 0, 1]);
-        assert_eq!(pace.shares(0, 3), [0, 0, 0]);
-        assert_eq!(pace.shares(5, 1), [5]);
+    fn shares_add_up_and_rotate() {
+        let mut state = TaskState::default();
+        state.set_left([9, 9, 9].into_iter());
+        assert_eq!(state.shares(7, 3), [3, 2, 2]);
+        assert_eq!(state.shares(4, 3), [1, 2, 1]);
+        assert_eq!(state.shares(2, 3), [1, 0, 1]);
+        assert_eq!(state.shares(0, 3), [0, 0, 0]);
+        assert_eq!(state.shares(5, 1), [5]);
     }
 
     #[test]
-    fn who_has_nothing_left_gets_no_share() {
-        let mut pace = Pace::default();
-        assert_eq!(pace.shares(5, 3), [0, 0, 0]);
-        pace.set_left([0, 14, 0].into_iter());
-        assert_eq!(pace.shares(3, 3), [0, 3, 0]);
-        pace.set_left([1, 14, 0].into_iter());
-        assert_eq!(pace.shares(4, 3), [1, 3, 0]);
-        pace.set_left([1, 1, 0].into_iter());
-        assert_eq!(pace.shares(4, 3), [1, 1, 0]);
+    fn empty_partitions_get_no_share() {
+        let mut state = TaskState::default();
+        assert_eq!(state.shares(5, 3), [0, 0, 0]);
+        state.set_left([0, 14, 0].into_iter());
+        assert_eq!(state.shares(3, 3), [0, 3, 0]);
+        state.set_left([1, 14, 0].into_iter());
+        assert_eq!(state.shares(4, 3), [1, 3, 0]);
+        state.set_left([1, 1, 0].into_iter());
+        assert_eq!(state.shares(4, 3), [1, 1, 0]);
     }
 }

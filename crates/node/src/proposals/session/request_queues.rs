@@ -1,26 +1,27 @@
-//! Requests wait in two lines: those that carry many bytes, and all others.
+//! Separates requests into two queues, one for large payloads and one for everything else.
 //!
-//! A receive or a delete is small. In one line with sends of large messages it would wait for all their
-//! bytes, and consumers would fall behind their producers. So each line has batches of its own.
+//! Receives and deletes are small. If they shared a queue with large sends, they would wait for all
+//! of that data to be written, and consumers would fall behind producers. Each queue therefore
+//! forms its own batches.
 
 use squorum_proto::queue::command::Operation;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 
 use crate::proposals::request::Request;
 
-/// Requests that wait in a line, at most; who comes then waits for room.
+/// Maximum number of requests in each queue. Senders wait when the queue is full.
 const REQUESTS_MAX: usize = 4096;
-/// From so many bytes of messages on a request goes with the bulk.
+/// Payload size at which a request goes to the bulk queue.
 const BULK_BYTES: usize = 32 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Line {
+pub(super) enum RequestClass {
     Ordinary,
     Bulk,
 }
 
-impl Line {
-    fn of(operation: &Operation) -> Line {
+impl RequestClass {
+    fn for_operation(operation: &Operation) -> RequestClass {
         let bytes: usize = match operation {
             Operation::Send(send) => send.messages.iter().map(|it| it.envelope.len()).sum(),
             Operation::Publish(publish) => {
@@ -35,45 +36,45 @@ impl Line {
             _ => 0,
         };
         match bytes {
-            ..BULK_BYTES => Line::Ordinary,
-            _ => Line::Bulk,
+            ..BULK_BYTES => RequestClass::Ordinary,
+            _ => RequestClass::Bulk,
         }
     }
 }
 
-/// One of a kind for each line.
+/// One value for each request class.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Lines<T> {
+pub(super) struct PerClass<T> {
     pub(super) ordinary: T,
     pub(super) bulk: T,
 }
 
-impl<T> Lines<T> {
-    pub(super) fn of(&mut self, line: Line) -> &mut T {
-        match line {
-            Line::Ordinary => &mut self.ordinary,
-            Line::Bulk => &mut self.bulk,
+impl<T> PerClass<T> {
+    pub(super) fn get_mut(&mut self, class: RequestClass) -> &mut T {
+        match class {
+            RequestClass::Ordinary => &mut self.ordinary,
+            RequestClass::Bulk => &mut self.bulk,
         }
     }
 }
 
-/// The ends where requests get in line, and where they are served.
-pub(super) fn lines() -> (Lines<Sender<Request>>, Lines<Receiver<Request>>) {
+/// Creates the two request queues and returns their senders and receivers.
+pub(super) fn request_queues() -> (PerClass<Sender<Request>>, PerClass<Receiver<Request>>) {
     let (ordinary, ordinary_requests) = mpsc::channel(REQUESTS_MAX);
     let (bulk, bulk_requests) = mpsc::channel(REQUESTS_MAX);
-    let requests = Lines {
+    let requests = PerClass {
         ordinary: ordinary_requests,
         bulk: bulk_requests,
     };
-    (Lines { ordinary, bulk }, requests)
+    (PerClass { ordinary, bulk }, requests)
 }
 
-impl Lines<Sender<Request>> {
-    /// Where the operation's request gets in line.
+impl PerClass<Sender<Request>> {
+    /// Returns the sender of the queue that `operation` belongs in.
     pub(super) fn for_operation(&self, operation: &Operation) -> &Sender<Request> {
-        match Line::of(operation) {
-            Line::Ordinary => &self.ordinary,
-            Line::Bulk => &self.bulk,
+        match RequestClass::for_operation(operation) {
+            RequestClass::Ordinary => &self.ordinary,
+            RequestClass::Bulk => &self.bulk,
         }
     }
 }
@@ -93,14 +94,14 @@ mod tests {
                 ..NewMessage::default()
             };
             let messages = vec![message; 2];
-            Line::of(&Operation::Send(Send {
+            RequestClass::for_operation(&Operation::Send(Send {
                 messages,
                 ..Send::default()
             }))
         };
-        assert_eq!(send(BULK_BYTES / 2 - 1), Line::Ordinary);
-        assert_eq!(send(BULK_BYTES / 2), Line::Bulk);
+        assert_eq!(send(BULK_BYTES / 2 - 1), RequestClass::Ordinary);
+        assert_eq!(send(BULK_BYTES / 2), RequestClass::Bulk);
         let delete = Operation::Delete(Delete::default());
-        assert_eq!(Line::of(&delete), Line::Ordinary);
+        assert_eq!(RequestClass::for_operation(&delete), RequestClass::Ordinary);
     }
 }

@@ -1,4 +1,4 @@
-//! A shard's clock moves with its entries; a time without any leaves nothing behind.
+//! Tests that a shard's log clock catches up after a period without entries.
 
 use std::time::Duration;
 
@@ -7,23 +7,27 @@ use squorum_types::service::SendEntry;
 use crate::cluster::{Client, Cluster, NODES, block_on, entry};
 
 #[test]
-fn what_is_sent_after_a_long_silence_is_new_and_its_consumers_own() {
+fn a_send_after_a_long_idle_period_uses_the_current_time() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
     block_on(async {
         let queue = client.create("standard").await;
         client.send(&queue, "", "before").await.unwrap();
         assert_eq!(client.take(&queue).await, ["before"]);
-        cluster.let_pass(Duration::from_secs(9 * 3_600));
+        cluster.advance_time(Duration::from_secs(9 * 3_600));
 
         let sent_at = cluster.now();
         client.send(&queue, "", "after").await.unwrap();
         let held = client.receive(&queue, 1, "").await.unwrap();
         assert_eq!(held.len(), 1);
         let age_ms = held[0].sent_at.0.abs_diff(sent_at.0);
-        assert!(age_ms < 5_000, "sent {age_ms} ms ago");
+        assert!(
+            age_ms < 5_000,
+            "the message appears to have been sent {age_ms} ms ago"
+        );
 
-        // Were the clock still on its way, these entries would end the visibility timeout.
+        // If the clock were still catching up, these entries would make the visibility timeout
+        // expire.
         client.send(&queue, "", "other").await.unwrap();
         assert_eq!(client.take(&queue).await, ["other"]);
         client.delete(&queue, &held).await.unwrap();
@@ -31,7 +35,7 @@ fn what_is_sent_after_a_long_silence_is_new_and_its_consumers_own() {
 }
 
 #[test]
-fn time_counts_while_all_nodes_are_down() {
+fn delays_elapse_while_all_nodes_are_down() {
     let mut cluster = Cluster::start();
     let client = Client(cluster.node(0));
     let queue = block_on(client.create("standard"));
@@ -44,7 +48,7 @@ fn time_counts_while_all_nodes_are_down() {
     assert!(block_on(client.take(&queue)).is_empty());
     drop(client);
     (0..NODES).for_each(|index| cluster.kill(index));
-    cluster.let_pass(Duration::from_secs(900));
+    cluster.advance_time(Duration::from_secs(900));
     cluster.restart_all();
     let client = Client(cluster.node(0));
     assert_eq!(block_on(client.drain(&queue, 1)), ["delayed"]);

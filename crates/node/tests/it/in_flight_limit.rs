@@ -1,14 +1,15 @@
-//! The limit of messages in flight is the queue's, not that of each of its partitions.
+//! Tests that the in-flight limit applies to the whole queue rather than to each partition.
 
 use std::time::{Duration, Instant};
 
 use squorum_queue::Limits;
 use squorum_types::service::ServiceError;
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 const LIMIT: usize = 100;
-/// What gateways may not have heard of when they ask, which is a few receives.
+/// Number of messages by which the limit may be exceeded, because a gateway's replica can lag by a
+/// few receives.
 const LAG: usize = 50;
 
 fn cluster() -> Cluster {
@@ -18,22 +19,25 @@ fn cluster() -> Cluster {
     })
 }
 
-/// Waits until a node has applied what any has by now. On a busy machine a follower may be any number of
-/// receives behind.
-async fn until_heard(cluster: &Cluster, index: usize) {
+/// Waits until a node has applied every entry that any node has applied so far. On a busy machine,
+/// a follower can lag by any number of receives.
+async fn wait_until_caught_up(cluster: &Cluster, index: usize) {
     let applied = |index: usize| cluster.node(index).observe().groups;
     let wanted: Vec<_> = (0..NODES).flat_map(applied).collect();
     let started = Instant::now();
     loop {
         let own = applied(index);
-        let heard = own.iter().all(|group| {
+        let is_caught_up = own.iter().all(|group| {
             let others = wanted.iter().filter(|other| other.name == group.name);
             others.map(|other| other.applied_index).max() <= Some(group.applied_index)
         });
-        if heard {
+        if is_caught_up {
             return;
         }
-        assert!(started.elapsed() < PATIENCE, "{own:?}, not {wanted:?}");
+        assert!(
+            started.elapsed() < TIMEOUT,
+            "node is at {own:?} and has not caught up with {wanted:?}"
+        );
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
 }
@@ -45,7 +49,8 @@ fn a_queue_of_several_partitions_has_one_limit() {
     block_on(async {
         let queue = clients[0].create("orders").await;
         assert_eq!(queue.partition_count as usize, NODES);
-        // Each node's go to partitions that it leads, if it leads one: hardly any reaches the limit alone.
+        // Each node sends to the partitions that it leads, if any, so a single partition is
+        // unlikely to reach the limit.
         for number in 0..3 * (LIMIT - 10) {
             let client = &clients[number % NODES];
             client.send(&queue, "", "body").await.unwrap();
@@ -53,17 +58,21 @@ fn a_queue_of_several_partitions_has_one_limit() {
         let mut held = Vec::new();
         for (index, client) in clients.iter().enumerate() {
             let rejected = loop {
-                until_heard(&cluster, index).await;
+                wait_until_caught_up(&cluster, index).await;
                 match client.receive(&queue, 0, "").await {
                     Ok(messages) => held.extend(messages),
                     Err(error) => break error,
                 }
-                assert!(held.len() < 2 * LIMIT, "nobody holds the limit");
+                assert!(
+                    held.len() < 2 * LIMIT,
+                    "the in-flight limit was not enforced"
+                );
             };
             assert!(matches!(rejected, ServiceError::OverLimit), "{rejected:?}");
         }
         assert!((LIMIT..LIMIT + LAG).contains(&held.len()), "{}", held.len());
-        // A long poll hears nothing of it, and gets what a delete makes room for.
+        // A long poll does not fail at the limit. It receives messages again once deletes bring the
+        // count below the limit.
         assert_eq!(clients[1].receive(&queue, 1, "").await.unwrap().len(), 0);
         let done = &held[..held.len() - LIMIT + 3];
         clients[2].delete(&queue, done).await.unwrap();

@@ -1,4 +1,5 @@
-//! Others take over what this node leads, because it is about to end or its disk does not answer.
+//! Transfers leadership to other members when this node is shutting down or its disk is
+//! unresponsive.
 
 use std::time::Duration;
 
@@ -12,38 +13,41 @@ use squorum_types::NodeId;
 use crate::proposals::MetaHandle;
 use crate::proposals::ShardHandle;
 
-/// Time for all groups together; the others elect a leader after the node has ended.
+/// Timeout for transferring all groups. Any group that has not been transferred elects a new leader
+/// after this node stops.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// Between two tries of a group.
+/// Delay between transfer attempts for one group.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Gives every leadership to another member.
+/// Transfers the leadership of every group that this node leads to another member.
 pub(crate) async fn hand_over_all<S: Store>(
     meta: &MetaHandle<S>,
     shards: &[ShardHandle],
     view: &ClusterView,
 ) {
     let shards = shards.iter();
-    let shards = shards.map(|shard| hand_over_group(&shard.group, view));
-    let all = join(hand_over_group(&meta.group, view), join_all(shards));
+    let shards = shards.map(|shard| transfer_group(&shard.group, view));
+    let all = join(transfer_group(&meta.group, view), join_all(shards));
     if tokio::time::timeout(TIMEOUT, all).await.is_err() {
-        tracing::warn!("nobody took over some of what this node leads");
+        tracing::warn!(
+            "timed out while transferring leadership; this node still leads some groups"
+        );
     }
 }
 
-async fn hand_over_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView) {
+async fn transfer_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView) {
     while group.leadership().leader == Some(group.node()) {
         let Some(successor) = successor(group, view) else {
             return;
         };
         match group.transfer_leadership(successor).await {
             Ok(()) | Err(TransferError::Elsewhere(_)) => {
-                tracing::info!(group = %group.id(), %successor, "leadership is handed over");
+                tracing::info!(group = %group.id(), %successor, "transferred leadership");
                 return;
             }
             Err(TransferError::Stopped) => return,
             Err(error) => {
-                tracing::debug!(group = %group.id(), %successor, %error, "not handed over yet");
+                tracing::debug!(group = %group.id(), %successor, %error, "could not transfer leadership; will retry");
                 tokio::time::sleep(PAUSE).await;
             }
         }
@@ -55,10 +59,10 @@ fn successor<O: Send + 'static>(group: &Group<O>, view: &ClusterView) -> Option<
     let (members, _) = group.newest_membership();
     let others = replicas
         .filter(|replica| replica.node != group.node() && members.voters.contains(&replica.node));
-    let there = others.filter(|replica| view.is_alive(replica.node));
-    let there =
-        there.filter(|replica| !view.report(replica.node).is_some_and(|it| it.is_standby()));
-    let candidates = there.map(|replica| Candidate {
+    let available = others.filter(|replica| view.is_alive(replica.node));
+    let available =
+        available.filter(|replica| !view.report(replica.node).is_some_and(|it| it.is_standby()));
+    let candidates = available.map(|replica| Candidate {
         node: replica.node,
         matched_index: replica.matched_index.unwrap_or(0),
     });

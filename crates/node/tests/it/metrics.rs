@@ -1,10 +1,10 @@
-//! What nodes say of themselves adds up to what was done.
+//! Tests that the metrics reported by the nodes match the operations that were performed.
 
 use std::time::Instant;
 
 use squorum_node::Observation;
 
-use crate::cluster::{Client, Cluster, NODES, PATIENCE, block_on};
+use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 fn observe_all(cluster: &Cluster) -> Vec<Observation> {
     (0..NODES)
@@ -12,13 +12,14 @@ fn observe_all(cluster: &Cluster) -> Vec<Observation> {
         .collect()
 }
 
-fn sum(observations: &[Observation], figure: impl Fn(&Observation) -> u64) -> u64 {
-    observations.iter().map(figure).sum()
+fn sum(observations: &[Observation], metric: impl Fn(&Observation) -> u64) -> u64 {
+    observations.iter().map(metric).sum()
 }
 
-/// Followers hear of an entry soon after it is acknowledged.
+/// Polls the nodes until `holds` returns `true`. Polling is needed because followers apply an entry
+/// shortly after it is acknowledged.
 fn until(cluster: &Cluster, what: &str, holds: impl Fn(&[Observation]) -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let observations = observe_all(cluster);
         if holds(&observations) {
@@ -30,7 +31,7 @@ fn until(cluster: &Cluster, what: &str, holds: impl Fn(&[Observation]) -> bool) 
 }
 
 #[test]
-fn the_sum_over_all_nodes_is_the_cluster() {
+fn node_metrics_add_up_to_cluster_totals() {
     const SENT: u64 = 40;
     let cluster = Cluster::start();
     let client = Client(cluster.node(0));
@@ -52,7 +53,8 @@ fn the_sum_over_all_nodes_is_the_cluster() {
             && nodes.iter().any(|node| !node.messages.oldest_age.is_zero())
     });
     until(&cluster, "every replica has applied everything", |nodes| {
-        // Founders propose while leaders are still elected, and again what got lost then.
+        // Bootstrapping nodes propose during the first elections and repeat any lost proposals, so
+        // more commands can be proposed than applied.
         let proposed = sum(nodes, |node| node.commands.commands_proposed);
         let applied = nodes[0].commands.commands_applied;
         let applied_everywhere = |node: &Observation| node.commands.commands_applied == applied;
@@ -68,18 +70,22 @@ fn the_sum_over_all_nodes_is_the_cluster() {
                 && replicas.clone().all(|replica| replica.entries == 0)
         })
     });
-    // A node serves before it has heard every member.
-    until(&cluster, "everybody hears everybody", |nodes| {
-        let mut members = nodes.iter().map(|node| &node.members);
-        members.all(|members| (members.all, members.alive) == (NODES, NODES))
-    });
+    // A node can start serving before it has received gossip from every member.
+    until(
+        &cluster,
+        "every node reports all members as alive",
+        |nodes| {
+            let mut members = nodes.iter().map(|node| &node.members);
+            members.all(|members| (members.all, members.alive) == (NODES, NODES))
+        },
+    );
     for node in observe_all(&cluster) {
         assert!(node.log.syncs > 0 && node.log.sync_times.total() > 0);
     }
 }
 
 #[test]
-fn a_poll_that_waits_is_seen_and_one_that_ends_is_not() {
+fn long_polls_are_counted_only_while_they_wait() {
     let cluster = Cluster::start();
     let client = Client(cluster.node(1));
     let queue = block_on(client.create("orders"));
@@ -87,7 +93,7 @@ fn a_poll_that_waits_is_seen_and_one_that_ends_is_not() {
         let (client, queue) = (client.clone(), queue.clone());
         move || block_on(client.receive(&queue, 20, "")).unwrap().len()
     });
-    until(&cluster, "a poll waits", |nodes| {
+    until(&cluster, "a long poll is waiting", |nodes| {
         let waiting = nodes.iter().map(|node| node.admission.polls_waiting);
         waiting.eq([0, 1, 0])
     });
@@ -98,7 +104,7 @@ fn a_poll_that_waits_is_seen_and_one_that_ends_is_not() {
 }
 
 #[test]
-fn a_death_is_seen_by_those_who_survive() {
+fn surviving_nodes_report_a_failure() {
     let mut cluster = Cluster::start();
     let before = observe_all(&cluster);
     let leads = |node: &Observation| node.groups.iter().filter(|group| group.leads).count();
@@ -107,7 +113,7 @@ fn a_death_is_seen_by_those_who_survive() {
         .unwrap();
     cluster.kill(victim);
     let survivors: Vec<_> = (0..NODES).filter(|index| *index != victim).collect();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     let is_seen = |index: usize| {
         let now = cluster.node(index).observe();
         let changed = now.groups.iter().zip(&before[victim].groups);
@@ -120,7 +126,10 @@ fn a_death_is_seen_by_those_who_survive() {
             })
     };
     while !survivors.iter().all(|index| is_seen(*index)) {
-        assert!(Instant::now() < deadline, "the death is not seen");
+        assert!(
+            Instant::now() < deadline,
+            "the surviving nodes did not detect the failure"
+        );
         std::thread::sleep(std::time::Duration::from_millis(5));
     }
 }

@@ -1,4 +1,5 @@
-//! Keeps a node working when other programs fill its disk: manages the ballast and standby (ADR 13).
+//! Manages the ballast files and standby mode, which keep a node working when other programs fill
+//! its disk (ADR 13).
 
 mod ballast_plan;
 mod standby_plan;
@@ -24,10 +25,12 @@ use crate::disk_budget::{Budget, state_bytes_max};
 use crate::operations::{Gateway, Started};
 
 const INTERVAL: Duration = Duration::from_millis(250);
-/// The pause after the ballast has failed to grow, for example on a file system without `fallocate`.
+/// Delay before retrying after the ballast could not be grown, for example on a file system without
+/// `fallocate`.
 const GROW_PAUSE: Duration = Duration::from_secs(60);
 
-/// Runs from before the groups start, because starting them may need the ballast.
+/// The worker that manages the ballast and standby mode. It starts before the Raft groups, because
+/// starting them may require releasing the ballast.
 pub(crate) struct DiskKeeper<S> {
     pub(crate) data_directory: PathBuf,
     pub(crate) log: Log,
@@ -39,7 +42,7 @@ pub(crate) struct DiskKeeper<S> {
 
 #[derive(Default)]
 struct History {
-    /// `None` if it has to be measured.
+    /// The cached size of the ballast, or `None` if it must be measured again.
     ballast_bytes: Option<u64>,
     free_bytes: Option<u64>,
     released_at: Option<Instant>,
@@ -53,8 +56,8 @@ impl<S: Store> DiskKeeper<S> {
             loop {
                 if let Some(space) = self.log.space() {
                     let needs = self.store.disk_needs();
-                    self.keep_standby(space, needs).await;
-                    self.keep_ballast(space, needs, &mut history).await;
+                    self.update_standby(space, needs).await;
+                    self.update_ballast(space, needs, &mut history).await;
                 }
                 sleep(INTERVAL).await;
             }
@@ -65,7 +68,7 @@ impl<S: Store> DiskKeeper<S> {
         }
     }
 
-    async fn keep_ballast(&self, space: Space, needs: DiskNeeds, history: &mut History) {
+    async fn update_ballast(&self, space: Space, needs: DiskNeeds, history: &mut History) {
         let (ballast, health) = (Ballast::of(&self.data_directory), self.log.health());
         let disk = Disk {
             space,
@@ -83,7 +86,7 @@ impl<S: Store> DiskKeeper<S> {
                 let released_mib = released.unwrap_or(0) >> 20;
                 tracing::warn!(
                     released_mib,
-                    "the disk is full: releasing part of the ballast"
+                    "the disk is full; releasing part of the ballast"
                 );
                 history.released_at = Some(Instant::now());
             }
@@ -93,7 +96,8 @@ impl<S: Store> DiskKeeper<S> {
                 if let Ok(Err(error)) = grown
                     && history.grow_failed_at.replace(Instant::now()).is_none()
                 {
-                    tracing::warn!(%error, "cannot allocate the ballast; if another program fills the disk, consumers may stall");
+                    tracing::warn!(%error, "could not allocate the ballast files; consumers may stall if another \
+                         program fills the disk");
                 }
             }
             Step::Grow(_) | Step::Keep => return,
@@ -101,10 +105,11 @@ impl<S: Store> DiskKeeper<S> {
         history.ballast_bytes = None;
     }
 
-    async fn keep_standby(&self, space: Space, needs: DiskNeeds) {
+    async fn update_standby(&self, space: Space, needs: DiskNeeds) {
         let budget = Budget::new(space, needs);
         let Some(gateway) = self.gateway.get() else {
-            // Until it is known whether this node is needed, a backlog must not use up its last space.
+            // During startup, the node cannot tell yet whether it is needed for a quorum. Pause
+            // replication so that catching up does not consume its remaining space.
             let is_full = budget.usable_bytes == 0 && self.introducer.has_started();
             return self.transport.pause_shards(is_full);
         };
@@ -114,23 +119,27 @@ impl<S: Store> DiskKeeper<S> {
             state_bytes: self.store.stored_bytes(),
         };
         let was_standby = gateway.disks.standby.is_on();
-        let situation = match was_standby || own.is_short() {
+        let situation = match was_standby || own.is_low_on_space() {
             true => Some(self.situation(&gateway, own).await),
             false => None,
         };
         let is_standby = situation.as_ref().is_some_and(should_stand_by);
-        let is_crowded_out = situation.is_some_and(|it| it.is_crowded() && own.is_short());
+        let is_starved_by_other_files =
+            situation.is_some_and(|it| it.is_filled_by_other_files() && own.is_low_on_space());
         match (was_standby, is_standby) {
             (false, true) => tracing::warn!(
-                "other files have filled the disk: this node stops replicating messages until there is space"
+                "files outside the data directory have filled the disk; this node is \
+                 entering standby and will not replicate messages until space is freed"
             ),
-            (true, false) => tracing::info!("this node resumes replicating messages"),
+            (true, false) => {
+                tracing::info!("this node has left standby and is replicating messages again")
+            }
             _ => {}
         }
         self.transport.pause_shards(is_standby);
         gateway.disks.standby.set(SpaceReport {
             is_standby,
-            is_at_risk: is_crowded_out || self.log.health().no_room_for.is_some(),
+            is_at_risk: is_starved_by_other_files || self.log.health().no_room_for.is_some(),
             state_bytes: own.state_bytes,
             state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
         });
@@ -144,15 +153,16 @@ impl<S: Store> DiskKeeper<S> {
         let others = members.active().filter(|node| *node != view.node());
         let alive = others.filter(|node| view.is_alive(*node));
         let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
-        let all_know_standby = reports
+        let all_support_standby = reports
             .iter()
             .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
         let peers = reports.iter().filter_map(|report| {
-            // A node that cannot measure its disk has no reason to reject anything.
+            // A node that cannot measure its disk never rejects sends, so treat its space as
+            // unlimited.
             let space = report.space.unwrap_or_default();
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;
-            (all_know_standby && replicates).then_some(Peer {
+            (all_support_standby && replicates).then_some(Peer {
                 usable_bytes: report.usable_bytes.unwrap_or(u64::MAX),
                 state_bytes: space.state_bytes,
             })
