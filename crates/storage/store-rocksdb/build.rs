@@ -1,7 +1,7 @@
-//! Lets executables find a prebuilt, dynamically linked RocksDB at run time.
+//! Sets the rpath so that executables can find a prebuilt, dynamically linked RocksDB at run time.
 //!
-//! Cargo applies link arguments only to the package that emits them, so every package with an
-//! executable that links RocksDB uses this build script.
+//! Cargo only applies link arguments to the package that emits them, so every package with an
+//! executable that links RocksDB must use this build script.
 
 use std::env;
 

@@ -1,12 +1,14 @@
-//! What consensus alone can do on this machine: groups over real logs, a state that only counts, the
-//! in-memory store. With `--nodes 3` the groups have three members in this process, which reach each
-//! other over loopback.
+//! Measures the throughput of the consensus layer in isolation.
+//!
+//! The groups use a real write-ahead log, the in-memory store and a state machine that only counts
+//! entries. With `--nodes 3`, each group has three members, which run in this process and connect
+//! to each other over loopback.
 //!
 //! `cargo run --release -p squorum-consensus --features testing --example throughput -- \
 //!     [--nodes N] [groups] [callers] [entry bytes] [seconds] [log directory]`
 //!
-//! A caller proposes, waits for the outcome, and proposes again. CPU is the whole process's,
-//! callers included.
+//! Each caller proposes an entry and waits for the outcome before it proposes the next one. The
+//! reported CPU time covers the whole process, including the callers.
 #![allow(clippy::unwrap_used)]
 
 use std::path::PathBuf;
@@ -87,7 +89,7 @@ fn main() {
     runtime.block_on(run(&load, nodes, directory));
 }
 
-/// A node: its store, and its members of all groups.
+/// A node's state store and its replica of each group.
 struct Node {
     store: MemoryStore,
     groups: Vec<Group<u64>>,
@@ -133,7 +135,7 @@ async fn start(load: &Load, nodes: u64, directory: &std::path::Path) -> Vec<Node
     all
 }
 
-/// Founds a group and answers its leader's handle.
+/// Bootstraps a group and returns a handle to its leader.
 async fn found(members: Vec<Group<u64>>) -> Group<u64> {
     let ids: Vec<_> = members.iter().map(Group::node).collect();
     members[0].initialize(ids).await.unwrap();
@@ -159,7 +161,7 @@ async fn run(load: &Load, nodes: u64, directory: PathBuf) {
         let group = groups[(caller % u64::from(load.groups)) as usize].clone();
         callers.spawn(call(group, load.entry_bytes, Arc::clone(&stop)));
     }
-    // The log has to be purged as by a checkpointer, or it grows for ever.
+    // Take periodic checkpoints, as a real node does, so that the log does not grow without bound.
     while started.elapsed() < load.duration {
         tokio::time::sleep(Duration::from_secs(1)).await;
         for node in &nodes {
@@ -200,8 +202,8 @@ async fn call(group: Group<u64>, entry_bytes: usize, stop: Arc<AtomicBool>) -> V
         let mut entry = EntryBuffer::with_capacity(entry_bytes);
         entry.put_bytes(7, entry_bytes);
         let started = Instant::now();
-        // A machine with more load than it can carry elects: then the group's callers have nothing
-        // to count for the rest of the run.
+        // An overloaded machine can trigger an election. The callers of that group then stop and
+        // record no more samples for the rest of the run.
         if group.propose(entry).await.is_err() {
             break;
         }
@@ -210,10 +212,10 @@ async fn call(group: Group<u64>, entry_bytes: usize, stop: Arc<AtomicBool>) -> V
     latencies
 }
 
-/// User and system time of this process so far.
+/// Returns the user and system CPU time consumed by this process, in seconds.
 fn cpu_seconds() -> f64 {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
-    // The second field, the program's name, may contain spaces.
+    // Skip past the second field (the executable name), because it may contain spaces.
     let fields: Vec<&str> = stat
         .rsplit(')')
         .next()

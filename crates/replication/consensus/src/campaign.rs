@@ -1,9 +1,10 @@
-//! This node's attempt to become the leader of one group.
+//! Tracks this node's attempt to become the leader of a Raft group.
 //!
-//! On a slow disk, an election takes longer than the election timeout: the successor of a leadership
-//! transfer syncs its log, the candidate syncs its vote, and the voters sync theirs. A member that
-//! started its own election meanwhile would depose the winner. The candidate therefore vetoes the
-//! pre-votes of other members while its campaign makes progress.
+//! On a slow disk, an election can take longer than the election timeout, because the target of a
+//! leadership transfer must sync its log, the candidate must sync its vote, and the voters must
+//! sync theirs. If another member started an election during that time, it would depose the winner.
+//! To prevent this, a candidate vetoes the pre-votes of other members as long as its own campaign
+//! is making progress.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,9 +15,11 @@ use tokio::time::Instant;
 
 use crate::raft_types::RaftVote;
 
-/// The longest time for which one phase delays other elections. A disk that takes longer is stalled.
+/// Maximum time for which a single campaign phase may delay other elections. A disk that takes
+/// longer than this to sync is considered stalled.
 const PHASE_MAX: Duration = Duration::from_millis(2_500);
-/// Covers the moments between two phases, and the time until the winner's first message arrives.
+/// Grace period that covers the gap between two campaign phases, and the time it takes for the
+/// winner's first message to reach the other members.
 const GRACE: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
@@ -29,7 +32,7 @@ pub(crate) struct Campaign {
 struct State {
     phase: Phase,
     phase_began: Instant,
-    /// When the phase began or a voter last responded.
+    /// The time of the most recent phase change or vote response.
     progressed: Instant,
     /// Peers that did not grant their vote in this campaign.
     declined: BTreeSet<NodeId>,
@@ -39,15 +42,15 @@ struct State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
     Idle,
-    /// The leader chose this node as its successor, which first syncs the leader's entries.
+    /// This node is the target of a leadership transfer and is syncing the old leader's entries.
     TakingOver,
     SyncingVote,
     CollectingVotes,
-    /// This node has won, or is about to leave `TakingOver`.
+    /// This node has won the election, or has just finished the `TakingOver` phase.
     Settling,
 }
 
-/// Ends the take-over phase when dropped.
+/// A guard that ends the `TakingOver` phase when dropped.
 pub(crate) struct TakeOver<'a>(&'a Campaign);
 
 impl Campaign {
@@ -63,8 +66,8 @@ impl Campaign {
         Campaign { node, state }
     }
 
-    /// Records a leadership transfer. Returns `None` if another node is the successor, or if this node
-    /// is a candidate already.
+    /// Records a leadership transfer. Returns `None` if the target is another node, or if this node
+    /// is already a candidate.
     pub(crate) fn transfer_to(&self, successor: NodeId) -> Option<TakeOver<'_>> {
         let mut state = self.state.lock();
         (successor == self.node && state.phase != Phase::SyncingVote).then(|| {
@@ -73,7 +76,8 @@ impl Campaign {
         })
     }
 
-    /// Must be called before each vote is written to the log.
+    /// Advances the campaign according to `vote`. This must be called before each vote is written
+    /// to the log.
     pub(crate) fn saving_vote(&self, vote: &RaftVote) {
         let candidate = NodeId(vote.leader_id.voted_for);
         let mut state = self.state.lock();
@@ -95,7 +99,7 @@ impl Campaign {
         }
     }
 
-    /// Records the end of a vote request.
+    /// Records the result of a vote request sent to `voter`.
     pub(crate) fn responded(&self, voter: NodeId, granted: bool) {
         let mut state = self.state.lock();
         if state.phase == Phase::CollectingVotes {
@@ -106,14 +110,17 @@ impl Campaign {
         }
     }
 
-    /// The leader whose absence causes the next election. No election waits for it.
+    /// Returns the most recent leader. Elections do not wait for a response from that node, because
+    /// they are normally triggered by its failure.
     pub(crate) fn last_leader(&self) -> Option<NodeId> {
         self.state.lock().last_leader
     }
 
-    /// Whether `rival` must postpone its election. `pending` are the peers whose votes are outstanding.
+    /// Returns `true` if `rival` must postpone its election. `pending` lists the peers that have
+    /// not yet responded to this node's vote requests.
     ///
-    /// A peer that declined to vote is not held back, so a split vote is resolved without delay.
+    /// A peer that declined to vote for this node is never vetoed, so a split vote is resolved
+    /// without delay.
     pub(crate) fn vetoes(&self, rival: NodeId, pending: &[NodeId]) -> bool {
         let state = self.state.lock();
         let is_recent = state.progressed.elapsed() < GRACE;
@@ -128,7 +135,8 @@ impl Campaign {
         is_active && state.phase_began.elapsed() < PHASE_MAX
     }
 
-    /// Whether this node can still win, and therefore must not start another election itself.
+    /// Returns `true` if this node can still win its current election, in which case it must not
+    /// start another one.
     pub(crate) fn is_undecided(&self, pending: &[NodeId]) -> bool {
         let state = self.state.lock();
         let is_active = match state.phase {

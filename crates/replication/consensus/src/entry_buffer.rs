@@ -6,18 +6,20 @@ use bytes::{BufMut, Bytes, BytesMut};
 use crate::codec::entry::NORMAL;
 use crate::raft_types::Command;
 
-/// A buffer to encode an entry into. It keeps room for this crate's tag in front, so that the
-/// buffer handed to [`Group::propose`](crate::Group::propose) is the one that goes to the log, to
-/// the followers and to `apply`, and nothing is copied.
+/// A buffer for encoding a log entry.
 ///
-/// Dereferences to the body alone, so it is written like any [`BytesMut`].
+/// The buffer reserves space at the front for the entry's tag byte. This allows the allocation
+/// passed to [`Group::propose`](crate::Group::propose) to be written to the log, sent to followers
+/// and applied without being copied.
+///
+/// It dereferences to the body of the entry, so it can be written to like any [`BytesMut`].
 pub struct EntryBuffer {
     tag: BytesMut,
     body: BytesMut,
 }
 
 impl EntryBuffer {
-    /// A buffer with room for a body of `body_bytes` before it has to grow.
+    /// Creates a buffer that can hold a body of `body_bytes` bytes without reallocating.
     pub fn with_capacity(body_bytes: usize) -> EntryBuffer {
         let mut tag = BytesMut::with_capacity(1 + body_bytes);
         tag.put_u8(NORMAL);
@@ -27,7 +29,8 @@ impl EntryBuffer {
 
     pub(crate) fn into_command(self) -> Command {
         let EntryBuffer { mut tag, body } = self;
-        // Contiguous unless the body had to grow: then this is the one copy.
+        // The tag and body are still contiguous unless the body was reallocated. Only in that case
+        // does `unsplit` copy the body.
         tag.unsplit(body);
         Command(tag.freeze())
     }
@@ -47,7 +50,7 @@ impl DerefMut for EntryBuffer {
     }
 }
 
-/// For a body that exists already. Copies it once.
+/// Copies an already encoded body into a new buffer.
 impl From<Bytes> for EntryBuffer {
     fn from(body: Bytes) -> EntryBuffer {
         let mut buffer = EntryBuffer::with_capacity(body.len());

@@ -7,7 +7,7 @@ use thiserror::Error;
 
 use crate::codec::CodecError;
 
-/// Why a group could not be started.
+/// Error returned when a Raft group cannot be started.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum StartError {
     #[error("invalid group options: {0}")]
@@ -19,53 +19,60 @@ pub enum StartError {
     #[error(transparent)]
     Codec(#[from] CodecError),
 
-    /// The state has entries that the log does not have and no snapshot explains: this node's log
-    /// has lost what it had promised to keep.
-    #[error("the state of group {} stands at {state}, its log ends at {log}", group.0)]
+    /// The state store contains entries that are not in the log and did not come from a snapshot.
+    /// This means that the log has lost entries that were already synced.
+    #[error(
+        "the state of group {} is ahead of its log (last applied entry: {state}, last log entry: {log})",
+        group.0
+    )]
     StateBeyondLog {
         group: GroupId,
         state: String,
         log: String,
     },
 
-    #[error("cannot start the apply thread: {0}")]
+    #[error("could not start the apply thread: {0}")]
     Thread(String),
 
-    /// Log or state contradict themselves or each other.
-    #[error("group {} cannot start: {reason}", group.0)]
+    /// The log and the state store are corrupt or inconsistent with each other.
+    #[error("could not start group {}: {reason}", group.0)]
     Raft { group: GroupId, reason: String },
 }
 
-/// Why a group could not be founded.
+/// Error returned when a Raft group cannot be bootstrapped.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum InitializeError {
-    /// The group was founded before. Nothing was changed.
-    #[error("the group was founded before")]
+    /// The group has already been bootstrapped, so the call had no effect.
+    #[error("the group has already been bootstrapped")]
     AlreadyInitialized,
 
-    #[error("node {} is not among the members", .0.0)]
+    #[error("node {} is not in the list of members", .0.0)]
     NotAMember(NodeId),
 
     #[error("the group has stopped")]
     Stopped,
 }
 
-/// Why a proposal has no outcome. Only after [`OutcomeUnknown`](Self::OutcomeUnknown) may the entry
-/// have been applied, or still be: a retry needs the same session and number. After any other error
-/// the entry is nowhere.
+/// Error returned when a proposal does not produce an outcome.
+///
+/// After [`OutcomeUnknown`](Self::OutcomeUnknown), the entry may have been applied or may be
+/// applied later, so a retry must use the same session and sequence number. Every other error
+/// guarantees that the entry was not appended to any log.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ProposeError {
-    /// Another node leads. Without a hint nobody leads for now, this node does not know who, or
-    /// its lease has not been confirmed yet: wait for a change of
-    /// [`leadership`](crate::Group::leadership), do not loop.
-    #[error("this node does not lead the group")]
+    /// This node is not the leader.
+    ///
+    /// `leader` is `None` if no leader is known, or if this node was elected but its lease has not
+    /// been confirmed yet. In that case, wait for [`leadership`](crate::Group::leadership) to
+    /// change instead of retrying in a loop.
+    #[error("this node is not the leader of the group")]
     NotLeader { leader: Option<NodeId> },
 
     #[error("the outcome of the proposal is unknown: {reason}")]
     OutcomeUnknown { reason: UnknownReason },
 
-    /// More proposals are outstanding than the group allows.
-    #[error("too many proposals are outstanding")]
+    /// The group has reached its limit of pending proposals.
+    #[error("too many pending proposals")]
     Overloaded,
 
     #[error("an entry of {bytes} bytes exceeds the limit of {limit_bytes} bytes")]
@@ -75,88 +82,93 @@ pub enum ProposeError {
     Stopped,
 }
 
-/// Why nobody can say whether a proposal was applied.
+/// The reason why the outcome of a proposal is unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum UnknownReason {
-    /// This node took over another leader's log. The entry may yet be committed from there.
-    #[error("the entry was replaced in this node's log")]
+    /// A new leader overwrote the entry in this node's log. The entry may still be committed if
+    /// another node has a copy.
+    #[error("the entry was overwritten in this node's log")]
     Discarded,
-    #[error("a higher term began before the entry was applied")]
+    #[error("a new term started before the entry was applied")]
     HigherTerm,
     #[error("the group stopped before the entry was applied")]
     Stopped,
-    #[error("the group answered something else than an outcome")]
+    #[error("the group's response did not contain an outcome")]
     NoOutcome,
 }
 
-/// Why leadership could not be confirmed. Reading again is always safe.
+/// Error returned when leadership cannot be confirmed for a read. It is always safe to retry.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ReadError {
-    #[error("this node does not lead the group")]
+    #[error("this node is not the leader of the group")]
     NotLeader { leader: Option<NodeId> },
 
-    #[error("no quorum confirmed the leadership in time")]
+    #[error("timed out waiting for a quorum to confirm leadership")]
     NoQuorum,
 
     #[error("the group has stopped")]
     Stopped,
 }
 
-/// Why another member did not take over.
+/// Error returned when a leadership transfer fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum TransferError {
-    #[error("this node does not lead the group")]
+    #[error("this node is not the leader of the group")]
     NotLeader { leader: Option<NodeId> },
 
-    #[error("node {} is no voter of the group", .0.0)]
+    #[error("node {} is not a voter in the group", .0.0)]
     NotAVoter(NodeId),
 
-    /// Nothing was changed: the successor would have kept the group waiting.
-    #[error("node {} is silent or too far behind", .0.0)]
+    /// The transfer was not started, because the group would have been unavailable while the target
+    /// caught up.
+    #[error("node {} is unresponsive or too far behind", .0.0)]
     NotCaughtUp(NodeId),
 
-    #[error("another hand-over is under way")]
+    #[error("another leadership transfer is in progress")]
     Pending,
 
-    /// The hand-over began, but somebody else was elected.
-    #[error("node {} leads instead", .0.0)]
+    /// The transfer started, but a node other than the target was elected.
+    #[error("node {} was elected instead", .0.0)]
     Elsewhere(NodeId),
 
-    /// The hand-over began. The group elects a leader when it can.
-    #[error("nobody took over in time")]
+    /// The transfer started, but no leader was elected in time. The group will hold a normal
+    /// election.
+    #[error("timed out waiting for a new leader")]
     TimedOut,
 
     #[error("the group has stopped")]
     Stopped,
 }
 
-/// Why a group's membership was not changed, or may not have been.
+/// Error returned when a membership change fails or its result is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum MembershipError {
-    #[error("this node does not lead the group")]
+    #[error("this node is not the leader of the group")]
     NotLeader { leader: Option<NodeId> },
 
-    /// Another change is under way, for example.
+    /// The change was rejected, for example because another change is in progress.
     #[error("{reason}")]
     Rejected { reason: String },
 
-    /// The change may be completed later, or stay half done.
-    #[error("the change was not committed in time")]
+    /// The change timed out. It may still complete later, or leave the group in a joint
+    /// configuration.
+    #[error("timed out waiting for the membership change to commit")]
     TimedOut,
 
     #[error("the group has stopped")]
     Stopped,
 }
 
-/// Why a checkpoint was not taken over.
+/// Error returned when a checkpoint cannot be completed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum CheckpointError {
     #[error("the group has stopped")]
     Stopped,
 }
 
-/// Log or state of a group failed, or its code panicked. Nothing is acknowledged by the group any
-/// more; the process must end.
+/// An unrecoverable failure of a Raft group, caused by a log error, a state store error or a panic.
+///
+/// The group acknowledges no further entries, and the process must exit.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("group {} failed: {reason}", group.0)]
 pub struct FatalError {
@@ -164,7 +176,8 @@ pub struct FatalError {
     pub reason: String,
 }
 
-/// Told once of a group's [`FatalError`], from any thread.
+/// A callback that is invoked once if a group fails with a [`FatalError`]. It may be called from
+/// any thread.
 #[derive(Clone)]
 pub struct FatalHook(Arc<dyn Fn(FatalError) + Send + Sync>);
 

@@ -1,8 +1,9 @@
-//! Consensus: Raft groups behind plain functions. The only crate that knows openraft; nothing of it shows
-//! outside.
+//! Raft groups with a simple function-call interface.
 //!
-//! A [`Group`] replicates a [`ReplicatedState`] over the log that all groups of a node share
-//! ([`EntryLog`]) and the node's store:
+//! This is the only crate that depends on openraft, and no openraft type appears in its public API.
+//!
+//! A [`Group`] replicates a [`ReplicatedState`]. All groups on a node share one write-ahead log
+//! ([`EntryLog`]) and one state store:
 //!
 //! ```text
 //!  propose ──► openraft core ──► LogStorage ──► log's writer thread: write, sync
@@ -12,13 +13,16 @@
 //!                                                          committed(), then the outcomes
 //! ```
 //!
-//! Rules that it rests on:
+//! The crate maintains the following invariants:
 //!
-//! 1. An entry is one buffer: the same bytes go to log, followers and `apply` ([`EntryBuffer`]).
-//! 2. `apply` never runs ahead of this node's own synced log, so that no restart finds a state that
-//!    its log does not explain.
-//! 3. The log is purged only up to what the store has on disk ([`Group::begin_checkpoint`]).
-//! 4. An error says that an entry was not applied only if that is certain: see [`ProposeError`].
+//! 1. Each entry is a single buffer, which is shared by the log, the replication streams and
+//!    `apply` (see [`EntryBuffer`]).
+//! 2. An entry is applied only after this node has synced it, so the state is never ahead of the
+//!    log after a restart.
+//! 3. Entries are purged from the log only after the state store has flushed their effects (see
+//!    [`Group::begin_checkpoint`]).
+//! 4. An error reports that an entry was not applied only if that is certain (see
+//!    [`ProposeError`]).
 
 mod campaign;
 mod codec;

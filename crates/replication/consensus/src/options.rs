@@ -7,46 +7,49 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use crate::error::StartError;
 use crate::sleep_watch::SleepWatch;
 
-/// Settings of one group on one node. All members must have the same timings.
+/// Configuration of a Raft group on one node. All members of a group must use the same timings.
 #[derive(Debug, Clone)]
 pub struct GroupOptions {
     pub group: GroupId,
     pub node: NodeId,
-    /// Directory on the store's file system for snapshots under construction. Need not exist yet.
+    /// Directory for the temporary files of incoming snapshots. It must be on the same file system
+    /// as the state store, and does not have to exist yet.
     pub scratch: PathBuf,
     pub timings: Timings,
-    /// Most proposals of this node that may be outstanding; more are refused.
+    /// Maximum number of pending proposals on this node. Further proposals are rejected.
     pub proposals_max: usize,
-    /// Largest entry that may be proposed, in bytes. Must be below what the log accepts.
+    /// Maximum size of a proposed entry, in bytes. This must be less than the log's own size limit.
     pub entry_bytes_max: usize,
     pub apply_on: ApplyOn,
-    /// Bytes of entries that stay in the log although a checkpoint covers them, for followers that
-    /// are a little behind, unless a mark gives them up. A follower that is further behind gets a
-    /// snapshot.
+    /// Number of bytes of checkpointed entries to retain in the log for followers that lag
+    /// slightly. A follower that is further behind receives a snapshot. A
+    /// [`CheckpointMark`](crate::CheckpointMark) can override this retention.
     pub log_bytes_kept: u64,
-    /// Ends the leases of a leader whose machine slept. `None`: the machine never sleeps.
+    /// Invalidates the leader lease after the machine has been suspended. If `None`, the machine is
+    /// assumed never to suspend.
     pub sleep: Option<SleepWatch>,
 }
 
-/// Where a group's state is applied.
+/// Selects the thread on which a group applies committed entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ApplyOn {
-    /// A thread of the group's own, because the store may block.
+    /// Applies entries on a dedicated thread for each group, because the state store may block.
     OwnThread,
-    /// The asynchronous worker that brings the entries: for simulations, which must not depend on
-    /// what threads do.
+    /// Applies entries inline on the async task that delivers them. Simulations use this mode
+    /// because they must not depend on thread scheduling.
     Caller,
 }
 
 impl ApplyOn {
-    /// Runs `work`, which may block, off the asynchronous workers unless no threads may be used.
+    /// Runs the blocking function `work` on Tokio's blocking pool, or inline in [`ApplyOn::Caller`]
+    /// mode.
     pub async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> T {
         match self {
             ApplyOn::OwnThread => match tokio::task::spawn_blocking(work).await {
                 Ok(result) => result,
                 Err(error) => match error.try_into_panic() {
                     Ok(panic) => std::panic::resume_unwind(panic),
-                    // The runtime ends, and with it whoever waits here.
+                    // The runtime is shutting down and will drop this task as well.
                     Err(_) => std::future::pending().await,
                 },
             },
@@ -54,8 +57,8 @@ impl ApplyOn {
         }
     }
 
-    /// Runs `work`, which may block, on this thread. The other tasks of this worker go on
-    /// elsewhere.
+    /// Runs the blocking function `work` on the current thread. On a multi-threaded runtime, the
+    /// worker's other tasks are moved to another thread first.
     pub(crate) fn run_here<T>(self, work: impl FnOnce() -> T) -> T {
         let flavor = Handle::try_current().map(|runtime| runtime.runtime_flavor());
         match (self, flavor) {
@@ -67,15 +70,16 @@ impl ApplyOn {
     }
 }
 
-/// How fast a group notices that its leader is gone.
+/// Timeouts that determine how quickly a group detects the failure of its leader.
 ///
-/// An outage lasts one lease (`election_timeout_max_ms`) and one election timeout, plus the votes'
-/// round trips and syncs.
+/// After a leader fails, the group is unavailable for one lease period (`election_timeout_max_ms`)
+/// plus one election timeout, plus the round trips and disk syncs of the election itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timings {
     pub heartbeat_interval_ms: u64,
     pub election_timeout_min_ms: u64,
-    /// Also the length of a leader's lease.
+    /// Upper bound of the randomized election timeout. This is also the duration of the leader
+    /// lease.
     pub election_timeout_max_ms: u64,
 }
 
@@ -106,45 +110,54 @@ impl GroupOptions {
 
     pub(crate) fn config(&self) -> Result<Config, StartError> {
         if self.timings.heartbeat_interval_ms >= self.timings.election_timeout_min_ms {
-            let reason = "heartbeats must come more often than elections";
+            let reason = "the heartbeat interval must be shorter than the election timeout";
             return Err(StartError::Options(reason.into()));
         }
         if self.group.0 == u32::MAX {
             return Err(StartError::Options(
-                "the group's id must be below u32::MAX".into(),
+                "the group ID must be less than u32::MAX".into(),
             ));
         }
         if !(1..=API_CHANNEL_SIZE as usize / 2).contains(&self.proposals_max) {
-            let reason = format!("proposals_max must be from 1 to {}", API_CHANNEL_SIZE / 2);
+            let reason = format!(
+                "proposals_max must be between 1 and {}",
+                API_CHANNEL_SIZE / 2
+            );
             return Err(StartError::Options(reason));
         }
         let timings = self.timings;
         let config = Config {
             cluster_name: format!("group {}", self.group.0),
-            // All groups of a node send their heartbeats together: see `transport::pulse`.
+            // Heartbeats are driven by `transport::ticker`, so that all groups on a node send them
+            // together.
             enable_heartbeat: false,
-            // openraft's own clocks do not call elections either: see `group::elections`.
+            // Elections are driven by `group::elections` instead of openraft's timer.
             enable_tick: false,
             enable_elect: false,
             heartbeat_interval: timings.election_timeout_min_ms * 2 / 3,
             election_timeout_min: timings.election_timeout_min_ms,
             election_timeout_max: timings.election_timeout_max_ms,
-            // A group that hears nobody must not depose a leader that others hear.
+            // Pre-vote prevents a partitioned node from deposing a leader that the other members
+            // can still reach.
             enable_pre_vote: Some(true),
-            // The state is not on disk when `apply` returns, so a leader may not simply go on after
-            // a restart: it is elected again, and applies an entry of its new term first.
+            // Applied state is not durable when `apply` returns, so a leader cannot simply resume
+            // after a restart. It must win a new election and apply an entry from the new term
+            // first.
             enable_leader_restore: Some(false),
-            // A leader that nobody hears must be silent for a while, or it would block elections for ever.
-            // The pulse silences it: openraft goes by answers, and so calls elections while a disk
-            // hangs.
+            // A leader that has lost its quorum must pause its heartbeats, or it could block
+            // elections forever. The heartbeat ticker handles this. openraft's own check relies on
+            // responses, so it would trigger elections whenever a disk stalls.
             quorum_loss_probe_interval: None,
-            // The checkpointer decides when, because only it knows what is on disk.
+            // The checkpointer triggers snapshots, because only it tracks which state has been
+            // flushed.
             snapshot_policy: SnapshotPolicy::Never,
-            // openraft does not purge by itself either: what is kept is counted in bytes.
+            // Disable automatic purging too, because our log retention is measured in bytes rather
+            // than entries.
             max_in_snapshot_log_to_keep: u64::MAX,
-            // The default waits 200 ms to 1 s after a single failure.
+            // The default backoff is too slow, since it waits between 200 ms and 1 s after a single
+            // failure.
             backoff: "10ms 20ms ...250ms".to_string(),
-            // A linger of 1 ms costs two thirds of the throughput.
+            // Even a linger of 1 ms reduces throughput by two thirds.
             api_batch_linger_ms: 0,
             api_channel_size: Some(API_CHANNEL_SIZE),
             install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,
@@ -156,11 +169,11 @@ impl GroupOptions {
     }
 }
 
-/// Room for messages to openraft's core: proposals take half of it at most, so that the rest
-/// always gets through.
+/// Capacity of the channel to the Raft core. Proposals may use at most half of it, so that other
+/// messages can always be delivered.
 const API_CHANNEL_SIZE: u64 = 4096;
 
-/// Time within which a peer must have a whole snapshot, in milliseconds.
+/// Maximum time for transferring a complete snapshot to a peer, in milliseconds.
 const SNAPSHOT_TIMEOUT_MS: u64 = 600_000;
 
 #[cfg(test)]

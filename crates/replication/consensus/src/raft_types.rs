@@ -1,7 +1,8 @@
-//! The types that openraft is built from here.
+//! The type configuration for openraft.
 //!
-//! None of them is generic over a group's state: what a state machine answers is type-erased in
-//! [`Reply`], so that openraft is compiled once, in this crate, and not again for every state.
+//! None of these types are generic over the state machine, because outcomes are type-erased in
+//! [`Reply`]. As a result, openraft is compiled once in this crate rather than once for each state
+//! machine.
 
 use std::any::Any;
 use std::fmt;
@@ -18,9 +19,11 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use crate::runtime::Runtime;
 
-/// openraft's knobs for this crate. A leader id is of the standard kind (one leader in a term), so
-/// that a log id is (term, index). Nodes carry no address in the membership: addresses change, and
-/// openraft refuses a membership that changes what it knows of a node.
+/// The openraft type configuration used by all groups.
+///
+/// It uses standard Raft leader IDs (at most one leader per term), so a log ID is a `(term, index)`
+/// pair. Node addresses are not stored in the membership, because addresses can change and openraft
+/// rejects a membership change that modifies an existing node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TypeConfig;
 
@@ -54,7 +57,7 @@ pub(crate) type Membership = openraft::Membership<u64, EmptyNode>;
 pub(crate) type StoredMembership = alias::StoredMembershipOf<TypeConfig>;
 pub(crate) type SnapshotMeta = alias::SnapshotMetaOf<TypeConfig>;
 
-/// The term and index of a log id.
+/// Returns the term and index of a log ID.
 pub(crate) fn term_index(id: &LogId) -> (u64, u64) {
     (id.committed_leader_id().term, id.index())
 }
@@ -63,7 +66,7 @@ pub(crate) fn log_id(term: u64, index: u64) -> LogId {
     LogId::new(leader_id_std::CommittedLeaderId::new(term), index)
 }
 
-/// What a client proposed: a whole encoded entry, tag included, as it goes to the log.
+/// A client proposal, encoded as a complete log entry including the tag byte.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Command(pub(crate) Bytes);
 
@@ -79,8 +82,10 @@ impl fmt::Display for Command {
     }
 }
 
-/// What `apply` answers to the proposer; nothing for blank and membership entries. openraft wants
-/// a reply to be `Sync`: the lock makes it so and is never contended.
+/// The type-erased outcome that `apply` returns to the proposer. It is empty for blank and
+/// membership entries.
+///
+/// The mutex is never contended. It exists only because openraft requires replies to be `Sync`.
 pub(crate) struct Reply(Mutex<Option<Box<dyn Any + Send>>>);
 
 impl Reply {
@@ -92,7 +97,7 @@ impl Reply {
         Reply(Mutex::new(Some(Box::new(outcome))))
     }
 
-    /// The outcome, if there is one of this type.
+    /// Returns the outcome, or `None` if the reply is empty or does not have type `O`.
     pub(crate) fn take<O: 'static>(self) -> Option<O> {
         self.0.into_inner()?.downcast().ok().map(|outcome| *outcome)
     }
@@ -104,8 +109,10 @@ impl fmt::Debug for Reply {
     }
 }
 
-/// Takes the result of a write to its proposer. Holds the proposal's permit, so that the bound on
-/// outstanding proposals counts what openraft holds, not what callers still wait for.
+/// Delivers the result of a write to its proposer.
+///
+/// The responder owns the proposal's permit. The limit on pending proposals therefore covers
+/// everything that openraft still holds, including proposals whose callers have stopped waiting.
 pub(crate) struct ProposalResponder<T> {
     pub(crate) sender: oneshot::Sender<T>,
     pub(crate) permit: OwnedSemaphorePermit,
@@ -113,9 +120,10 @@ pub(crate) struct ProposalResponder<T> {
 
 impl<T: OptionalSend + 'static> Responder<TypeConfig, T> for ProposalResponder<T> {
     fn on_complete(self, result: T) {
-        // First, so that whoever hears the result finds room for the next proposal.
+        // Release the permit first, so that the caller can propose again as soon as it receives the
+        // result.
         drop(self.permit);
-        // A caller that no longer waits has dropped its end.
+        // The send fails if the caller has stopped waiting, which is harmless.
         let _ = self.sender.send(result);
     }
 }

@@ -1,17 +1,18 @@
-//! Tokio as openraft uses it here.
+//! A wrapper around openraft's Tokio runtime that lengthens request timeouts.
 //!
-//! openraft gives up a request for a vote after its shortest election timeout, a setting that is fixed
-//! when a group starts. A voter syncs its vote before it answers, which a slow disk does not do in that
-//! time: then votes are asked for again and again, in ever higher terms, and none is ever counted. So
-//! openraft's limits are raised to one that is above all of the transport's own, which end each request
-//! when it is time (see [`transport`](crate::transport)).
+//! openraft abandons a vote request after the minimum election timeout, which is fixed when the
+//! group starts. A voter must sync its vote before it responds, and a slow disk can take longer
+//! than that. Candidates would then retry in ever higher terms without ever receiving a vote.
+//!
+//! This runtime raises openraft's timeouts above all of the timeouts in
+//! [`transport`](crate::transport), so that the transport decides when each request fails.
 
 use std::future::Future;
 use std::time::Duration;
 
 use openraft::{AsyncRuntime, OptionalSend};
 
-/// openraft ends no request earlier.
+/// Lower bound on the timeout that openraft applies to any request.
 const REQUEST_LIMIT: Duration = Duration::from_secs(15);
 
 #[allow(

@@ -1,7 +1,8 @@
-//! Notices that the machine slept.
+//! Detects that the machine has been suspended.
 //!
-//! tokio's clock, by which openraft dates what peers acknowledge, stands still while a machine sleeps. A
-//! leader that wakes up would believe in a lease that ended long ago, while another leads.
+//! openraft timestamps acknowledgements with Tokio's clock, which stops while the machine is
+//! suspended. After resuming, a leader would treat its lease as valid even though the lease expired
+//! long ago and another leader has been elected.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,27 +11,28 @@ use parking_lot::Mutex;
 use squorum_types::Clock;
 use tokio::time::Instant;
 
-/// Clocks are read one after the other and in whole milliseconds. A lease leaves more for errors.
+/// Clock difference that is ignored, because the two clocks are read at slightly different times
+/// and with millisecond precision. The safety margin of a lease is larger than this.
 const TOLERANCE_MS: i64 = 10;
 
-/// One for all groups of a node. Cheap to clone, and to ask.
+/// A suspend detector that is shared by all groups on a node. It is cheap to clone and to query.
 #[derive(Clone)]
 pub struct SleepWatch {
     clock: Arc<dyn Clock>,
     began: Instant,
-    // Held for a few instructions, never across an await.
+    // The lock is only held briefly, and never across an await point.
     state: Arc<Mutex<State>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct State {
-    /// How far the clock that goes on during sleep is ahead of tokio's, at most.
+    /// Upper bound on how far the suspend-aware clock is ahead of Tokio's clock.
     ahead_ms: i64,
     woke_at: Option<Instant>,
 }
 
 impl SleepWatch {
-    /// `clock` must go on while the machine sleeps.
+    /// Creates a detector. `clock` must keep advancing while the machine is suspended.
     pub fn new(clock: Arc<dyn Clock>) -> SleepWatch {
         let began = Instant::now();
         let state = State {
@@ -44,22 +46,24 @@ impl SleepWatch {
         }
     }
 
-    /// When this watch last noticed that the machine had slept. A time that tokio's clock gave before
-    /// then may be much longer ago than it seems.
+    /// Returns the time at which a suspend was last detected. Any earlier `Instant` may be much
+    /// older than Tokio's clock indicates.
     pub fn woke_at(&self) -> Option<Instant> {
         let mut state = self.state.lock();
         let before_ms = millis(self.began.elapsed().as_millis() as u64);
         let steady_ms = millis(self.clock.monotonic_ms());
         let after = Instant::now();
         let after_ms = millis((after - self.began).as_millis() as u64);
-        // This thread may have waited for a processor between two readings.
+        // The thread may have been preempted between the clock readings, so compute both a lower
+        // and an upper bound.
         *state = state.seen(steady_ms - after_ms, steady_ms - before_ms, after);
         state.woke_at
     }
 }
 
 impl State {
-    /// The clock is ahead by `at_least` to `at_most`.
+    /// Returns the new state after observing a clock offset between `at_least` and `at_most`
+    /// milliseconds.
     fn seen(self, at_least: i64, at_most: i64, now: Instant) -> State {
         if at_least > self.ahead_ms + TOLERANCE_MS {
             return State {
@@ -95,7 +99,7 @@ mod tests {
 
     use super::*;
 
-    /// Goes on by tokio's clock, and by what the machine has slept.
+    /// A clock that reports Tokio's time plus the simulated suspend time.
     struct Sleeper {
         began: Instant,
         slept_ms: AtomicU64,
@@ -134,7 +138,7 @@ mod tests {
             ahead_ms: 0,
             woke_at: None,
         };
-        // Between the readings a second passed, of which nothing is known.
+        // The thread was preempted for one second between the readings, so the offset is uncertain.
         let state = state.seen(-500, 500, now);
         assert_eq!((state.ahead_ms, state.woke_at), (0, None));
         assert_eq!(state.seen(200, 201, now).woke_at, Some(now));

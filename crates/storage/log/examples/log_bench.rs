@@ -1,5 +1,9 @@
-//! Throughput of the log on a real directory: 64 submitters over 8 groups, each waits until its
-//! entry is durable. `cargo run --release -p squorum-log --example log_bench -- [directory [seconds]]`
+//! Measures the throughput of the write-ahead log on a real file system.
+//!
+//! Concurrent submitters append to 8 groups, and each one waits for its entry to become durable
+//! before appending the next.
+//!
+//! `cargo run --release -p squorum-log --example log_bench -- [directory [seconds]]`
 
 use std::error::Error;
 use std::path::Path;
@@ -38,7 +42,7 @@ fn main() -> Outcome<()> {
     recover(Path::new(&directory))
 }
 
-/// Time to open a log of 1 GiB, and to read it from disk.
+/// Measures how long it takes to open a 1 GiB log and to read it back from disk.
 fn recover(directory: &Path) -> Outcome<()> {
     const ENTRY_BYTES: usize = 64 << 10;
     const ENTRIES: u64 = (1 << 30) / ENTRY_BYTES as u64;
@@ -60,7 +64,7 @@ fn recover(directory: &Path) -> Outcome<()> {
     while let Some(last) = log.read(GroupId(0), next..u64::MAX, 4 << 20)?.last() {
         next = last.id.index + 1;
     }
-    assert_eq!(next, ENTRIES, "the whole log was read");
+    assert_eq!(next, ENTRIES, "the whole log should have been read");
     println!(
         "reading it 4 MiB at a time: {} ms",
         start.elapsed().as_millis()
@@ -70,7 +74,7 @@ fn recover(directory: &Path) -> Outcome<()> {
     Ok(())
 }
 
-/// CPU time of this process so far, in microseconds.
+/// Returns the CPU time consumed by this process, in microseconds.
 fn cpu_us() -> Outcome<u64> {
     const TICK_US: u64 = 10_000;
     let stat = fs::read_to_string("/proc/self/stat")?;
@@ -84,10 +88,10 @@ fn cpu_us() -> Outcome<u64> {
     Ok(ticks * TICK_US)
 }
 
-/// What the submitters share.
+/// State shared by all submitters.
 struct Load {
     log: Log,
-    /// Next index of each group.
+    /// The next log index of each group.
     heads: Vec<Mutex<u64>>,
     payload: Bytes,
     is_measuring: AtomicBool,
@@ -110,7 +114,7 @@ fn run(directory: &Path, submitters: u32, bytes: usize, time: Duration) -> Outco
         let threads: Vec<_> = (0..THREADS)
             .map(|thread| scope.spawn(move || submit(load, share(thread))))
             .collect();
-        // Until segments are recycled, as they are in the long run.
+        // Warm up until segments are being recycled, as they are in steady state.
         thread::sleep(time);
         let (cpu, health, start) = (cpu_us()?, load.log.health(), Instant::now());
         load.is_measuring.store(true, Ordering::SeqCst);
@@ -141,8 +145,8 @@ fn run(directory: &Path, submitters: u32, bytes: usize, time: Duration) -> Outco
     Ok(())
 }
 
-/// Runs some submitters: each appends one entry after the other, each when the one before is
-/// durable. They are no threads of their own, as those of a node are tasks.
+/// Runs several submitters on the current thread, each with one append in flight. They share a
+/// thread because the submitters in a real node are async tasks.
 fn submit(load: &Load, submitters: impl Iterator<Item = u32>) -> Outcome<Histogram<u64>> {
     let mut latencies_us = Histogram::new(3)?;
     let (sender, receiver) = mpsc::channel();

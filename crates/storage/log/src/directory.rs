@@ -1,4 +1,5 @@
-//! The log's directory: names of files, and errors that say what was done to which.
+//! Access to the log directory, including file naming and I/O errors that identify the file
+//! involved.
 
 use std::fmt;
 use std::io;
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use crate::error::OpenError;
 use crate::fs::{DirectoryLock, File, FileSystem, Space};
 
-/// A failed operation on the file system, with what it was for.
+/// An I/O error, together with the operation and the path that caused it.
 #[derive(Debug)]
 pub(crate) struct IoFailure {
     action: &'static str,
@@ -17,7 +18,7 @@ pub(crate) struct IoFailure {
 }
 
 impl IoFailure {
-    /// True if the only thing wrong is that there is no room.
+    /// Returns `true` if the operation failed because the disk is full or a quota was exceeded.
     pub(crate) fn is_no_space(&self) -> bool {
         matches!(
             self.source.kind(),
@@ -34,7 +35,7 @@ impl fmt::Display for IoFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} {}: {}",
+            "could not {} {}: {}",
             self.action,
             self.path.display(),
             self.source
@@ -52,7 +53,7 @@ impl From<IoFailure> for OpenError {
     }
 }
 
-/// What a file in the directory is, by its name.
+/// The type of a file in the log directory, as determined by its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Name {
     Segment(u64),
@@ -107,7 +108,8 @@ impl Directory {
         Directory { fs, path }
     }
 
-    /// Names an error of an operation on `name`; an empty name is the directory itself.
+    /// Returns a function that adds `action` and the path of the file `name` to an I/O error. An
+    /// empty name refers to the directory itself.
     pub(crate) fn failure(
         &self,
         action: &'static str,
@@ -125,55 +127,53 @@ impl Directory {
         }
     }
 
-    /// Creates the directory if need be and locks it for this process.
+    /// Creates the directory if necessary and takes an exclusive lock on it.
     pub(crate) fn lock(&self) -> Result<Box<dyn DirectoryLock>, OpenError> {
         self.fs
             .create_dir(&self.path)
-            .map_err(self.failure("creating", ""))?;
+            .map_err(self.failure("create", ""))?;
         match self.fs.lock(&self.path.join("LOCK")) {
             Ok(lock) => Ok(lock),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(OpenError::Locked),
-            Err(error) => Err(self.failure("locking", "LOCK")(error).into()),
+            Err(error) => Err(self.failure("lock", "LOCK")(error).into()),
         }
     }
 
     pub(crate) fn list(&self) -> Result<Vec<String>, IoFailure> {
-        self.fs
-            .list(&self.path)
-            .map_err(self.failure("listing", ""))
+        self.fs.list(&self.path).map_err(self.failure("list", ""))
     }
 
     pub(crate) fn create(&self, name: &str) -> Result<Arc<dyn File>, IoFailure> {
         self.fs
             .create(&self.path.join(name))
-            .map_err(self.failure("creating", name))
+            .map_err(self.failure("create", name))
     }
 
     pub(crate) fn open(&self, name: &str) -> Result<Arc<dyn File>, IoFailure> {
         self.fs
             .open(&self.path.join(name))
-            .map_err(self.failure("opening", name))
+            .map_err(self.failure("open", name))
     }
 
     pub(crate) fn rename(&self, from: &str, to: &str) -> Result<(), IoFailure> {
         let (source, target) = (self.path.join(from), self.path.join(to));
         self.fs
             .rename(&source, &target)
-            .map_err(self.failure("renaming", from))
+            .map_err(self.failure("rename", from))
     }
 
     pub(crate) fn remove(&self, name: &str) -> Result<(), IoFailure> {
         self.fs
             .remove(&self.path.join(name))
-            .map_err(self.failure("removing", name))
+            .map_err(self.failure("remove", name))
     }
 
-    /// `None` where nobody knows.
+    /// Returns the capacity and free space of the file system, or `None` if they are unavailable.
     pub(crate) fn space(&self) -> Option<Space> {
         self.fs.space(&self.path).ok()
     }
 
-    /// Bytes that may still be written here; plenty where nobody knows.
+    /// Returns the number of free bytes, or `u64::MAX` if the file system does not report it.
     pub(crate) fn free_bytes(&self) -> u64 {
         self.space().map_or(u64::MAX, |space| space.free_bytes)
     }
@@ -181,7 +181,7 @@ impl Directory {
     pub(crate) fn sync(&self) -> Result<(), IoFailure> {
         self.fs
             .sync_dir(&self.path)
-            .map_err(self.failure("syncing", ""))
+            .map_err(self.failure("sync", ""))
     }
 }
 

@@ -1,10 +1,10 @@
-//! What the log keeps: an entry is an id and opaque bytes.
+//! Log entries and their IDs.
 
 use std::fmt;
 
 use bytes::Bytes;
 
-/// Position of an entry in its group's log. Ordered by term, then index.
+/// The position of an entry in its group's log. IDs are ordered by term and then by index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogId {
     pub term: u64,
@@ -23,7 +23,7 @@ impl fmt::Display for LogId {
     }
 }
 
-/// One entry. The payload is never looked into; cloning shares its bytes.
+/// A log entry. The payload is opaque to the log, and cloning an entry does not copy it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub id: LogId,

@@ -1,34 +1,35 @@
-//! Errors: of a running log ([`LogError`]) and of opening one ([`OpenError`]).
+//! Errors returned by operations on a log ([`LogError`]) and by opening a log ([`OpenError`]).
 
 use std::io;
 use std::sync::Arc;
 
 use thiserror::Error;
 
-/// Why an operation on an open log failed.
+/// Error returned when an operation on an open log fails.
 #[derive(Clone, Debug, Error)]
 pub enum LogError {
-    /// A write or a sync failed earlier, or just now. Nothing is acknowledged any more; the only
-    /// way on is to end the process and open the log again.
-    #[error("the log is poisoned: {reason}")]
+    /// A write or sync has failed, either for this operation or for an earlier one. The log
+    /// acknowledges no further operations. To recover, restart the process and reopen the log.
+    #[error("the write-ahead log has failed: {reason}")]
     Poisoned { reason: Arc<str> },
-    /// The log was closed.
+    /// The log has been closed.
     #[error("the log is closed")]
     Closed,
-    /// A payload or a vote is larger than a record may be. Nothing was written.
+    /// A payload or vote exceeds the maximum record size. Nothing was written.
     #[error("a record of {bytes} bytes exceeds the limit of {limit_bytes} bytes")]
     TooLarge { bytes: usize, limit_bytes: usize },
-    /// More groups than segment heads and the marker have room for. Nothing was written.
-    #[error("a log holds at most {limit} groups")]
+    /// The operation would add more groups than fit into a segment's head record and the marker.
+    /// Nothing was written.
+    #[error("the log cannot hold more than {limit} groups")]
     TooManyGroups { limit: usize },
-    /// An entry could not be read. Fatal for the group that needs it.
-    #[error("cannot read segment {segment}: {source}")]
+    /// An entry could not be read from disk. This is fatal for the group that owns the entry.
+    #[error("could not read log segment {segment}: {source}")]
     Read {
         segment: u64,
         source: Arc<io::Error>,
     },
-    /// An entry on disk does not match its checksum or its place.
-    #[error("segment {segment} is corrupt at byte {offset}: {detail}")]
+    /// An entry on disk failed its checksum or was not found at the expected position.
+    #[error("log segment {segment} is corrupt at byte {offset}: {detail}")]
     Corrupt {
         segment: u64,
         offset: u64,
@@ -36,14 +37,15 @@ pub enum LogError {
     },
 }
 
-/// Why a log could not be opened.
+/// Error returned when a log cannot be opened.
 ///
-/// [`is_amnesia`](OpenError::is_amnesia) tells the errors that mean "this node has lost what it
-/// had promised to remember" from the rest. Such a node must not vote or acknowledge under its old
-/// id. A cluster of one voter may go on with [`Options::accept_loss`](crate::Options::accept_loss).
+/// Use [`is_data_loss`](OpenError::is_data_loss) to check whether the node may have lost data that
+/// it had already acknowledged. Such a node must not vote or acknowledge entries under its old node
+/// ID. A single-voter cluster can continue with
+/// [`Options::accept_loss`](crate::Options::accept_loss).
 #[derive(Debug, Error)]
 pub enum OpenError {
-    /// The log ends before a record that the marker knows to have been synced.
+    /// The log ends before the last record that the marker lists as synced.
     #[error(
         "the log ends at record {found} (segment {segment}, byte {offset}), but record {marker} was \
          synced: this node has lost part of its log"
@@ -54,23 +56,23 @@ pub enum OpenError {
         segment: u64,
         offset: u64,
     },
-    /// Synced data is damaged or missing, and it is still needed.
+    /// Synced data that is still needed is corrupt or missing.
     #[error("the log is corrupt: {detail}")]
     Corrupt { detail: String },
-    /// The marker is missing or both its copies are damaged, although there is a log.
-    #[error("the log's marker is {what}: nobody can tell whether the log is complete")]
+    /// Log segments exist, but the marker file is missing or both of its slots are corrupt.
+    #[error("the log's sync marker is {what}, so the log may be incomplete")]
     Marker { what: &'static str },
-    /// Another process has the directory open.
+    /// The directory is locked by another process.
     #[error("the log directory is in use by another process")]
     Locked,
-    /// Written by a newer version of this program.
-    #[error("{what} has version {version}, which this program does not know")]
+    /// The log was written by a newer version of Squorum.
+    #[error("{what} has unsupported format version {version}")]
     Unsupported { what: &'static str, version: u8 },
-    /// [`Options`](crate::Options) contradict each other.
+    /// The [`Options`](crate::Options) are invalid or inconsistent.
     #[error("invalid log options: {0}")]
     Options(&'static str),
-    /// The file system failed.
-    #[error("{action} {path}: {source}")]
+    /// A file system operation failed.
+    #[error("could not {action} {path}: {source}")]
     Io {
         action: &'static str,
         path: String,
@@ -79,7 +81,7 @@ pub enum OpenError {
 }
 
 impl OpenError {
-    /// True if this node has lost, or cannot prove that it has not lost, synced data.
+    /// Returns `true` if synced data has been lost, or if such a loss cannot be ruled out.
     pub fn is_amnesia(&self) -> bool {
         matches!(
             self,

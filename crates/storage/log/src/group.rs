@@ -1,32 +1,35 @@
-//! What the log knows of one group.
+//! The per-group state of the log.
 //!
-//! 1. Live entries are `first ..= last.index`, without a hole; none if `last` is `None` or purged.
-//! 2. `purged` never goes back, and `last` is never below it.
-//! 3. A group that was never purged may begin at any index.
+//! An entry is *live* if it has been neither purged nor truncated. The following invariants hold:
+//!
+//! 1. The live entries are exactly `first ..= last.index`, with no gaps. There are none if `last`
+//!    is `None` or has been purged.
+//! 2. `purged` never decreases, and `last` is never less than `purged`.
+//! 3. A group that has never been purged may start at any index.
 
 use bytes::Bytes;
 
 use crate::entry::LogId;
 
-/// State of a group as the log has it. The same rules make it from submitted operations, from the
-/// operations that the writer puts on disk, and from the records that recovery reads.
+/// The vote and log boundaries of one group. Submission, the writer and recovery each maintain
+/// their own copy, and all of them update it through the same methods.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GroupRecord {
     pub(crate) vote: Option<Bytes>,
     pub(crate) committed: Option<LogId>,
     pub(crate) purged: Option<LogId>,
-    /// Index of the first live entry; of no meaning while there is none.
+    /// The index of the first live entry. The value is meaningless if there are no live entries.
     pub(crate) first: u64,
     pub(crate) last: Option<LogId>,
 }
 
 impl GroupRecord {
-    /// True if an entry with this index may come next.
+    /// Returns `true` if `index` is a valid index for the next appended entry.
     pub(crate) fn follows(&self, index: u64) -> bool {
         self.last.is_none_or(|last| index == last.index + 1)
     }
 
-    /// The caller has checked [`follows`](Self::follows).
+    /// Records an appended entry. The caller must check [`follows`](Self::follows) first.
     pub(crate) fn append(&mut self, id: LogId) {
         if self.live().is_empty() {
             self.first = id.index;
@@ -34,7 +37,7 @@ impl GroupRecord {
         self.last = Some(id);
     }
 
-    /// Drops the entries after `kept`; `None` drops all that are not purged.
+    /// Removes the entries after `kept`, or all live entries if `kept` is `None`.
     pub(crate) fn truncate_after(&mut self, kept: Option<LogId>) {
         let below_purged = |id: LogId| self.purged.is_some_and(|purged| id.index <= purged.index);
         match kept {
@@ -51,7 +54,8 @@ impl GroupRecord {
         }
     }
 
-    /// Drops the entries up to `upto`, which may lie beyond the last one. Going back is ignored.
+    /// Removes the entries up to and including `upto`, which may be past the last entry. Does
+    /// nothing if the log has already been purged that far.
     pub(crate) fn purge(&mut self, upto: LogId) {
         if self.purged.is_some_and(|purged| purged.index >= upto.index) {
             return;
@@ -65,7 +69,7 @@ impl GroupRecord {
         self.purged = Some(upto);
     }
 
-    /// Indexes of the live entries.
+    /// Returns the index range of the live entries.
     pub(crate) fn live(&self) -> std::ops::Range<u64> {
         match self.last {
             Some(last) if last.index >= self.first => self.first..last.index + 1,
@@ -74,15 +78,16 @@ impl GroupRecord {
     }
 }
 
-/// State of a group, as submitted so far; `synced_index` tells how much of it is durable.
+/// The state of a group, including operations that have been submitted but not yet synced. Use
+/// `synced_index` to determine which entries are durable.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupState {
     pub vote: Option<Bytes>,
-    /// The last committed id that was handed over; durable some time after.
+    /// The most recently saved committed ID. It may not be durable yet.
     pub committed: Option<LogId>,
     pub purged: Option<LogId>,
-    /// Id of the last entry, or of the last purged one if there is none after it.
+    /// The ID of the last entry, or the purged ID if the group has no live entries.
     pub last: Option<LogId>,
-    /// All entries up to this index are synced; `None` while no entry is.
+    /// The index up to which all entries have been synced, or `None` if no entry has been synced.
     pub synced_index: Option<u64>,
 }

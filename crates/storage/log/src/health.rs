@@ -1,32 +1,32 @@
-//! What a watchdog, a checkpointer and metrics want to know of a log.
+//! Log statistics for the watchdog, the checkpointer and metrics.
 
 use std::time::Duration;
 
 use crate::error::LogError;
 
-/// A snapshot of the log's condition; cheap to take.
+/// A point-in-time view of the log's status, which is cheap to obtain.
 #[derive(Clone, Debug, Default)]
 pub struct Health {
-    /// For how long the write and sync in progress have been running; `None` if none is.
+    /// How long the current write and sync have been running, or `None` if the writer is idle.
     pub sync_in_progress: Option<Duration>,
-    /// For how long the writer has been waiting for room on the disk. Nothing is lost meanwhile, and
-    /// nothing acknowledged.
+    /// How long the writer has been waiting for free disk space. While it waits, no data is lost
+    /// and no operation is acknowledged.
     pub no_room_for: Option<Duration>,
-    /// Bytes of disk held by segments that are not freed yet. A checkpointer acts on it: flush the
-    /// state, then purge every group.
+    /// Disk space used by segments that have not been freed, in bytes. The checkpointer reduces it
+    /// by flushing the state store and then purging every group.
     pub retained_bytes: u64,
-    /// Segments that are not freed yet.
+    /// Number of segments that have not been freed.
     pub segments: u64,
-    /// Syncs of segments so far; the marker's are not counted.
+    /// Total number of segment syncs. Syncs of the marker file are not included.
     pub flushes: u64,
-    /// Records written so far.
+    /// Total number of records written.
     pub records: u64,
-    /// Bytes written to segments so far.
+    /// Total number of bytes written to segments.
     pub written_bytes: u64,
-    /// Operations that wait for the writer, in bytes.
+    /// Total size of the operations queued for the writer, in bytes.
     pub queued_bytes: usize,
-    /// Memory of the in-memory tails of all groups, in bytes.
+    /// Memory used to cache the recent entries of all groups, in bytes.
     pub tail_bytes: usize,
-    /// Why the log is poisoned, if it is.
+    /// The error that poisoned the log, if any.
     pub failure: Option<LogError>,
 }

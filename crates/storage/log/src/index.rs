@@ -1,15 +1,18 @@
-//! Where a group's entries are on disk: a sparse index, one position per stretch of log.
+//! A sparse index from a group's log indexes to positions on disk.
 //!
-//! 1. The first entry of a group in a segment has a position, and the first after a truncation.
-//! 2. Between two positions in a segment lie at most `interval` bytes up to the group's last entry
-//!    before the second, plus that entry.
-//! 3. Positions rise with the index, and with the place in the log.
+//! Invariants:
+//!
+//! 1. A group's first entry in each segment is indexed, and so is its first entry after a
+//!    truncation.
+//! 2. Every entry starts less than `interval_bytes` after the nearest preceding indexed entry of
+//!    its group.
+//! 3. Positions are ordered both by log index and by location on disk.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use squorum_types::GroupId;
 
-/// The place of one entry.
+/// The location of an entry on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) index: u64,
@@ -17,7 +20,7 @@ pub(crate) struct Position {
     pub(crate) offset: u64,
 }
 
-/// Decides which entries get a position.
+/// Selects the entries that are added to the sparse index.
 #[derive(Debug)]
 pub(crate) struct Sampler {
     interval_bytes: u64,
@@ -32,7 +35,8 @@ impl Sampler {
         }
     }
 
-    /// True if the entry at this place gets a position.
+    /// Returns `true` if the entry at `offset` in `segment` should be indexed, and if so records it
+    /// as the group's latest sample.
     pub(crate) fn takes(&mut self, group: GroupId, segment: u64, offset: u64) -> bool {
         let near = |(newest, start): &(u64, u64)| {
             *newest == segment && offset < start + self.interval_bytes
@@ -49,14 +53,14 @@ impl Sampler {
     }
 }
 
-/// The positions of one group.
+/// The sparse index of one group.
 #[derive(Debug, Default)]
 pub(crate) struct Positions(VecDeque<Position>);
 
 impl Positions {
     pub(crate) fn push(&mut self, position: Position) {
         let rises = self.0.back().is_none_or(|last| last.index < position.index);
-        assert!(rises, "positions rise with the index");
+        assert!(rises, "positions must be added in index order");
         self.0.push_back(position);
     }
 
@@ -67,7 +71,7 @@ impl Positions {
         }
     }
 
-    /// Drops what no entry from `first` on needs.
+    /// Removes the positions that are not needed to locate entries at or after index `first`.
     pub(crate) fn purge(&mut self, first: u64) {
         while self.0.get(1).is_some_and(|second| second.index <= first) {
             self.0.pop_front();
@@ -80,7 +84,8 @@ impl Positions {
         }
     }
 
-    /// The last position at or before `index`, and the index of the next one.
+    /// Returns the last position at or before `index`, along with the log index of the following
+    /// position.
     pub(crate) fn floor(&self, index: u64) -> Option<(Position, Option<u64>)> {
         let after = self.0.partition_point(|position| position.index <= index);
         let floor = self.0.get(after.checked_sub(1)?)?;

@@ -1,31 +1,38 @@
-//! The write-ahead log of a node, shared by all its Raft groups.
+//! The write-ahead log that is shared by all Raft groups on a node.
 //!
-//! One directory of preallocated, recycled segments; one writer thread that drains the appends,
-//! votes, truncations and purges of *all* groups into one write and one `fdatasync`, then runs the
-//! completions: group commit across groups. The log knows neither Raft nor queues: an entry is a
-//! [`LogId`] and opaque bytes, a vote is opaque bytes.
+//! The log is a directory of preallocated segment files, which are recycled after use. A single
+//! writer thread collects the appends, votes, truncations and purges of *all* groups, persists them
+//! with one write and one `fdatasync`, and then runs their completions. This provides group commit
+//! across Raft groups.
+//!
+//! The log does not interpret the data it stores. An entry is a [`LogId`] with an opaque payload,
+//! and a vote is an opaque byte string.
 //!
 //! ```text
 //!  Log (handle) ── append, save_vote, … ──► State: queue, in-memory tail, sparse index
 //!                                              │ batch
 //!  writer thread = Stepper ◄───────────────────┘
-//!     └─ Writer (pure but for its file system): encode → write → sync → marker → free segments
+//!     └─ Writer (deterministic apart from I/O): encode → write → sync → marker → free segments
 //! ```
 //!
-//! What it promises:
+//! # Guarantees
 //!
-//! 1. An entry is readable when `append` returns; its completion runs after it is synced.
-//! 2. Operations reach the disk in the order in which they were submitted; what a crash leaves is
-//!    a prefix of that order which holds at least everything that was completed.
-//! 3. The first failed write or sync poisons the log: no completion succeeds after it, and nothing
-//!    is retried, because a second `fsync` says yes to data that the first one lost.
-//!    Only for room on a full disk it waits, where nothing was written yet.
-//! 4. Loss of synced data is noticed at [`Log::open`], never repaired by deleting or truncating:
-//!    see [`OpenError`]. Only what was never known to be synced is cut as a torn tail.
-//! 5. Memory is bounded: queue, tail and index each have a budget.
+//! 1. An entry is readable as soon as `append` returns. Its completion runs after it has been
+//!    synced.
+//! 2. Operations reach the disk in submission order. After a crash, the log contains a prefix of
+//!    the submitted operations that includes every completed operation.
+//! 3. The first failed write or sync poisons the log, and no completion succeeds after that. The
+//!    log never retries, because a second `fsync` can report success for data that the first one
+//!    lost. The only exception is running out of space before anything was written, in which case
+//!    the log waits.
+//! 4. [`Log::open`] detects the loss of synced data and returns an [`OpenError`] instead of
+//!    deleting or truncating anything. A torn tail is only truncated if it is not known to have
+//!    been synced.
+//! 5. Memory use is bounded, because the queue, the in-memory tail and the index each have a
+//!    budget.
 //!
-//! The formats are in `format`, the rules of recovery in `recovery`, those of the file system in
-//! `fs`, its simulated twin in [`sim`].
+//! See the `format` module for the on-disk formats, `recovery` for the recovery rules, `fs` for the
+//! file system contract, and [`sim`] for the simulated file system.
 
 mod directory;
 mod entry;

@@ -1,4 +1,4 @@
-//! The handle of a log, and the thread behind it.
+//! The public handle to a log.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -24,16 +24,21 @@ use crate::shared::Shared;
 use crate::stepper::Stepper;
 use crate::writer_thread;
 
-/// Told how an operation ended: `Ok` when it is durable. Runs on the writer thread, in the order of
-/// submission: it must be short, and must not submit anything itself, which could wait for the very
-/// thread it runs on.
+/// A callback that receives the result of an operation. `Ok` means that the operation is durable.
+///
+/// Completions run on the writer thread in submission order, so they must return quickly. A
+/// completion must not submit another operation, because that could block the writer thread on
+/// itself.
 pub type Completion = Box<dyn FnOnce(Result<(), LogError>) + Send>;
 
-/// A handle of the log; clones are the same log. Closing it, or dropping the last clone, lets the
-/// writer finish what was submitted and end.
+/// A handle to the write-ahead log. Clones refer to the same log.
 ///
-/// Operations return an error, and drop the completion, if they were not accepted; else they take
-/// effect at once in memory and their completion runs once. They block while the queue is full.
+/// When the log is closed or the last handle is dropped, the writer thread finishes the pending
+/// operations and exits.
+///
+/// An accepted operation takes effect in memory immediately, and its completion is called exactly
+/// once. If an operation is rejected, the method returns an error and drops the completion.
+/// Submitting an operation blocks while the queue is full.
 #[derive(Clone, Debug)]
 pub struct Log {
     handle: Arc<Handle>,
@@ -42,7 +47,7 @@ pub struct Log {
 #[derive(Debug)]
 struct Handle {
     shared: Arc<Shared>,
-    /// `None` if the log is stepped by hand.
+    /// The writer thread, or `None` if the caller drives the log with a [`Stepper`].
     thread: Option<Mutex<Option<JoinHandle<()>>>>,
 }
 
@@ -55,15 +60,19 @@ impl Drop for Handle {
 }
 
 impl Log {
-    /// Opens or creates the log in `directory`, reading it whole, and starts its writer thread.
+    /// Opens or creates the log in `directory` and starts its writer thread. The entire log is read
+    /// and verified first.
     ///
-    /// Errors: see [`OpenError`]; nothing was lost by an attempt that failed.
+    /// # Errors
+    ///
+    /// See [`OpenError`]. A failed attempt never loses data.
     pub fn open(
         fs: Arc<dyn FileSystem>,
         directory: impl Into<PathBuf>,
         options: Options,
     ) -> Result<Log, OpenError> {
-        let recovered = recovery::open(fs, directory.into(), options.clone())?;
+        let directory = directory.into();
+        let recovered = recovery::open(fs, directory.clone(), options.clone())?;
         let (shared, writer) = Shared::new(recovered, options);
         let stepper = Stepper::new(Arc::clone(&shared), writer);
         let writer_shared = Arc::clone(&shared);
@@ -71,8 +80,8 @@ impl Log {
             .name("squorum-log".to_owned())
             .spawn(move || writer_thread::run(&writer_shared, stepper))
             .map_err(|source| OpenError::Io {
-                action: "starting the writer",
-                path: String::new(),
+                action: "start the writer thread for",
+                path: directory.display().to_string(),
                 source,
             })?;
         Ok(Log {
@@ -83,8 +92,8 @@ impl Log {
         })
     }
 
-    /// Like [`open`](Self::open), but without a thread: nothing reaches the disk before the caller
-    /// steps. The queue is not bounded then.
+    /// Like [`open`](Self::open), but does not start a writer thread. Nothing is written until the
+    /// caller invokes [`Stepper::step`], and the queue is unbounded.
     pub fn open_stepped(
         fs: Arc<dyn FileSystem>,
         directory: impl Into<PathBuf>,
@@ -104,10 +113,13 @@ impl Log {
         ))
     }
 
-    /// Appends entries to a group. They are readable on return and durable when `done` hears `Ok`.
+    /// Appends entries to a group's log. The entries are readable when this method returns, and
+    /// durable when `done` is called with `Ok`.
     ///
-    /// The first entry's index must be one more than the group's last, unless the group has none
-    /// and was never purged; the others follow it. Panics otherwise.
+    /// # Panics
+    ///
+    /// Panics if the indexes are not consecutive or do not continue from the group's last entry. A
+    /// group that is empty and has never been purged may start at any index.
     pub fn append(
         &self,
         group: GroupId,
@@ -129,7 +141,7 @@ impl Log {
         self.submit(group, Operation::Append { group, entries }, done)
     }
 
-    /// Drops a group's entries after `kept`; `None` drops all that are not purged.
+    /// Removes a group's entries after `kept`, or all of its unpurged entries if `kept` is `None`.
     pub fn truncate_after(
         &self,
         group: GroupId,
@@ -139,15 +151,17 @@ impl Log {
         self.submit(group, Operation::TruncateAfter { group, kept }, done)
     }
 
-    /// Drops a group's entries up to and including `upto`, which may lie beyond the last one: then
-    /// the next entry follows `upto`. Going back is ignored. The caller must know that nobody needs
-    /// the entries any more.
+    /// Removes a group's entries up to and including `upto`. The caller must ensure that the
+    /// entries are no longer needed.
+    ///
+    /// If `upto` is past the last entry, the next append must continue from `upto`. If the group
+    /// has already been purged that far, the call has no effect.
     pub fn purge(&self, group: GroupId, upto: LogId, done: Completion) -> Result<(), LogError> {
         self.submit(group, Operation::Purge { group, upto }, done)
     }
 
-    /// Saves a group's vote, at most [`Options::VOTE_BYTES_MAX`] bytes. `done` hears `Ok` when both
-    /// the log and the marker have it.
+    /// Saves a group's vote, which may be at most [`Options::VOTE_BYTES_MAX`] bytes long. `done` is
+    /// called with `Ok` once the vote is durable in both the log and the marker.
     pub fn save_vote(&self, group: GroupId, vote: Bytes, done: Completion) -> Result<(), LogError> {
         if vote.len() > Options::VOTE_BYTES_MAX {
             let limit_bytes = Options::VOTE_BYTES_MAX;
@@ -159,7 +173,8 @@ impl Log {
         self.submit(group, Operation::Vote { group, vote }, done)
     }
 
-    /// Notes a group's committed id. It rides along with the next batch and causes none.
+    /// Records a group's committed ID. The ID is written with the next batch and does not trigger a
+    /// write of its own.
     pub fn save_committed(&self, group: GroupId, committed: LogId) {
         let mut state = self.handle.shared.state.lock();
         if let Some(known) = state.groups.get_mut(&group) {
@@ -168,9 +183,11 @@ impl Log {
         }
     }
 
-    /// The group's live entries in `range`, in order and without a hole from the first on, as many
-    /// as fit into `max_bytes` (payloads and 48 bytes each), but at least one if there is any.
-    /// Reads the disk for what is not in memory, and verifies it.
+    /// Reads consecutive live entries of a group from `range`.
+    ///
+    /// Reading stops before the total size would exceed `max_bytes`, where each entry's size is its
+    /// payload plus 48 bytes. The first entry is returned regardless of its size. Entries that are
+    /// not cached in memory are read from disk and verified.
     pub fn read(
         &self,
         group: GroupId,
@@ -180,27 +197,28 @@ impl Log {
         reader::read(&self.handle.shared, group, range, max_bytes)
     }
 
-    /// Whether [`read`](Self::read) from index `from` on needs no disk.
+    /// Returns `true` if a [`read`](Self::read) starting at index `from` can be served from memory.
     pub fn has_in_memory(&self, group: GroupId, from: u64) -> bool {
         let state = self.handle.shared.state.lock();
         let first = state.tails.first_index(group);
         first.is_some_and(|first| first <= from)
     }
 
-    /// Whether an operation with so many bytes of payload is taken at once; else submitting it blocks
-    /// until the writer has caught up.
+    /// Returns `true` if the queue can accept an operation with a payload of `bytes` bytes
+    /// immediately. Otherwise, submitting the operation blocks until the writer catches up.
     pub fn has_room(&self, bytes: usize) -> bool {
         let shared = &self.handle.shared;
         let state = shared.state.lock();
         state.queue.has_room(bytes, shared.options.queue_bytes)
     }
 
-    /// The group's state, as submitted so far. A group that was never written to has the default.
+    /// Returns a group's state, including operations that have not been synced yet. Returns the
+    /// default state for an unknown group.
     pub fn state(&self, group: GroupId) -> GroupState {
         self.handle.shared.state.lock().group_state(group)
     }
 
-    /// The groups that the log knows, in order.
+    /// Returns the IDs of all groups in the log, in ascending order.
     pub fn groups(&self) -> Vec<GroupId> {
         self.handle
             .shared
@@ -216,34 +234,36 @@ impl Log {
         self.handle.shared.state.lock().health()
     }
 
-    /// How many operations were submitted since the log was opened.
+    /// Returns the number of operations submitted since the log was opened.
     pub fn submitted(&self) -> u64 {
         self.handle.shared.state.lock().submitted
     }
 
-    /// Whether the first so many operations are durable. Never true of one that failed.
+    /// Returns `true` if the first `operations` operations are durable. A failed operation never
+    /// becomes durable.
     pub fn has_synced(&self, operations: u64) -> bool {
         self.handle.shared.state.lock().durable >= operations
     }
 
-    /// Room in the file system that the log lies in. Asks it; `None` if it does not say.
+    /// Queries the free space and capacity of the log's file system. Returns `None` if they are
+    /// unavailable.
     pub fn space(&self) -> Option<Space> {
         self.handle.shared.directory.space()
     }
 
-    /// How long each batch took to write and sync, the marker of a vote included. Batches that
-    /// failed are not in it.
+    /// Returns a histogram of the time taken to write and sync each batch, including the marker
+    /// update for a vote. Failed batches are not recorded.
     pub fn sync_times(&self) -> DurationCounts {
         self.handle.shared.sync_times.read()
     }
 
-    /// Largest payload that [`append`](Self::append) accepts, in bytes.
+    /// Returns the largest payload size that [`append`](Self::append) accepts, in bytes.
     pub fn payload_bytes_max(&self) -> usize {
         self.handle.shared.options.payload_bytes_max()
     }
 
-    /// Refuses new operations, writes what is queued, and ends the writer thread. Must not be
-    /// called on that thread.
+    /// Closes the log. New operations are rejected, queued operations are written, and the writer
+    /// thread is joined. This must not be called from the writer thread.
     pub fn close(self) -> Result<(), LogError> {
         let shared = &self.handle.shared;
         shared.state.lock().is_closing = true;
@@ -254,7 +274,7 @@ impl Log {
             && thread.join().is_err()
         {
             return Err(LogError::Poisoned {
-                reason: "the writer panicked".into(),
+                reason: "the writer thread panicked".into(),
             });
         }
         let failure = shared.state.lock().failure.clone();
@@ -295,4 +315,7 @@ impl Log {
     }
 }
 
-const _: () = assert!(HEADER_BYTES == 48, "the documentation of Log::read says so");
+const _: () = assert!(
+    HEADER_BYTES == 48,
+    "the documentation of Log::read assumes a 48-byte header"
+);

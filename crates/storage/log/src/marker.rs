@@ -1,9 +1,12 @@
-//! The marker file: proof of how far the log was synced.
+//! The marker file, which records how far the log has been synced.
 //!
-//! 1. A marker never claims a record, or a vote, that the log has not synced.
-//! 2. The two slots are written in turn, each synced before the other is touched: a torn write
-//!    costs at most the newer one, which then was not acknowledged.
-//! 3. The file exists, durably, before the first segment does.
+//! Invariants:
+//!
+//! 1. The marker never refers to a record or vote that has not been synced to the log.
+//! 2. The two slots are written alternately, and each write is synced before the next one starts. A
+//!    torn write can therefore only destroy the newer slot, whose update had not been acknowledged
+//!    yet.
+//! 3. The marker file is created and synced before the first segment is created.
 
 use std::sync::Arc;
 
@@ -13,7 +16,7 @@ use crate::format::marker::{Decoded, Marker, SLOT_BYTES};
 use crate::fs::File;
 
 const NAME: &str = "marker";
-/// Renamed when it is complete.
+/// Name of a new marker file while it is being written.
 pub(crate) const TEMPORARY_NAME: &str = "marker.new";
 
 #[derive(Debug)]
@@ -24,10 +27,10 @@ pub(crate) struct MarkerFile {
 }
 
 impl MarkerFile {
-    /// Creates the file, with a marker of an empty log.
+    /// Creates the marker file for an empty log.
     pub(crate) fn create(directory: &Directory) -> Result<MarkerFile, IoFailure> {
         let file = directory.create(TEMPORARY_NAME)?;
-        let failure = || directory.failure("preallocating", TEMPORARY_NAME);
+        let failure = || directory.failure("preallocate", TEMPORARY_NAME);
         file.preallocate(2 * SLOT_BYTES as u64).map_err(failure())?;
         let newest = Marker::default();
         let marker = MarkerFile {
@@ -41,7 +44,8 @@ impl MarkerFile {
         Ok(marker)
     }
 
-    /// Opens the file and reads the newer of its slots. `Ok(None)` if there is no such file.
+    /// Opens the marker file and reads its most recent valid slot. Returns `Ok(None)` if the file
+    /// does not exist.
     pub(crate) fn open(
         directory: &Directory,
         names: &[String],
@@ -50,13 +54,15 @@ impl MarkerFile {
             return Ok(None);
         }
         let file = directory.open(NAME)?;
-        let length = file.len().map_err(directory.failure("measuring", NAME))?;
+        let length = file
+            .len()
+            .map_err(directory.failure("get the size of", NAME))?;
         let mut newest: Option<Marker> = None;
         for slot in 0..2u64 {
             let start = slot * SLOT_BYTES as u64;
             let mut bytes = vec![0; length.saturating_sub(start).min(SLOT_BYTES as u64) as usize];
             file.read_exact_at(&mut bytes, start)
-                .map_err(directory.failure("reading", NAME))?;
+                .map_err(directory.failure("read", NAME))?;
             match Marker::decode(&bytes) {
                 Decoded::Valid(marker) => {
                     if newest
@@ -68,7 +74,7 @@ impl MarkerFile {
                 }
                 Decoded::Unsupported(version) => {
                     return Err(OpenError::Unsupported {
-                        what: "the marker",
+                        what: "the log's sync marker",
                         version,
                     });
                 }
@@ -87,18 +93,18 @@ impl MarkerFile {
         &self.newest
     }
 
-    /// Writes the newest marker once more, in place: what was read may be in the page cache only,
-    /// because the process before ended on a failed sync.
+    /// Rewrites and syncs the most recent slot in place. If the previous process exited after a
+    /// failed sync, the slot may exist only in the page cache.
     pub(crate) fn refresh(&self) -> Result<(), IoFailure> {
         self.put(&self.newest)
     }
 
-    /// Writes `marker` durably; its counter is set here.
+    /// Assigns the next counter value to `marker`, then writes and syncs it.
     pub(crate) fn write(&mut self, mut marker: Marker) -> Result<(), IoFailure> {
         marker.counter = self.newest.counter + 1;
         assert!(
             marker.sequence >= self.newest.sequence,
-            "a marker went back"
+            "the marker's sequence number must not decrease"
         );
         self.put(&marker)?;
         self.newest = marker;
@@ -109,10 +115,10 @@ impl MarkerFile {
         let start = marker.counter % 2 * SLOT_BYTES as u64;
         self.file
             .write_all_at(&marker.encode(), start)
-            .map_err(self.directory.failure("writing", NAME))?;
+            .map_err(self.directory.failure("write", NAME))?;
         self.file
             .sync_data()
-            .map_err(self.directory.failure("syncing", NAME))
+            .map_err(self.directory.failure("sync", NAME))
     }
 }
 
@@ -133,10 +139,10 @@ mod tests {
     fn open(disk: &SimDisk) -> Result<MarkerFile, OpenError> {
         let directory = directory(disk);
         let names = directory.list()?;
-        Ok(MarkerFile::open(&directory, &names)?.expect("the file is there"))
+        Ok(MarkerFile::open(&directory, &names)?.expect("the marker file should exist"))
     }
 
-    /// Several sectors long, so that a write of it can be torn.
+    /// Returns a marker that spans several sectors, so that writing it can be torn.
     fn marker(sequence: u64) -> Marker {
         let votes = (0..16).map(|group| (GroupId(group), Bytes::from(vec![sequence as u8; 100])));
         Marker {
@@ -146,29 +152,33 @@ mod tests {
         }
     }
 
-    /// A process ends on a failed sync of the marker, the next one loses power while it writes the
-    /// other slot. What was acknowledged must still be there.
+    /// Simulates a process that exits after a failed marker sync, followed by a process that loses
+    /// power while writing the other slot. Returns `true` if the last acknowledged marker survives.
     fn survives(seed: u64, refreshes: bool) -> bool {
         let disk = SimDisk::new(seed);
-        let mut file = MarkerFile::create(&directory(&disk)).expect("no fault yet");
-        file.write(marker(1)).expect("no fault yet");
+        let mut file =
+            MarkerFile::create(&directory(&disk)).expect("no fault has been injected yet");
+        file.write(marker(1))
+            .expect("no fault has been injected yet");
         disk.fault_after(1, Fault::Io);
-        file.write(marker(2)).expect_err("the sync fails");
+        file.write(marker(2)).expect_err("the sync should fail");
         disk.kill();
 
-        let mut file = open(&disk).expect("the cache shows it");
+        let mut file = open(&disk).expect("the marker should be in the page cache");
         if refreshes {
-            file.refresh().expect("no fault");
+            file.refresh().expect("no fault is pending");
         }
         disk.fault_after(1, Fault::PowerCut);
-        file.write(marker(3)).expect_err("the power goes");
+        file.write(marker(3))
+            .expect_err("the power cut should fail the write");
         open(&disk).is_ok_and(|file| file.newest().sequence >= 1)
     }
 
     #[test]
     fn a_marker_survives_a_failed_sync_and_a_torn_write() {
         assert!((0..200).all(|seed| survives(seed, true)));
-        // Without the refresh some seeds lose the marker, so the test can tell the difference.
+        // Without the refresh, some seeds lose the marker. This confirms that the test can detect
+        // the bug.
         assert!((0..200).any(|seed| !survives(seed, false)));
     }
 }

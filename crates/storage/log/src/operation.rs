@@ -1,4 +1,4 @@
-//! What is submitted to the log, in the order in which it reaches the disk.
+//! The operations that can be submitted to the log, and their completions.
 
 use bytes::Bytes;
 use squorum_types::GroupId;
@@ -16,7 +16,8 @@ pub(crate) enum Operation {
 }
 
 impl Operation {
-    /// Bytes on disk, and roughly in the queue.
+    /// Returns the size of the operation on disk, which also approximates its memory use in the
+    /// queue.
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Operation::Append { entries, .. } => entries

@@ -1,43 +1,49 @@
-//! Settings of a log, all with a default that suits a node.
+//! Configuration of a log. The defaults are suitable for a production node.
 
 use std::fmt;
 use std::sync::Arc;
 
 use crate::error::{LogError, OpenError};
 
-/// Called once, on the writer thread, before any completion hears of the failure.
+/// A callback for the failure that poisons the log. It is called once, on the writer thread, before
+/// any completion receives the error.
 pub type OnFatal = Arc<dyn Fn(&LogError) + Send + Sync>;
 
-/// Settings of a log.
+/// Options for opening a log.
 #[derive(Clone)]
 pub struct Options {
-    /// Size of a segment file, in bytes. May change between two starts.
+    /// Size of a segment file, in bytes. The value may be changed between restarts.
     pub segment_bytes: u64,
-    /// Freed segments kept for reuse; more are removed. An overwritten segment syncs in about half
-    /// the time of a new one.
+    /// Maximum number of freed segments to keep for reuse. Syncing a recycled segment takes about
+    /// half as long as syncing a new one.
     pub spare_segments: usize,
-    /// A thread makes the next segment's file before it is needed. Not for simulations.
+    /// Whether to preallocate the next segment file on a background thread. Simulations must leave
+    /// this disabled.
     pub fills_ahead: bool,
-    /// Memory for recent entries of all groups together, in bytes. Entries that are not synced yet
-    /// are kept beyond it.
+    /// Size of the in-memory cache of recent entries, in bytes, shared by all groups. Unsynced
+    /// entries stay in memory even if they exceed this limit.
     pub tail_bytes: usize,
-    /// Operations waiting for the writer, in bytes. Submitters block while it is full.
+    /// Maximum total size of the operations queued for the writer, in bytes. Submitters block while
+    /// the queue is full.
     pub queue_bytes: usize,
-    /// Most bytes that go into one write and one sync.
+    /// Maximum number of bytes to write in a single batch.
     pub batch_bytes: usize,
-    /// Distance between two remembered positions of a group's entries, in bytes of log: the most
-    /// that a read has to skip, and the price of the index (24 bytes of memory each).
+    /// Distance between two indexed entries of a group, in bytes of log. This bounds how much data
+    /// a read has to skip. Each indexed entry uses 24 bytes of memory.
     pub index_interval_bytes: u64,
-    /// How far the marker may lag behind the log, in milliseconds. Votes never wait for it.
+    /// Maximum time by which the marker may lag behind the log, in milliseconds. Votes update the
+    /// marker immediately.
     pub marker_interval_ms: u64,
-    /// Open a log that has provably lost synced data, with what is left of it.
+    /// Whether to open a log that has lost synced data, keeping whatever can be recovered.
     ///
-    /// Only for a cluster of one voter, by the operator's explicit wish: acknowledged data is gone,
-    /// and a voter of a larger cluster that does this can elect a leader which lacks committed
-    /// entries. What is left is the longest intact history from the oldest segment on; segments
-    /// beyond it are kept as `lost-*` and never deleted; votes are taken from the marker.
+    /// Use this only for a single-voter cluster, and only when the operator explicitly requests it.
+    /// Acknowledged data is lost, and in a larger cluster this node could help elect a leader that
+    /// lacks committed entries.
+    ///
+    /// Recovery keeps the longest intact history that starts at the oldest segment. Later segments
+    /// are renamed to `lost-*` and are never deleted. Votes are restored from the marker.
     pub accept_loss: bool,
-    /// Told of the failure that poisons the log, for example to end the process.
+    /// A callback that is invoked when the log is poisoned, for example to exit the process.
     pub on_fatal: Option<OnFatal>,
 }
 
@@ -75,22 +81,23 @@ impl fmt::Debug for Options {
 }
 
 impl Options {
-    /// Smallest segment that is accepted, in bytes.
+    /// Minimum segment size, in bytes.
     pub const SEGMENT_BYTES_MIN: u64 = 8 << 10;
-    /// Largest segment that is accepted, in bytes: a record's length is 32 bits.
+    /// Maximum segment size, in bytes. The limit ensures that record lengths fit in 32 bits.
     pub const SEGMENT_BYTES_MAX: u64 = 1 << 30;
-    /// Most groups in one log.
+    /// Maximum number of groups in one log.
     pub const GROUPS_MAX: usize = 1024;
-    /// Largest vote, in bytes.
+    /// Maximum size of a vote, in bytes.
     pub const VOTE_BYTES_MAX: usize = 128;
 
-    /// Largest payload of an entry, in bytes: half a segment, so that a segment always has room
-    /// for its head and one entry.
+    /// Returns the maximum payload size of an entry, in bytes. The limit is half a segment, so that
+    /// a segment can always hold its head record and one entry.
     pub fn payload_bytes_max(&self) -> usize {
         (self.segment_bytes / 2) as usize
     }
 
-    /// Most groups whose state fits into the other half of a segment.
+    /// Returns the maximum number of groups, which is limited because the head record must fit into
+    /// half a segment.
     pub(crate) fn groups_max(&self) -> usize {
         let room = self.segment_bytes as usize / 2 - 1024;
         (room / crate::format::head::GROUP_BYTES_MAX).clamp(1, Self::GROUPS_MAX)
@@ -98,14 +105,14 @@ impl Options {
 
     pub(crate) fn check(&self) -> Result<(), OpenError> {
         if self.segment_bytes < Self::SEGMENT_BYTES_MIN {
-            return Err(OpenError::Options("segment_bytes is below 8 KiB"));
+            return Err(OpenError::Options("segment_bytes must be at least 8 KiB"));
         }
         if self.segment_bytes > Self::SEGMENT_BYTES_MAX {
-            return Err(OpenError::Options("segment_bytes is above 1 GiB"));
+            return Err(OpenError::Options("segment_bytes must be at most 1 GiB"));
         }
         if self.batch_bytes == 0 || self.queue_bytes == 0 || self.index_interval_bytes == 0 {
             return Err(OpenError::Options(
-                "batch, queue and index interval must not be 0",
+                "batch_bytes, queue_bytes and index_interval_bytes must be greater than 0",
             ));
         }
         Ok(())

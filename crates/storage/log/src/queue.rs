@@ -1,4 +1,4 @@
-//! What was submitted and waits for the writer, in order, bounded in bytes.
+//! The FIFO queue of operations waiting for the writer. Its capacity is measured in bytes.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -9,26 +9,27 @@ use crate::entry::LogId;
 use crate::log::Completion;
 use crate::operation::Operation;
 
-/// One submitted operation.
+/// A queued operation and its completion.
 struct Submission {
     operation: Operation,
     bytes: usize,
-    /// The newest entry's ticket when this was submitted.
+    /// The ticket of the most recent entry at the time of submission.
     ticket: u64,
     done: Completion,
-    /// Committed ids that were noted after this submission and before the next; the newest for each
-    /// group.
+    /// The latest committed ID of each group that was saved between this submission and the next
+    /// one.
     committed: BTreeMap<GroupId, LogId>,
 }
 
-/// What the writer takes at once.
+/// A batch of operations that the writer persists together.
 pub(crate) struct Batch {
     pub(crate) operations: Vec<Operation>,
     pub(crate) done: Vec<Completion>,
-    /// Entries up to this ticket are synced when the batch is.
+    /// The highest entry ticket that is durable once this batch has been synced.
     pub(crate) ticket: u64,
-    /// How many operations the writer has encoded, and how many entries of the next one: it goes on
-    /// from there after it had no room.
+    /// The number of operations that the writer has fully encoded. Together with `encoded_entries`,
+    /// the progress within the next operation, this lets the writer resume after running out of
+    /// disk space.
     pub(crate) encoded: usize,
     pub(crate) encoded_entries: usize,
 }
@@ -46,7 +47,8 @@ impl fmt::Debug for Batch {
 pub(crate) struct Queue {
     submissions: VecDeque<Submission>,
     bytes: usize,
-    /// Committed ids that were noted while nothing waited: they ride along with the next batch.
+    /// Committed IDs that were saved while the queue was empty. They are written with the next
+    /// batch.
     committed: BTreeMap<GroupId, LogId>,
 }
 
@@ -59,7 +61,8 @@ impl Queue {
         self.bytes
     }
 
-    /// A large operation is let in alone.
+    /// Returns `true` if an operation of `bytes` bytes fits. An empty queue accepts an operation of
+    /// any size.
     pub(crate) fn has_room(&self, bytes: usize, limit_bytes: usize) -> bool {
         self.is_empty() || self.bytes + bytes <= limit_bytes
     }
@@ -76,15 +79,16 @@ impl Queue {
         });
     }
 
-    /// The id never becomes durable before what was submitted earlier, which may be the entry that
-    /// it names.
+    /// Queues a committed ID behind all earlier submissions, so that it never becomes durable
+    /// before the entry that it refers to.
     pub(crate) fn commit(&mut self, group: GroupId, committed: LogId) {
         let last = self.submissions.back_mut();
         let place = last.map_or(&mut self.committed, |last| &mut last.committed);
         place.insert(group, committed);
     }
 
-    /// The next batch of about `limit_bytes`; `None` if nothing waits.
+    /// Removes and returns a batch of up to roughly `limit_bytes` bytes, or `None` if the queue is
+    /// empty.
     pub(crate) fn take(&mut self, limit_bytes: usize) -> Option<Batch> {
         let mut batch = Batch {
             operations: Vec::new(),
@@ -120,7 +124,7 @@ impl Queue {
         Some(batch)
     }
 
-    /// Empties the queue. Returns the completions that waited in it.
+    /// Empties the queue and returns the completions of the removed operations.
     pub(crate) fn drain(&mut self) -> Vec<Completion> {
         self.bytes = 0;
         self.submissions
@@ -164,9 +168,9 @@ mod tests {
         commit(&mut queue, 2);
         push(&mut queue, 3);
         commit(&mut queue, 3);
-        // A batch for each.
+        // With a one-byte limit, each operation gets its own batch.
         for expected in 1..=3 {
-            let batch = queue.take(1).expect("something waits");
+            let batch = queue.take(1).expect("the queue should not be empty");
             assert_eq!(committed_in(&batch), [expected]);
         }
         assert!(queue.take(1).is_none());
@@ -175,7 +179,11 @@ mod tests {
         commit(&mut queue, 4);
         push(&mut queue, 5);
         commit(&mut queue, 5);
-        let batch = queue.take(1_000).expect("something waits");
-        assert_eq!(committed_in(&batch), [5], "the newest alone");
+        let batch = queue.take(1_000).expect("the queue should not be empty");
+        assert_eq!(
+            committed_in(&batch),
+            [5],
+            "only the latest committed ID should be written"
+        );
     }
 }

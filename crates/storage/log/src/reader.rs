@@ -1,4 +1,5 @@
-//! Reading entries: from the tail if they are there, else from disk, verified.
+//! Reads entries from the in-memory tail, falling back to disk. Entries read from disk are verified
+//! against their checksums.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -16,7 +17,8 @@ use crate::state::State;
 
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// A stretch of a segment in which a group's entries `next .. until` stand.
+/// A region of a segment that starts at `offset` and contains a group's entries up to, but not
+/// including, index `until`.
 struct Span {
     file: Arc<dyn File>,
     segment: u64,
@@ -24,7 +26,8 @@ struct Span {
     until: u64,
 }
 
-/// Entries read so far, up to a number of bytes, but at least one.
+/// The entries read so far and the remaining byte budget. The first entry is accepted even if it
+/// exceeds the budget.
 struct Collected {
     next: u64,
     end: u64,
@@ -37,7 +40,7 @@ impl Collected {
         self.next >= self.end || (self.usable_bytes == 0 && !self.entries.is_empty())
     }
 
-    /// False if the entry has no room.
+    /// Adds an entry, or returns `false` if it would exceed the budget.
     fn add(&mut self, entry: Entry) -> bool {
         let bytes = entry.payload.len() + HEADER_BYTES;
         if bytes > self.usable_bytes && !self.entries.is_empty() {
@@ -51,7 +54,7 @@ impl Collected {
     }
 }
 
-/// The live entries of `range`, as many as fit into `max_bytes`.
+/// Reads the live entries in `range`, up to `max_bytes` bytes.
 pub(crate) fn read(
     shared: &Shared,
     group: GroupId,
@@ -87,7 +90,8 @@ pub(crate) fn read(
         let span = span(&state, group, from, tail_first)?;
         drop(state);
         if let Err(error) = read_span(&span, group, &mut collected) {
-            // Purged and reused meanwhile? Then look again; else it is what it looks like.
+            // The segment may have been purged and recycled during the read, in which case we
+            // retry. If the segment is still in use, the error is real.
             if shared.state.lock().files.contains_key(&span.segment) {
                 return Err(error);
             }
@@ -95,8 +99,8 @@ pub(crate) fn read(
     }
 }
 
-/// Confines what is wanted to what is live. False if nothing is left, or there is now a gap
-/// between what was read and what is live.
+/// Restricts the requested range to the live entries. Returns `false` if nothing is left to read,
+/// or if a concurrent purge has left a gap after the entries already read.
 fn clamp(state: &State, group: GroupId, collected: &mut Collected) -> bool {
     let Some(group) = state.groups.get(&group) else {
         return false;
@@ -123,7 +127,7 @@ fn span(
         return Err(LogError::Corrupt {
             segment: 0,
             offset: 0,
-            detail: "an entry has no place",
+            detail: "the entry is missing from the index",
         });
     };
     let Some(file) = state.files.get(&position.segment) else {
@@ -159,9 +163,9 @@ fn read_span(span: &Span, group: GroupId, collected: &mut Collected) -> Result<(
             offset: cursor.offset(),
             detail,
         };
-        let missing = corrupt("the records end too early");
-        let out_of_order = corrupt("records are not in sequence");
-        let damaged = corrupt("a record does not match its checksum");
+        let missing = corrupt("unexpected end of segment");
+        let out_of_order = corrupt("records are out of sequence");
+        let damaged = corrupt("record checksum mismatch");
         let header = cursor.header().map_err(io)?.ok_or(missing)?;
         if sequence.is_some_and(|sequence| header.sequence != sequence + 1) {
             return Err(out_of_order);

@@ -1,5 +1,4 @@
-//! A segment in memory: its file, which entries of which group it holds, and a cursor over its
-//! records.
+//! In-memory metadata for a segment, and a cursor for reading its records.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,7 +15,8 @@ pub(crate) struct Segment {
     pub(crate) number: u64,
     pub(crate) file: Arc<dyn File>,
     pub(crate) file_bytes: u64,
-    /// First and last index of each group's entries here that are not truncated.
+    /// The first and last index of each group's entries in this segment, excluding truncated
+    /// entries.
     pub(crate) entries: BTreeMap<GroupId, (u64, u64)>,
 }
 
@@ -34,7 +34,7 @@ impl Segment {
         self.entries.entry(group).or_insert((index, index)).1 = index;
     }
 
-    /// Forgets the group's entries after `kept`.
+    /// Removes the entries of `group` after index `kept` from the segment's metadata.
     pub(crate) fn truncate_after(&mut self, group: GroupId, kept: Option<u64>) {
         let Some((first, last)) = self.entries.get_mut(&group) else {
             return;
@@ -47,7 +47,7 @@ impl Segment {
         }
     }
 
-    /// True if no live entry is here.
+    /// Returns `true` if the segment contains no live entries.
     pub(crate) fn is_free(&self, groups: &BTreeMap<GroupId, GroupRecord>) -> bool {
         self.entries.iter().all(|(group, (_, last))| {
             let purged = groups.get(group).and_then(|record| record.purged);
@@ -56,7 +56,7 @@ impl Segment {
     }
 }
 
-/// Walks over the records of a segment, in chunks of the file.
+/// A buffered cursor over the records of a segment.
 pub(crate) struct Cursor<'a> {
     file: &'a dyn File,
     length: u64,
@@ -87,7 +87,8 @@ impl<'a> Cursor<'a> {
         self.offset
     }
 
-    /// The header at the cursor, whatever it holds; `None` if no record of its length fits.
+    /// Returns the header at the cursor without validating it. Returns `None` if the record would
+    /// extend past the end of the file.
     pub(crate) fn header(&mut self) -> io::Result<Option<Header>> {
         if self.offset + HEADER_BYTES as u64 > self.length {
             return Ok(None);
@@ -100,7 +101,7 @@ impl<'a> Cursor<'a> {
         Ok((self.offset + header.record_bytes() <= self.length).then_some(header))
     }
 
-    /// The bytes of the record at the cursor, of which `header` is the header.
+    /// Returns the complete record at the cursor. `header` must be that record's header.
     pub(crate) fn record(&mut self, header: &Header) -> io::Result<&[u8]> {
         self.load(header.record_bytes() as usize)
     }

@@ -1,4 +1,4 @@
-//! The state under its lock, and the signals between submitters and the writer.
+//! The lock and condition variables that coordinate submitters with the writer.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,19 +18,19 @@ use crate::writer::{Event, Writer, WriterMetrics};
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) state: Mutex<State>,
-    /// The queue has work, or the log is closing.
+    /// Signaled when an operation is queued or the log is closing.
     pub(crate) work: Condvar,
-    /// The queue has room, or will never have it again.
+    /// Signaled when queue capacity becomes available, or when the log is closed or poisoned.
     pub(crate) room: Condvar,
     pub(crate) options: Options,
-    /// The log's directory, which is asked how much room there is.
+    /// The log directory, used to query free disk space.
     pub(crate) directory: Directory,
-    /// How long writes and syncs of batches took.
+    /// A histogram of the time taken to write and sync each batch.
     pub(crate) sync_times: DurationHistogram,
 }
 
 impl Shared {
-    /// The readers' side of a recovered log, and its writer.
+    /// Splits a recovered log into its shared state and its writer.
     pub(crate) fn new(recovered: Recovered, options: Options) -> (Arc<Shared>, Writer) {
         let Recovered {
             writer,
@@ -54,15 +54,15 @@ impl Shared {
         (Arc::new(shared), writer)
     }
 
-    /// Takes the next batch, bounded in bytes; `None` if nothing waits.
+    /// Removes the next batch from the queue, or returns `None` if the queue is empty.
     pub(crate) fn take_batch(&self) -> Option<Batch> {
         let batch = self.state.lock().queue.take(self.options.batch_bytes)?;
         self.room.notify_all();
         Some(batch)
     }
 
-    /// Lets the watchdog see for how long the file system has been at work, and says how long it
-    /// was.
+    /// Runs `work` and returns its result and duration. The start time is published while it runs,
+    /// so that the watchdog can detect stalled I/O.
     pub(crate) fn timed<T>(&self, work: impl FnOnce() -> T) -> (T, Duration) {
         let started = Instant::now();
         self.state.lock().io_started = Some(started);
@@ -71,11 +71,11 @@ impl Shared {
         (result, started.elapsed())
     }
 
-    /// The writer waits for room on the disk.
+    /// Records that the writer is waiting for free disk space.
     pub(crate) fn lacks_room(&self, failure: &IoFailure) {
         let mut state = self.state.lock();
         if state.no_room_since.is_none() {
-            tracing::warn!(%failure, "the log waits for room on the disk");
+            tracing::warn!(%failure, "the write-ahead log is waiting for free disk space");
             state.no_room_since = Some(Instant::now());
         }
     }
@@ -84,11 +84,14 @@ impl Shared {
         let mut state = self.state.lock();
         if let Some(since) = state.no_room_since.take() {
             let waited_ms = since.elapsed().as_millis() as u64;
-            tracing::info!(waited_ms, "the log has room again");
+            tracing::info!(
+                waited_ms,
+                "disk space is available again; the write-ahead log has resumed"
+            );
         }
     }
 
-    /// The batch is durable.
+    /// Updates the shared state after `batch` has become durable.
     pub(crate) fn finish(&self, batch: &Batch, events: Vec<Event>, metrics: WriterMetrics) {
         let mut state = self.state.lock();
         for event in events {
@@ -101,7 +104,7 @@ impl Shared {
         state.metrics = metrics;
     }
 
-    /// Ends all acknowledgements. Returns the completions that wait in the queue.
+    /// Poisons the log and returns the completions of all queued operations.
     pub(crate) fn fail(&self, error: &LogError) -> Vec<Completion> {
         let mut state = self.state.lock();
         state.failure.get_or_insert_with(|| error.clone());

@@ -1,9 +1,11 @@
-//! What submitters, readers and the writer share: submitted state, queue, tails, index.
+//! The in-memory state shared by submitters, readers and the writer.
 //!
-//! 1. Everything here changes in the order of submission, under one lock; no file is touched under
-//!    it.
-//! 2. The queue is drained in that order, by the writer alone.
-//! 3. Once `failure` is set nothing enters the queue, and it never changes again.
+//! Invariants:
+//!
+//! 1. The state is protected by a single lock and is updated in submission order. No I/O is
+//!    performed while the lock is held.
+//! 2. Only the writer removes operations from the queue, and it does so in submission order.
+//! 3. Once `failure` is set, it never changes and no further operations are queued.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,18 +35,19 @@ pub(crate) struct State {
     pub(crate) groups: BTreeMap<GroupId, Group>,
     pub(crate) files: BTreeMap<u64, Arc<dyn File>>,
     pub(crate) tails: Tails,
-    /// Entries up to this ticket are synced.
+    /// The ticket of the last entry that has been synced.
     pub(crate) synced: u64,
-    /// Operations since the log was opened ...
+    /// The number of operations submitted since the log was opened.
     pub(crate) submitted: u64,
-    /// ... and how many of them are durable: the first ones.
+    /// The number of submitted operations that are durable. Operations become durable in submission
+    /// order.
     pub(crate) durable: u64,
     pub(crate) queue: Queue,
     pub(crate) failure: Option<LogError>,
     pub(crate) is_closing: bool,
-    /// When the file system began the work that it is still at.
+    /// The start time of the writer's current I/O, if any.
     pub(crate) io_started: Option<Instant>,
-    /// Since when the writer has found no room for a new segment.
+    /// The time at which the writer started waiting for disk space for a new segment.
     pub(crate) no_room_since: Option<Instant>,
     pub(crate) metrics: WriterMetrics,
 }
@@ -82,7 +85,8 @@ impl State {
         }
     }
 
-    /// Why nothing can be submitted, if so.
+    /// Returns the error with which new operations must be rejected, if the log is poisoned or
+    /// closed.
     pub(crate) fn rejection(&self) -> Option<LogError> {
         if self.failure.is_some() {
             return self.failure.clone();
@@ -90,7 +94,7 @@ impl State {
         self.is_closing.then_some(LogError::Closed)
     }
 
-    /// What the group looks like to its user.
+    /// Returns the public view of a group's state.
     pub(crate) fn group_state(&self, group: GroupId) -> GroupState {
         let Some(Group { record, .. }) = self.groups.get(&group) else {
             return GroupState::default();
@@ -153,8 +157,8 @@ impl State {
 }
 
 impl State {
-    /// Takes the effect of an operation in memory. Panics if entries do not follow the group's
-    /// last, before anything has changed.
+    /// Applies an operation to the in-memory state. Panics, without modifying anything, if appended
+    /// entries do not continue from the group's last entry.
     pub(crate) fn accept(&mut self, operation: &Operation) {
         match operation {
             Operation::Append { group, entries } => {
@@ -192,7 +196,7 @@ impl State {
         let follows = known.is_none_or(|known| known.record.follows(first.id.index));
         assert!(
             follows,
-            "entry {} of group {} does not follow the last",
+            "entry {} of group {} does not follow the last entry in the log",
             first.id, group.0
         );
         for pair in entries.windows(2) {
@@ -200,7 +204,7 @@ impl State {
             let follows = after.id.index == before.id.index + 1;
             assert!(
                 follows,
-                "entry {} of group {} does not follow",
+                "entry {} of group {} does not follow the previous entry in the append",
                 after.id, group.0
             );
         }

@@ -1,5 +1,5 @@
-//! Drives the writer, one batch at a time: a thread does it in a node, a test or a simulation by
-//! hand.
+//! Drives the writer one batch at a time. In production the writer thread does this, whereas tests
+//! and simulations step the log manually.
 
 use std::sync::Arc;
 
@@ -10,13 +10,14 @@ use crate::queue::Batch;
 use crate::shared::Shared;
 use crate::writer::{Blocked, Writer};
 
-/// Writes what is submitted to a [`Log`](crate::Log) that was opened with
-/// [`Log::open_stepped`](crate::Log::open_stepped). Dropping it gives the directory free.
+/// Writes the operations submitted to a [`Log`](crate::Log) that was opened with
+/// [`Log::open_stepped`](crate::Log::open_stepped). Dropping the stepper releases the directory
+/// lock.
 #[derive(Debug)]
 pub struct Stepper {
     shared: Arc<Shared>,
     writer: Writer,
-    /// A batch that was begun and has no room for the rest.
+    /// A partially written batch that is waiting for free disk space.
     waiting: Option<Batch>,
 }
 
@@ -29,8 +30,10 @@ impl Stepper {
         }
     }
 
-    /// Writes and syncs one batch and runs its completions. False if nothing was waiting, or if there
-    /// is no room on the disk: then the next call goes on with the same batch.
+    /// Writes and syncs one batch, then runs its completions.
+    ///
+    /// Returns `false` if the queue was empty or the disk is full. If the disk is full, the next
+    /// call resumes the same batch.
     pub fn step(&mut self) -> bool {
         let Some(mut batch) = self.waiting.take().or_else(|| self.shared.take_batch()) else {
             return false;
@@ -55,24 +58,28 @@ impl Stepper {
         true
     }
 
-    /// True if a batch waits for room on the disk.
+    /// Returns `true` if a batch is waiting for free disk space.
     pub(crate) fn lacks_room(&self) -> bool {
         self.waiting.is_some()
     }
 
-    /// Gives up the batch that waits for room, and with it the log.
+    /// Fails the batch that is waiting for disk space, if there is one, which poisons the log.
     pub(crate) fn give_up(&mut self) {
         if let Some(batch) = self.waiting.take() {
-            fail(&self.shared, "closed while the disk was full", batch.done);
+            fail(
+                &self.shared,
+                "the log was closed while the disk was full",
+                batch.done,
+            );
         }
     }
 
-    /// True if the marker lags behind the log.
+    /// Returns `true` if there are synced records that the marker does not cover yet.
     pub fn marker_is_behind(&self) -> bool {
         self.shared.state.lock().failure.is_none() && self.writer.marker_is_behind()
     }
 
-    /// Brings the marker up to what is synced.
+    /// Advances the marker to the last synced record.
     pub fn sync_marker(&mut self) {
         if !self.marker_is_behind() {
             return;
@@ -88,12 +95,12 @@ impl Stepper {
     }
 }
 
-/// Poisons the log: tells `on_fatal`, then every completion that waits.
+/// Poisons the log, calls `on_fatal`, and then fails every pending completion.
 pub(crate) fn fail(shared: &Shared, reason: &str, mut done: Vec<Completion>) {
     let error = LogError::Poisoned {
         reason: reason.into(),
     };
-    tracing::error!(%error, "the log accepts nothing more");
+    tracing::error!(%error, "the write-ahead log no longer accepts writes");
     done.extend(shared.fail(&error));
     if let Some(on_fatal) = &shared.options.on_fatal {
         on_fatal(&error);

@@ -1,11 +1,15 @@
-//! The newest entries of all groups, in memory under one budget.
+//! An in-memory cache of each group's most recent entries, with one memory budget for all groups.
 //!
-//! 1. A group's tail is contiguous and ends with the group's last entry, or is empty.
-//! 2. An entry that is not synced is never evicted.
-//! 3. Beyond the budget the oldest synced entries leave first, of whatever group.
+//! Invariants:
 //!
-//! Entries are numbered by tickets in the order of submission, over all groups. The disk follows
-//! that order, so one number says what is synced.
+//! 1. A group's tail is either empty or a contiguous run that ends with the group's last entry.
+//! 2. Unsynced entries are never evicted.
+//! 3. When the budget is exceeded, the oldest synced entries are evicted first, regardless of their
+//!    group.
+//!
+//! Each entry is assigned a *ticket*, a number that increases in submission order across all
+//! groups. Entries are written in the same order, so a single ticket is enough to describe which
+//! entries have been synced.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,7 +17,7 @@ use squorum_types::GroupId;
 
 use crate::entry::Entry;
 
-/// Memory of an entry beyond its payload, in bytes.
+/// Estimated memory overhead of a cached entry in addition to its payload, in bytes.
 const OVERHEAD_BYTES: usize = 64;
 
 #[derive(Debug)]
@@ -25,7 +29,7 @@ struct Kept {
 #[derive(Debug)]
 pub(crate) struct Tails {
     groups: BTreeMap<GroupId, VecDeque<Kept>>,
-    /// Every non-empty tail by the ticket of its first entry.
+    /// The groups that have a non-empty tail, keyed by the ticket of their oldest cached entry.
     fronts: BTreeMap<u64, GroupId>,
     bytes: usize,
     budget_bytes: usize,
@@ -47,7 +51,7 @@ impl Tails {
         self.bytes
     }
 
-    /// The ticket of the newest entry.
+    /// Returns the ticket of the most recently added entry.
     pub(crate) fn ticket(&self) -> u64 {
         self.next_ticket - 1
     }
@@ -65,7 +69,7 @@ impl Tails {
         self.next_ticket += 1;
     }
 
-    /// Drops the group's entries after `kept`.
+    /// Removes the entries of `group` after index `kept`.
     pub(crate) fn truncate_after(&mut self, group: GroupId, kept: Option<u64>) {
         let Some(tail) = self.groups.get_mut(&group) else {
             return;
@@ -80,14 +84,15 @@ impl Tails {
         }
     }
 
-    /// Drops the group's entries up to `upto`.
+    /// Removes the entries of `group` up to and including index `upto`.
     pub(crate) fn purge(&mut self, group: GroupId, upto: u64) {
         while self.first_index(group).is_some_and(|first| first <= upto) {
             self.pop_front(group);
         }
     }
 
-    /// Evicts entries up to ticket `synced` until the budget is kept.
+    /// Evicts the oldest entries until the cache is within its budget. Entries whose ticket is
+    /// greater than `synced` are never evicted.
     pub(crate) fn evict(&mut self, synced: u64) {
         while self.bytes > self.budget_bytes {
             match self.fronts.first_key_value() {
@@ -104,14 +109,15 @@ impl Tails {
             .map(|kept| kept.entry.id.index)
     }
 
-    /// Index of the group's first entry here that is not synced.
+    /// Returns the index of the first unsynced entry of `group`, if there is one.
     pub(crate) fn first_unsynced(&self, group: GroupId, synced: u64) -> Option<u64> {
         let tail = self.groups.get(&group)?;
         let at = tail.partition_point(|kept| kept.ticket <= synced);
         tail.get(at).map(|kept| kept.entry.id.index)
     }
 
-    /// The group's entries from index `from` on, which must be here.
+    /// Returns an iterator over the entries of `group` starting at index `from`, which must be
+    /// cached.
     pub(crate) fn from(&self, group: GroupId, from: u64) -> impl Iterator<Item = &Entry> {
         let tail = self.groups.get(&group);
         let first = self.first_index(group).unwrap_or(from);

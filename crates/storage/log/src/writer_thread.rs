@@ -1,4 +1,5 @@
-//! The loop of the writer thread. Time matters here alone: it decides when the marker is due.
+//! The main loop of the writer thread. This is the only part of the log whose behavior depends on
+//! time, which it uses to schedule marker updates.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -6,21 +7,22 @@ use std::time::{Duration, Instant};
 use crate::shared::Shared;
 use crate::stepper::{self, Stepper};
 
-/// Between two tries to find room on a full disk.
+/// Delay between attempts to write while the disk is full.
 const ROOM_PAUSE: Duration = Duration::from_millis(50);
 
-/// Poisons the log if the writer thread ends by a panic, so that nobody waits for ever.
+/// A guard that poisons the log if the writer thread panics, so that no caller waits forever.
 struct Guard<'a>(&'a Shared);
 
 impl Drop for Guard<'_> {
     fn drop(&mut self) {
         if thread::panicking() {
-            stepper::fail(self.0, "the writer panicked", Vec::new());
+            stepper::fail(self.0, "the writer thread panicked", Vec::new());
         }
     }
 }
 
-/// The writer thread: a batch whenever something waits, a marker when it is due.
+/// Writes batches as they are submitted and updates the marker periodically, until the log is
+/// closed or poisoned.
 pub(crate) fn run(shared: &Shared, mut stepper: Stepper) {
     let _guard = Guard(shared);
     let interval = Duration::from_millis(shared.options.marker_interval_ms);

@@ -1,6 +1,9 @@
-//! What the store costs, for a person to read: `cargo run --release -p squorum-store-rocksdb
-//! --example measure -- [directory] [GiB]`. Wall time, processor time of all threads and device
-//! bytes per operation, and resident memory against the budget.
+//! Benchmarks the RocksDB store.
+//!
+//! Prints the elapsed time, the CPU time of all threads and the bytes written to disk per
+//! operation, and compares resident memory with the configured budget.
+//!
+//! `cargo run --release -p squorum-store-rocksdb --example measure -- [directory] [GiB]`
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;
@@ -11,7 +14,7 @@ use squorum_store_rocksdb::{Options, RocksStore};
 use squorum_types::Random;
 
 const VALUE_BYTES: usize = 1024;
-/// Linux's clock ticks per second, in `/proc/self/stat`.
+/// Number of clock ticks per second used by `/proc/self/stat` on Linux.
 const TICKS_PER_SECOND: f64 = 100.0;
 
 fn main() {
@@ -69,7 +72,7 @@ fn commits(path: &Path) {
         assert_ne!(overlay.take_entry_digest(), 0);
         std::hint::black_box(overlay.into_batch());
     });
-    measure("(making the value alone)", 300_000, |_| {
+    measure("(generating the value only)", 300_000, |_| {
         std::hint::black_box(value(&mut random));
     });
     let newest = number;
@@ -77,7 +80,7 @@ fn commits(path: &Path) {
         let number = newest - 1 - random.below(10_000);
         assert!(store.get(&key(number)).unwrap().is_some());
     });
-    measure("get of a row that never was", 100_000, |_| {
+    measure("get of a nonexistent row", 100_000, |_| {
         assert!(
             store
                 .get(&key(newest + random.below(10_000)))
@@ -99,8 +102,8 @@ fn commits(path: &Path) {
     });
 }
 
-/// A queue with `backlog` messages: each step sends one and consumes the oldest, which is looked
-/// for from exactly where it is.
+/// Simulates a queue with a constant backlog. Each step inserts one message and deletes the oldest
+/// one, which it finds by seeking directly to its key.
 fn churn(path: &Path, backlog: u64) {
     let store = RocksStore::open(path, &Options::default()).unwrap();
     let mut random = Random::new(2);
@@ -128,13 +131,13 @@ fn churn(path: &Path, backlog: u64) {
         let mut cursor = store.scan(&key(head)..&key(u64::MAX)).unwrap();
         assert!(cursor.next().unwrap().is_some());
     });
-    measure("    seek from the start, over the dead", 3, |_| {
+    measure("    seek from the start, over tombstones", 3, |_| {
         let mut cursor = store.scan(&key(0)..&key(u64::MAX)).unwrap();
         assert!(cursor.next().unwrap().is_some());
     });
 }
 
-/// Commits at a steady 50 MB/s: how long the slowest wait while a checkpointer flushes.
+/// Measures tail latency of commits at a steady 50 MB/s while another thread flushes periodically.
 fn paced(path: &Path) {
     let store = RocksStore::open(path, &Options::default()).unwrap();
     let mut random = Random::new(4);
@@ -163,7 +166,7 @@ fn paced(path: &Path) {
     waits_us.sort_unstable();
     let at = |per_mille: usize| waits_us[(waits_us.len() - 1) * per_mille / 1_000];
     println!(
-        "100 rows at 50 MB/s, us: p50 {}, p99 {}, p99.9 {}, most {}",
+        "100 rows at 50 MB/s, us: p50 {}, p99 {}, p99.9 {}, max {}",
         at(500),
         at(990),
         at(999),
@@ -203,25 +206,21 @@ fn backlog(path: &Path, rows: u64) {
     store.flush().unwrap();
     println!("    flush {:.0} ms", start.elapsed().as_secs_f64() * 1e3);
     let mut cursor = store.scan(&key(0)..&key(rows)).unwrap();
-    measure(
-        "drain: read and delete a row, by 100",
-        rows / 100,
-        |hundred| {
-            let mut batch = WriteBatch::with_capacity(100);
-            for row in 0..100 {
-                assert!(cursor.next().unwrap().is_some());
-                batch.delete(key(hundred * 100 + row));
-            }
-            store.commit(batch).unwrap();
-            if hundred % 100 == 0 {
-                let next = (hundred + 1) * 100;
-                cursor = store.scan(&key(next)..&key(rows)).unwrap();
-            }
-            if hundred % (rows / 400).max(1) == 0 {
-                println!("    {} rows: {}", hundred * 100, memory(&store));
-            }
-        },
-    );
+    measure("drain: read and delete 100 rows", rows / 100, |hundred| {
+        let mut batch = WriteBatch::with_capacity(100);
+        for row in 0..100 {
+            assert!(cursor.next().unwrap().is_some());
+            batch.delete(key(hundred * 100 + row));
+        }
+        store.commit(batch).unwrap();
+        if hundred % 100 == 0 {
+            let next = (hundred + 1) * 100;
+            cursor = store.scan(&key(next)..&key(rows)).unwrap();
+        }
+        if hundred % (rows / 400).max(1) == 0 {
+            println!("    {} rows: {}", hundred * 100, memory(&store));
+        }
+    });
     drop(cursor);
     store.flush().unwrap();
     println!(
@@ -235,7 +234,7 @@ fn backlog(path: &Path, rows: u64) {
     let start = Instant::now();
     drop(RocksStore::open(path, &options).unwrap());
     println!(
-        "    opened again in {:.0} ms",
+        "    reopened in {:.0} ms",
         start.elapsed().as_secs_f64() * 1e3
     );
 }
@@ -256,7 +255,7 @@ fn key(number: u64) -> Vec<u8> {
     [&[1, 2, 3, 4][..], &number.to_be_bytes()].concat()
 }
 
-/// Bytes of which about a half are random, as in encoded text.
+/// Returns a value in which half of the bytes are random, so that it compresses like encoded text.
 fn value(random: &mut Random) -> Vec<u8> {
     let mut value = Vec::with_capacity(VALUE_BYTES);
     while value.len() < VALUE_BYTES {

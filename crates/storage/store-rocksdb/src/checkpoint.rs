@@ -10,16 +10,19 @@ use crate::database::Database;
 use crate::error::open_error;
 use crate::{Options, RocksCursor};
 
-/// A checkpoint that [`RocksStore::checkpoint`](crate::RocksStore::checkpoint) made, opened to be
-/// read. It writes nothing but RocksDB's information log. The directory may be deleted once this is
-/// dropped.
+/// A read-only view of a checkpoint created by
+/// [`RocksStore::checkpoint`](crate::RocksStore::checkpoint).
+///
+/// The view does not write anything other than RocksDB's info log. The directory can be deleted
+/// once the view has been dropped.
 pub struct CheckpointView {
     db: Database,
     path: PathBuf,
 }
 
 impl CheckpointView {
-    /// Memtables take nothing here; of the options, the cache and the open files count.
+    /// Opens the checkpoint in `directory`. Only the block cache size and the open file limit in
+    /// `options` are relevant, because a read-only database does not fill memtables.
     pub fn open(directory: &Path, options: &Options) -> Result<Self, StoreError> {
         let database = options.database(&options.block_cache());
         let db = Database::open(|| DB::open_for_read_only(&database, directory, false));

@@ -7,10 +7,11 @@ use squorum_store::{Cursor, Row, StoreError};
 use crate::database::Database;
 use crate::options::scan_options;
 
-/// Rows of one state of the store. Pins that state's memtables and files: drop it soon.
+/// A cursor over a consistent view of the store. It pins the memtables and SST files of that view,
+/// so it should be dropped promptly.
 pub struct RocksCursor<'a> {
     database: &'a Database,
-    /// `None` for an empty range.
+    /// The underlying iterator, or `None` if the range is empty.
     iterator: Option<DBRawIterator<'a>>,
     at: At,
 }
@@ -23,7 +24,8 @@ enum At {
 }
 
 impl<'a> RocksCursor<'a> {
-    /// `open` makes the iterator, of a database or a snapshot.
+    /// Creates a cursor over `range`. `open` is called to create the iterator on either the
+    /// database or a snapshot.
     pub(crate) fn new(
         database: &'a Database,
         range: Range<&[u8]>,
@@ -72,7 +74,8 @@ impl Cursor for RocksCursor<'_> {
             self.at = At::Row;
             return Ok(true);
         }
-        // An iterator that met an error looks like one at its end.
+        // RocksDB also invalidates an iterator on error, so check the status to distinguish an
+        // error from the end of the range.
         self.at = At::End;
         let status = iterator.status();
         status.map_err(|error| self.database.damage.note(error))?;

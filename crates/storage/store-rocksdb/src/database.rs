@@ -1,8 +1,9 @@
-//! The databases of this process, and when the last of them is closed.
+//! Tracks the RocksDB databases that are open in this process.
 //!
-//! RocksDB keeps threads, and locks that all databases share. A process that ends by returning from
-//! `main` tears the locks down; a database that is still being closed then aborts the process. So
-//! whoever ends one waits for that, however its handles came to be dropped.
+//! RocksDB has background threads and global locks that all databases share. Returning from `main`
+//! destroys those locks, which aborts the process if a database is still closing. Call
+//! [`wait_until_closed`] before exiting to avoid this, regardless of where the last handle is
+//! dropped.
 
 use std::ops::Deref;
 use std::time::{Duration, Instant};
@@ -15,11 +16,13 @@ use crate::Damage;
 static OPEN: Mutex<usize> = Mutex::new(0);
 static CLOSED: Condvar = Condvar::new();
 
-/// A database that counts as open from the start of its opening until it is closed.
+/// A RocksDB database that is counted as open from the moment it starts opening until it is fully
+/// closed.
 pub(crate) struct Database {
     db: DB,
     pub(crate) damage: Damage,
-    /// Fields are dropped in this order.
+    /// This field must come last, so that the count is only decremented after `db` has been
+    /// dropped.
     _counted: Counted,
 }
 
@@ -54,8 +57,8 @@ impl Deref for Database {
     }
 }
 
-/// Waits until every database of this process is closed: all handles dropped, and what was in memory
-/// flushed. False if that takes longer than `patience`.
+/// Waits until every database in this process has been closed, which requires dropping all handles
+/// and flushing the memtables. Returns `false` if `timeout` elapses first.
 pub fn wait_until_closed(patience: Duration) -> bool {
     let deadline = Instant::now() + patience;
     let mut open = OPEN.lock();

@@ -1,4 +1,4 @@
-//! What the store takes of its disk, and gives back.
+//! Disk space accounting and reclamation.
 
 use std::ops::Range;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::Options;
 use crate::error::store_error;
 use crate::reclaim::{Table, choose};
 
-/// What a database with these options needs at most.
+/// Returns the worst-case free space that a database with these options needs.
 pub(crate) fn most(options: &Options) -> DiskNeeds {
     DiskNeeds {
         flush_bytes: options.memtable_bytes as u64,
@@ -19,17 +19,20 @@ pub(crate) fn most(options: &Options) -> DiskNeeds {
     }
 }
 
-/// What the database needs now, of what it needs at most.
+/// Returns the free space that the database currently needs, given the worst-case estimate
+/// `max_needs`.
 pub(crate) fn needs(db: &DB, most: DiskNeeds) -> DiskNeeds {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
     let live_bytes = number("rocksdb.live-sst-files-size");
-    // A compaction that runs has taken part of what it needs already, and gives it back.
+    // A running compaction has already allocated part of the space that it needs, so do not count
+    // that part twice.
     let taken_bytes = match number("rocksdb.num-running-compactions") {
         0 => 0,
         _ => table_bytes(db.path()).saturating_sub(live_bytes),
     };
     let rewrite_bytes = most.rewrite_bytes.min(live_bytes + most.flush_bytes);
-    // A large batch takes a memtable beyond its configured size, and a failed flush is repeated for all of them.
+    // A large batch can push a memtable past its configured size, and retrying a failed flush
+    // writes all memtables.
     let memtable_bytes = number("rocksdb.cur-size-all-mem-tables");
     DiskNeeds {
         flush_bytes: most.flush_bytes.max(memtable_bytes),
@@ -37,7 +40,7 @@ pub(crate) fn needs(db: &DB, most: DiskNeeds) -> DiskNeeds {
     }
 }
 
-/// Bytes of all table files, also of those that are being written or deleted.
+/// Returns the total size of all SST files, including those that are being written or deleted.
 fn table_bytes(path: &Path) -> u64 {
     let files = std::fs::read_dir(path).into_iter().flatten().flatten();
     let tables =
@@ -54,7 +57,8 @@ pub(crate) fn range_bytes(db: &DB, ranges: &[Range<Bytes>]) -> Vec<u64> {
     db.get_approximate_sizes(&ranges)
 }
 
-/// Compacts the range that gives back most.
+/// Compacts the key range that frees the most space relative to its cost. Returns `false` if no
+/// range is worth compacting.
 pub(crate) fn reclaim(db: &DB, bytes_max: u64) -> Result<bool, StoreError> {
     let tables = db.live_files().map_err(store_error)?;
     let tables: Vec<Table> = tables.into_iter().map(Table::from).collect();
@@ -62,14 +66,14 @@ pub(crate) fn reclaim(db: &DB, bytes_max: u64) -> Result<bool, StoreError> {
         return Ok(false);
     };
     let mut options = CompactOptions::default();
-    // The database's own compactions go on.
+    // Let automatic compactions run concurrently.
     options.set_exclusive_manual_compaction(false);
     db.compact_range_opt(Some(&start), Some(&end), &options);
     Ok(true)
 }
 
-/// Allows or stops automatic compactions. One that fills the disk would leave no space for a
-/// flush.
+/// Enables or disables automatic compactions. On a nearly full disk, a compaction could use up the
+/// space that is needed for a flush.
 pub(crate) fn allow_compactions(db: &DB, allowed: bool) -> Result<(), StoreError> {
     let disabled = if allowed { "false" } else { "true" };
     db.set_options(&[("disable_auto_compactions", disabled)])

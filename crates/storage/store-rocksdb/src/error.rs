@@ -13,7 +13,7 @@ pub(crate) fn store_error(error: rocksdb::Error) -> StoreError {
     }
 }
 
-/// RocksDB has only words for what the operating system said.
+/// Classifies an I/O error by its message, because RocksDB does not expose the OS error code.
 fn io_error(message: String) -> StoreError {
     if message.contains("No space left on device") {
         return StoreError::NoSpace(message);
@@ -24,19 +24,21 @@ fn io_error(message: String) -> StoreError {
     StoreError::Io(message)
 }
 
-/// Translates an error of opening, where some errors mean more than elsewhere.
+/// Converts an error from opening a database. Some errors have a more specific meaning in this
+/// context.
 pub(crate) fn open_error(path: &Path, error: rocksdb::Error) -> StoreError {
     let kind = error.kind();
     let message = error.to_string();
-    // "While lock file: …/LOCK: Resource temporarily unavailable", or "lock hold by current
-    // process" if that is this one.
+    // RocksDB reports "While lock file: …/LOCK: Resource temporarily unavailable" if another
+    // process holds the lock, and "lock hold by current process" if this process does.
     if kind == ErrorKind::IOError && message.contains("/LOCK: ") {
         return StoreError::InUse {
             path: path.into(),
             reason: message,
         };
     }
-    // The directory exists, and so does the file that names the others: one of those is missing.
+    // The directory and its `CURRENT` file exist, so the missing file must be one that the database
+    // refers to.
     if kind == ErrorKind::IOError && message.contains("No such file or directory") {
         return StoreError::Corruption(message);
     }
@@ -50,7 +52,7 @@ pub(crate) fn open_error(path: &Path, error: rocksdb::Error) -> StoreError {
 }
 
 pub(crate) fn file_error(action: &str, path: &Path, error: &std::io::Error) -> StoreError {
-    io_error(format!("cannot {action} {}: {error}", path.display()))
+    io_error(format!("could not {action} {}: {error}", path.display()))
 }
 
 #[cfg(test)]

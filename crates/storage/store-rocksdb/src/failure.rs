@@ -3,17 +3,18 @@ use squorum_store::StoreError;
 
 use crate::error::store_error;
 
-/// Zero would wait for ever.
+/// The shortest possible timeout. RocksDB treats zero as no timeout.
 const AT_ONCE_MICROSECONDS: u64 = 1;
 
-/// The error after which the database writes no tables any more. It may recover where a disk was
-/// full.
+/// Returns the background error that prevents the database from writing SST files, if any. The
+/// database can recover if the error was caused by a full disk.
 ///
-/// Waiting for the database's background work tells of the error without a write, which would be
-/// noted as one more error.
+/// The error is obtained from `wait_for_compact`, because probing with a write would be recorded as
+/// another error.
 pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
-    // Errors are counted and never forgotten; most databases have none.
+    // This is the fast path for a healthy database. The counter is cumulative, so a nonzero value
+    // may refer to an error that has since been resolved.
     if number("rocksdb.background-errors") == 0 {
         return None;
     }
@@ -25,7 +26,8 @@ pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     }
     match store_error(error) {
         StoreError::Closed => None,
-        // The error is of a compaction, which is tried again. Everything else goes on.
+        // No flush is pending, so the error came from a compaction. RocksDB retries it, and other
+        // operations are unaffected.
         StoreError::NoSpace(_) if number("rocksdb.num-immutable-mem-table") == 0 => None,
         error => Some(error),
     }

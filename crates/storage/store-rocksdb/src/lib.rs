@@ -1,28 +1,38 @@
-//! The [`Store`](squorum_store::Store) over RocksDB: the only crate that knows it.
+//! A [`Store`](squorum_store::Store) implementation backed by RocksDB. No other crate depends on
+//! RocksDB directly.
 //!
-//! RocksDB runs without its write-ahead log; the Raft log takes its place. Why that keeps the
-//! promises of `squorum-store` (checked in the sources of RocksDB 11.8, `db/db_impl` unless said):
+//! # Crash consistency
 //!
-//! 1. *A batch is whole.* A write group enters one memtable: a leader switches memtables before its
-//!    group starts (`PreprocessWrite`) and readers see a group only once its last sequence number
-//!    is published. A flush writes a memtable as one file, and the file exists from the moment the
-//!    manifest names it.
-//! 2. *A crash leaves a prefix.* There is one column family, so one line of memtables. A switch runs
-//!    alone in the write thread (`SwitchMemtable`), so each memtable holds a closed range of
-//!    sequence numbers, above those of the one before; flushes are entered in the manifest strictly
-//!    in that order (`MemTableList::TryInstallMemtableFlushResults`). `unordered_write`,
-//!    `two_write_queues` and in-place updates, which would break this, are off, and so is pipelined
-//!    writing: it overlaps writes to a log that is not there.
-//! 3. *A flush is durable.* It switches the memtable and waits until the manifest names everything
-//!    up to it; file, directory and manifest are synced on the way. A memtable that an automatic
-//!    flush has in hand is waited for too.
-//! 4. *A failed flush loses nothing*: the memtables stay, but RocksDB would try again by itself;
-//!    whoever sees the error ends the process (design: an fsync is never retried). Where nobody
-//!    commits nobody sees it, so the node asks for it ([`Store::failure`](squorum_store::Store)).
+//! RocksDB's write-ahead log is disabled, because the Raft log serves the same purpose. The
+//! guarantees of `squorum-store` still hold for the following reasons, which were verified against
+//! the RocksDB 11.8 source code (in `db/db_impl` unless noted otherwise):
 //!
-//! Threads: everything here blocks. A commit may wait for memtables to be flushed, never call it
-//! from an async worker. An iterator or snapshot pins the memtables and files it sees: while one is
-//! held, memory can exceed the budget by what was flushed meanwhile.
+//! 1. *Batches are atomic.* A write group always goes into a single memtable, because the group
+//!    leader switches memtables before the group starts (`PreprocessWrite`). Readers only see a
+//!    group after its last sequence number has been published. A flush writes a memtable as one SST
+//!    file, which becomes part of the database when it is added to the manifest.
+//! 2. *A crash leaves a prefix of the batches.* There is only one column family, and therefore only
+//!    one sequence of memtables. A memtable switch has exclusive access to the write thread
+//!    (`SwitchMemtable`), so each memtable holds a contiguous range of sequence numbers above those
+//!    of its predecessor. Flushes are added to the manifest strictly in that order
+//!    (`MemTableList::TryInstallMemtableFlushResults`). `unordered_write`, `two_write_queues` and
+//!    in-place updates would break this, so they are disabled. Pipelined writes are disabled too,
+//!    because they have no benefit without a write-ahead log.
+//! 3. *Flushes are durable.* A flush switches the memtable and waits until the manifest includes
+//!    everything up to that point, including any memtable that an automatic flush is already
+//!    writing. The SST file, the directory and the manifest are all synced.
+//! 4. *A failed flush loses no data*, because the memtables are kept. RocksDB would retry the flush
+//!    automatically, but Squorum never retries a failed `fsync`, so the caller must exit the
+//!    process instead. An idle store has no commit that could return the error, so the node also
+//!    polls [`Store::failure`](squorum_store::Store).
+//!
+//! # Blocking and memory use
+//!
+//! Every operation in this crate may block. In particular, a commit may wait for memtables to be
+//! flushed, so it must never be called from an async worker thread.
+//!
+//! An iterator or snapshot pins the memtables and SST files that it can see. While one is alive,
+//! memory use can exceed the budget by the size of the memtables flushed since it was created.
 
 mod checkpoint;
 mod cursor;

@@ -6,35 +6,36 @@ use rocksdb::{
 const KIB: usize = 1 << 10;
 const MIB: usize = 1 << 20;
 
-/// Memtables that may exist at once: one takes writes while the other is flushed. More of them
-/// would each be smaller, and fewer messages would be consumed before their memtable is full.
+/// Maximum number of memtables. One accepts writes while the other is being flushed. With more
+/// memtables, each would be smaller, so fewer messages would be deleted before they are flushed.
 const MEMTABLES: usize = 2;
-/// A table file is as large as a memtable, within these limits.
+/// SST files are the same size as a memtable, clamped to the range from `FILE_BYTES_MIN` to
+/// `FILE_BYTES_MAX`.
 const FILE_BYTES_MIN: usize = 4 * MIB;
 const FILE_BYTES_MAX: usize = 64 * MIB;
-/// Files that one compaction reads at most: RocksDB's own measure, and that of a store which has small
-/// memtables because its disk is small, too.
+/// Maximum number of input files for one compaction, which matches RocksDB's default. A store with
+/// small memtables is assumed to have a small disk and uses `COMPACTION_FILES_SMALL` instead.
 const COMPACTION_FILES: u64 = 25;
 const COMPACTION_FILES_SMALL: u64 = 8;
-/// The part of a memtable's size that its filter may take.
+/// Size of a memtable's Bloom filter, as a fraction of the memtable size.
 const MEMTABLE_FILTER: f64 = 0.02;
-/// Below this RocksDB would silently use more than it was given.
+/// Minimum memtable size. RocksDB silently rounds smaller values up to this size.
 const MEMTABLE_BYTES_MIN: usize = 64 * KIB;
 
-/// The memory that the store may take, and the threads and files.
+/// Limits on the memory, threads and open files that the store uses.
 ///
-/// In all about `memtable_bytes + block_cache_bytes` plus some 20 MiB for compaction's buffers and
-/// the tables' own structures.
+/// Total memory use is roughly `memtable_bytes + block_cache_bytes`, plus about 20 MiB for
+/// compaction buffers and SST file metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// Bytes of all memtables together. What is consumed within half of them never reaches the
-    /// disk.
+    /// Combined size of all memtables, in bytes. A row that is deleted before half of this amount
+    /// has been written may never reach the disk.
     pub memtable_bytes: usize,
-    /// Bytes of cached blocks, indexes and filters.
+    /// Size of the block cache in bytes, including index and filter blocks.
     pub block_cache_bytes: usize,
-    /// Table files held open.
+    /// Maximum number of SST files to keep open.
     pub open_files_max: u16,
-    /// Threads for flushes and compactions together, at least 2.
+    /// Number of background threads for flushes and compactions. At least two are always used.
     pub background_jobs: u8,
 }
 
@@ -54,8 +55,8 @@ impl Options {
         (self.memtable_bytes / MEMTABLES).clamp(FILE_BYTES_MIN, FILE_BYTES_MAX)
     }
 
-    /// What a compaction reads at most, and so writes before the old files are gone. RocksDB may go a
-    /// little beyond.
+    /// Returns the maximum input size of one compaction. This is also the most that it writes
+    /// before the old files are deleted, although RocksDB may exceed the limit slightly.
     pub(crate) fn compaction_bytes(&self) -> u64 {
         let file_bytes = self.file_bytes();
         let files = match file_bytes {
@@ -66,7 +67,7 @@ impl Options {
     }
 
     pub(crate) fn block_cache(&self) -> Cache {
-        // Zero lets the cache find the size of its entries.
+        // An estimated entry size of zero makes the cache size its table automatically.
         Cache::new_hyper_clock_cache(self.block_cache_bytes, 0)
     }
 
@@ -78,12 +79,13 @@ impl Options {
         options.set_block_based_table_factory(&tables(cache));
         options.set_write_buffer_size(memtable_bytes);
         options.set_max_write_buffer_number(MEMTABLES as i32);
-        // A filter spares the search for a row that is not there, such as one by whose hash a message would
-        // be a duplicate.
+        // A Bloom filter speeds up lookups of keys that do not exist, such as the deduplication
+        // check for a new message.
         options.set_memtable_whole_key_filtering(true);
         options.set_memtable_prefix_bloom_ratio(MEMTABLE_FILTER);
 
-        // Promise 2 of the crate rests on these; they are stated although they are the defaults.
+        // These are the defaults, but set them explicitly because crash consistency depends on them
+        // (see point 2 in the crate documentation).
         options.set_unordered_write(false);
         options.set_enable_pipelined_write(false);
         options.set_inplace_update_support(false);
@@ -95,16 +97,17 @@ impl Options {
         options.set_target_file_size_base(file_bytes as u64);
         options.set_max_bytes_for_level_base(4 * file_bytes as u64);
         options.set_max_compaction_bytes(self.compaction_bytes());
-        // Fresh files die young, so compressing them does not pay.
+        // Level 0 files are short-lived, so they are not worth compressing.
         options.set_compression_per_level(&[DBCompressionType::None, DBCompressionType::Lz4]);
-        // Lets the kernel write files back steadily, so that their final sync does not hold up the
-        // log's.
+        // Write files back incrementally, so that a large final sync does not delay syncs of the
+        // write-ahead log.
         options.set_bytes_per_sync(MIB as u64);
 
-        // No thread may wake up for statistics nobody reads.
+        // Disable periodic statistics, which are unused and would wake a background thread.
         options.set_stats_dump_period_sec(0);
         options.set_stats_persist_period_sec(0);
-        // RocksDB's own LOG file crashes the process if it has to be rotated on a full disk.
+        // Use a custom logger, because RocksDB crashes the process if it has to rotate its LOG file
+        // on a full disk.
         options.set_info_logger(InfoLogger::new_callback_logger(LogLevel::Info, log));
         options.set_keep_log_file_num(1);
         options.set_max_manifest_file_size(self.memtable_bytes.clamp(4 * MIB, 64 * MIB));
@@ -119,8 +122,8 @@ fn tables(cache: &Cache) -> BlockBasedOptions {
     tables.set_block_size(16 * KIB);
     tables.set_format_version(6);
     tables.set_bloom_filter(10.0, false);
-    // Indexes and filters live in the cache, in parts, so that a backlog of any size fits its
-    // budget; only their top levels are pinned.
+    // Store partitioned indexes and filters in the block cache and pin only their top level. This
+    // keeps memory use within the budget regardless of the size of the backlog.
     tables.set_cache_index_and_filter_blocks(true);
     tables.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     tables.set_partition_filters(true);
@@ -129,21 +132,22 @@ fn tables(cache: &Cache) -> BlockBasedOptions {
     tables
 }
 
-/// No write goes to a write-ahead log.
+/// Returns write options that disable RocksDB's write-ahead log.
 pub(crate) fn write_options() -> WriteOptions {
     let mut options = WriteOptions::default();
     options.disable_wal(true);
     options
 }
 
-/// For a scan that ends below `end`: rows beyond it, deleted ones above all, are not looked at.
+/// Returns read options with `end` as the exclusive upper bound. The bound stops the iterator from
+/// scanning through tombstones past the end of the range.
 pub(crate) fn scan_options(end: &[u8]) -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_iterate_upper_bound(end);
     options
 }
 
-/// For reading everything once.
+/// Returns read options for a single sequential pass over the whole database.
 pub(crate) fn check_options() -> ReadOptions {
     let mut options = ReadOptions::default();
     options.fill_cache(false);
@@ -151,7 +155,8 @@ pub(crate) fn check_options() -> ReadOptions {
     options
 }
 
-/// Errors also reach the store's callers, so RocksDB's messages are only for debugging.
+/// Forwards RocksDB's log messages at debug level or below, because errors are also returned to the
+/// store's callers.
 fn log(level: LogLevel, message: &str) {
     match level {
         LogLevel::Warn | LogLevel::Error | LogLevel::Fatal => tracing::debug!(message),

@@ -1,15 +1,16 @@
-//! Which files to rewrite so that deleted rows give their space back.
+//! Selects SST files for manual compaction to reclaim the space of deleted rows.
 //!
-//! RocksDB drops a deleted row when a compaction brings its tombstone down to it, and compacts by the
-//! sizes of its levels: a queue that was emptied may keep its space until others have grown. While
-//! the disk is nearly full that is too late, so the node chooses.
+//! RocksDB only drops a deleted row when a compaction merges it with its tombstone, and it
+//! schedules compactions based on level sizes. A drained queue can therefore keep using disk space
+//! until other queues have grown. That is too late when the disk is nearly full, so the node
+//! triggers compactions itself.
 
 use rocksdb::LiveFile;
 
-/// A rewrite is worth it where it gives back one byte in so many that it reads.
+/// A compaction is only worthwhile if it reads at most this many bytes for each byte that it frees.
 const WORTH: u64 = 8;
 
-/// A table file, as far as it matters here.
+/// The properties of an SST file that are relevant for choosing a compaction.
 #[derive(Clone, Debug)]
 pub(crate) struct Table {
     level: i32,
@@ -33,14 +34,14 @@ impl From<LiveFile> for Table {
     }
 }
 
-/// The range of keys whose compaction gives back most for what it reads, of those that read no more than
-/// `bytes_max`. `None` if none is worth it.
+/// Returns the key range whose compaction frees the most space per byte read, among those that read
+/// at most `bytes_max` bytes. Returns `None` if no compaction is worthwhile.
 pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u8>)> {
     let rows: u64 = tables.iter().map(|table| table.rows).sum();
     let bytes: u64 = tables.iter().map(|table| table.bytes).sum();
     let row_bytes = bytes / rows.max(1);
-    // Tables of the deepest level have no older rows below them, and their tombstones go by
-    // themselves.
+    // Files in the bottommost level have no older rows below them, and RocksDB removes their
+    // tombstones automatically.
     let deepest = tables.iter().map(|table| table.level).max()?;
     let mut best = None;
     for table in tables {
@@ -55,15 +56,16 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
         if read_bytes > bytes_max || gain_bytes * WORTH < read_bytes {
             continue;
         }
-        // By the share that comes back; the larger of equal ones.
+        // Rank by the fraction of the input that is freed, and break ties by the number of bytes
+        // freed.
         let share = gain_bytes * 1024 / read_bytes.max(1);
         if best.is_none_or(|(most, _)| most < (share, gain_bytes)) {
             best = Some(((share, gain_bytes), table));
         }
     }
     let (_, table) = best?;
-    // Fresh files all overlap each other and are taken together: one key brings them all along, and
-    // from the levels below only what that key touches.
+    // Level 0 files overlap and are compacted together, so a single key is enough to select all of
+    // them. A narrow range also limits how many files are selected from the lower levels.
     let end = if table.level == 0 {
         &table.start
     } else {
@@ -72,8 +74,8 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
     Some((table.start.clone(), end.clone()))
 }
 
-/// What a compaction of this table reads: the table, or all fresh tables if it is a fresh one, and
-/// those that overlap them in the next level that has any.
+/// Returns the input files of a compaction of `table`. These are the file itself (or all of level
+/// 0, for a level 0 file) and the overlapping files in the next non-empty level.
 fn inputs<'a>(tables: &'a [Table], table: &'a Table) -> Vec<&'a Table> {
     let mut inputs: Vec<&Table> = match table.level {
         0 => tables.iter().filter(|other| other.level == 0).collect(),
@@ -116,7 +118,7 @@ mod tests {
             table(6, 1_000, 100, 0, [30, 39]),
         ];
         assert_eq!(choose(&tables, 2_000), Some((vec![20], vec![29])));
-        // The compaction has no room.
+        // Every candidate exceeds the size limit.
         assert_eq!(choose(&tables, 1_000), None);
     }
 
@@ -140,7 +142,7 @@ mod tests {
         ];
         assert_eq!(choose(&tables, 1_020), Some((vec![12], vec![12])));
         assert_eq!(choose(&tables, 1_019), None);
-        // Also where there is nothing else yet.
+        // A level 0 file is chosen even if no other levels exist yet.
         assert!(choose(&[table(0, 1_000, 10, 9, [10, 90])], 1_000).is_some());
     }
 }

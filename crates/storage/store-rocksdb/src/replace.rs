@@ -1,19 +1,20 @@
-//! Replacing a key range all or nothing.
+//! Atomic replacement of a key range by ingesting SST files.
 //!
-//! The new rows are built as table files. Each file covers its own part of the range, holds a range
-//! tombstone over that part and the new rows in it; a tombstone does not touch the rows of its own
-//! file, since all of a file share one sequence number. Together the parts cover the range without
-//! a gap, and the database takes all files in one manifest entry. So old rows vanish and new ones
-//! appear in the same step, for readers and over a crash.
+//! The range is split into contiguous parts, and one SST file is built for each part. The file
+//! contains the new rows of that part and a range tombstone that covers it. The tombstone does not
+//! delete rows in the same file, because everything in an ingested file has the same sequence
+//! number. All files are added in a single manifest update, so the old rows disappear and the new
+//! rows appear atomically, both for readers and across a crash.
 //!
-//! What a crash leaves, step by step:
+//! A crash is safe at each step:
 //!
-//! 1. Files being built: they lie in the scratch directory, the database knows nothing of them.
-//! 2. Everything committed before is flushed, so no older row is left in a memtable.
-//! 3. Files hard-linked into the database and synced, manifest not yet written: opening the database
-//!    deletes links that the manifest does not name.
-//! 4. Manifest written: the replacement is done. Names left in the scratch directory are links to
-//!    files the database owns, and deleting them does no harm.
+//! 1. While the files are being built, they are in the scratch directory and are not part of the
+//!    database.
+//! 2. All earlier commits are then flushed, so that no old row remains in a memtable.
+//! 3. The files are hard-linked into the database directory and synced. If the manifest has not
+//!    been updated yet, RocksDB deletes these links the next time the database is opened.
+//! 4. Once the manifest has been updated, the replacement is complete. Any files left in the
+//!    scratch directory are only extra links and can safely be deleted.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -25,18 +26,18 @@ use squorum_store::{CheckedRows, StoreError};
 
 use crate::error::{file_error, store_error};
 
-/// Bytes of rows after which the next table file is begun.
+/// Target size of each SST file, measured in bytes of keys and values.
 const TABLE_BYTES: usize = 64 << 20;
 
 type Rows<'a> = dyn Iterator<Item = Result<(Bytes, Bytes), StoreError>> + 'a;
 
-/// Table files that replace a range, not yet part of a database. They are deleted on drop.
+/// SST files that are ready to be ingested. The files are deleted when this value is dropped.
 pub(crate) struct Tables {
     directory: PathBuf,
     files: Vec<PathBuf>,
 }
 
-/// Builds and syncs the files for `range` in a fresh directory below `scratch`.
+/// Builds and syncs the SST files for `range` in a new subdirectory of `scratch`.
 pub(crate) fn build(
     options: &rocksdb::Options,
     range: Range<Bytes>,
@@ -75,7 +76,7 @@ fn build_parts(
         };
         let end = next_start.as_ref().unwrap_or(&range.end);
         writer.delete_range(&start, end).map_err(store_error)?;
-        // Syncs the file.
+        // `finish` also syncs the file.
         writer.finish().map_err(store_error)?;
         match next_start {
             Some(next) => start = next,
@@ -89,7 +90,7 @@ impl Tables {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         std::fs::create_dir_all(scratch).map_err(|error| file_error("create", scratch, &error))?;
         loop {
-            // A directory of this name may be left from an earlier process.
+            // Retry with the next number if an earlier process left a directory with this name.
             let number = NEXT.fetch_add(1, Ordering::Relaxed);
             let directory = scratch.join(format!("range-{}-{number}", std::process::id()));
             match std::fs::create_dir(&directory) {
@@ -111,13 +112,14 @@ impl Tables {
         path
     }
 
-    /// Puts the files into `db`, all or nothing.
+    /// Atomically ingests the files into `db`.
     pub(crate) fn ingest(&self, db: &DB) -> Result<(), StoreError> {
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_snapshot_consistency(true);
         options.set_allow_global_seqno(true);
-        // Commits to other ranges since the flush may be in the memtable; they must not be refused.
+        // The memtable may contain commits to other ranges made since the flush. Allow a blocking
+        // flush so that they cannot make the ingestion fail.
         options.set_allow_blocking_flush(true);
         let files = self.files.iter().collect();
         db.ingest_external_file_opts(&options, files)
@@ -127,7 +129,8 @@ impl Tables {
 
 impl Drop for Tables {
     fn drop(&mut self) {
-        // If this fails, the files are waste in a scratch directory, no more.
+        // Ignore errors, because the only consequence is that unused files remain in the scratch
+        // directory.
         let _ = std::fs::remove_dir_all(&self.directory);
     }
 }
@@ -140,15 +143,15 @@ mod tests {
     use super::*;
     use crate::{Options, RocksStore};
 
-    /// Many files, one row each: their tombstones together leave no old row, not even between two
-    /// new ones, and none of them takes a new row of another file.
+    /// Builds one file per row. Together, the tombstones must delete every old row, including those
+    /// between two new rows, without deleting a new row from another file.
     #[test]
     fn parts_cover_the_range_without_a_gap() {
         let directory = tempfile::tempdir().unwrap();
         let options = Options::default();
         let store = RocksStore::open(&directory.path().join("db"), &options).unwrap();
         let key = |number: u32| Bytes::copy_from_slice(&number.to_be_bytes());
-        // Old rows at every number, in several levels and in the memtable.
+        // Write an old row for every key, spread over several SST files and the memtable.
         for third in 0..3 {
             let mut batch = WriteBatch::new();
             (0..100)
@@ -173,7 +176,7 @@ mod tests {
         assert_eq!(
             std::fs::read_dir(&scratch).unwrap().count(),
             0,
-            "scratch is left full"
+            "the scratch directory should be empty"
         );
 
         let mut cursor = store.scan(&[0; 4]..&[9; 4]).unwrap();

@@ -11,7 +11,7 @@ use crate::RocksCursor;
 use crate::database::Database;
 
 self_cell!(
-    /// A snapshot and the database it belongs to.
+    /// A RocksDB snapshot together with the database that it borrows from.
     struct Held {
         owner: Arc<Database>,
 
@@ -20,8 +20,10 @@ self_cell!(
     }
 );
 
-/// The store at one moment. Keeps the database open and deleted rows from being dropped, so it
-/// should not be held for long; its scans leave the block cache to others.
+/// A point-in-time view of the store.
+///
+/// A snapshot keeps the database open and prevents deleted rows from being compacted away, so it
+/// should not be held for long. Scans of a snapshot do not populate the block cache.
 pub struct RocksSnapshot {
     held: Held,
 }

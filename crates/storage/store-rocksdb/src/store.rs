@@ -18,12 +18,15 @@ use crate::options::{check_options, write_options};
 use crate::write_stall::wait_until_writable;
 use crate::{Damage, Options, RocksCursor, RocksSnapshot, replace};
 
-/// Bytes that RocksDB's encoding of a batch adds at most: to each write, and to the batch.
+/// Maximum overhead per write in RocksDB's batch encoding. Each batch also has a header of
+/// `BATCH_HEADER_BYTES`.
 const WRITE_OVERHEAD_BYTES: usize = 11;
 const BATCH_HEADER_BYTES: usize = 12;
 
-/// The state of a node in RocksDB. Clones share one database; it closes with the last of them and
-/// of their snapshots, and then flushes what is in memory, which blocks.
+/// The state store of a node, backed by RocksDB.
+///
+/// Clones share one database, which is closed when the last clone and the last snapshot are
+/// dropped. Closing flushes the memtables, so that final drop blocks.
 #[derive(Clone)]
 pub struct RocksStore {
     db: Arc<Database>,
@@ -33,15 +36,17 @@ pub struct RocksStore {
 struct Shared {
     path: PathBuf,
     cache: Cache,
-    /// Builds the files of [`Store::replace_range`] as the database builds its own.
+    /// The database options, which are also used to build the SST files for
+    /// [`Store::replace_range`].
     options: rocksdb::Options,
-    /// What the store needs of the disk at most.
+    /// The worst-case free disk space that the store needs.
     disk_needs: DiskNeeds,
 }
 
 impl RocksStore {
-    /// Opens the store in directory `path`, or makes a new one if the directory is missing or empty.
-    /// What does not look like a whole store is refused, never repaired.
+    /// Opens the store in the directory `path`, creating a new store if the directory is missing or
+    /// empty. An incomplete or corrupt store results in an error and is never repaired
+    /// automatically.
     pub fn open(path: &Path, options: &Options) -> Result<Self, StoreError> {
         std::fs::create_dir_all(path).map_err(|error| file_error("create", path, &error))?;
         let cache = options.block_cache();
@@ -61,12 +66,14 @@ impl RocksStore {
         })
     }
 
-    /// Makes `directory`, which must not exist but its parent must, a copy of the store as it is
-    /// now: everything committed before the call, flushed. Files are hard links where they can be,
-    /// so `directory` should lie on the same file system; the copy holds on to disk space that the
-    /// store itself gives up.
+    /// Creates a RocksDB checkpoint in `directory` that contains everything committed before the
+    /// call. The directory must not exist, but its parent must.
     ///
-    /// It is complete once this returns; after a crash in between, delete what is there.
+    /// Files are hard-linked where possible, so `directory` should be on the same file system as
+    /// the store. The checkpoint keeps using the disk space of files that the store later deletes.
+    ///
+    /// The checkpoint is complete when this method returns. If the process crashes before then,
+    /// delete the directory.
     pub fn checkpoint(&self, directory: &Path) -> Result<(), StoreError> {
         let checkpoint = Checkpoint::new(&self.db).map_err(store_error)?;
         checkpoint.create_checkpoint(directory).map_err(store_error)
@@ -76,7 +83,7 @@ impl RocksStore {
         self.db.damage.clone()
     }
 
-    /// Reads every row once. An error tells of damage that no operation may have met yet.
+    /// Reads every row, in order to detect corruption in data that has not been accessed yet.
     pub fn check(&self) -> Result<(), StoreError> {
         let mut iterator = self.db.raw_iterator_opt(check_options());
         iterator.seek_to_first();
@@ -87,8 +94,8 @@ impl RocksStore {
         status.map_err(|error| self.db.damage.note(error))
     }
 
-    /// A number of RocksDB's own, such as `rocksdb.num-running-compactions`; zero if it has none of
-    /// that name.
+    /// Returns an integer RocksDB property such as `rocksdb.num-running-compactions`, or zero if
+    /// the property does not exist.
     pub fn property(&self, name: &str) -> Result<u64, StoreError> {
         Ok(self
             .db
@@ -105,8 +112,10 @@ impl RocksStore {
     }
 }
 
-/// Whether a store may be created in `path`. Table files without the file that names the current
-/// manifest are a damaged store: RocksDB would delete them as leftovers of nobody's.
+/// Returns `true` if a new store may be created in `path`.
+///
+/// SST files without a `CURRENT` file are reported as corruption, because RocksDB would treat them
+/// as obsolete and delete them.
 fn is_new(path: &Path) -> Result<bool, StoreError> {
     let mut has_tables = false;
     let entries = std::fs::read_dir(path).map_err(|error| file_error("list", path, &error))?;
@@ -226,7 +235,8 @@ impl Store for RocksStore {
         disk::allow_compactions(&self.db, allowed)
     }
 
-    /// Memtables (those that snapshots and cursors pin among them), cached blocks, table readers.
+    /// Returns the memory used by memtables (including those pinned by snapshots and cursors), the
+    /// block cache and table readers.
     fn memory_bytes(&self) -> u64 {
         let properties = [
             "rocksdb.size-all-mem-tables",

@@ -1,7 +1,7 @@
-//! Waits for the end of a write stall outside RocksDB.
+//! Waits out RocksDB write stalls without blocking inside RocksDB.
 //!
-//! A writer that is stalled inside RocksDB holds the write queue. If the flush that it waits for finds the
-//! disk full, RocksDB's recovery needs that queue, and the two wait for each other indefinitely.
+//! A writer that stalls inside RocksDB holds the write queue. If the flush that it is waiting for
+//! fails because the disk is full, RocksDB's error recovery needs that queue, and the two deadlock.
 
 use std::time::Duration;
 
@@ -11,10 +11,11 @@ use crate::options::write_options;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// Blocks until the next write will not be stopped, or returns the error of a failed flush.
+/// Blocks until writes are no longer stopped. Returns an error if a flush has failed.
 ///
-/// An empty write makes RocksDB switch a full memtable, which is when a stall begins. Writes that are only
-/// slowed down proceed, because that delay ends by itself.
+/// A stall begins when RocksDB switches a full memtable, so this function sends an empty write to
+/// trigger the switch. It does not wait if writes are merely delayed, because such a delay is
+/// always temporary.
 pub(crate) fn wait_until_writable(db: &DB) -> Result<(), rocksdb::Error> {
     let mut options = write_options();
     options.set_no_slowdown(true);

@@ -2,17 +2,18 @@ use bytes::Bytes;
 
 use crate::Key;
 
-/// What happens to a row.
+/// A modification of a single row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
     Put(Bytes),
-    /// A put of a row that is not there. A later delete cancels it, and nothing is written at all.
+    /// A put of a row that is known not to exist. A later delete cancels the insert, so neither has
+    /// to be written.
     Insert(Bytes),
     Delete,
 }
 
 impl Change {
-    /// The row's value afterwards.
+    /// Returns the row's new value, or `None` for a delete.
     #[inline]
     pub fn value(&self) -> Option<&Bytes> {
         match self {
@@ -21,14 +22,14 @@ impl Change {
         }
     }
 
-    /// Bytes of the value.
+    /// Returns the size of the new value in bytes.
     #[inline]
     pub fn bytes(&self) -> usize {
         self.value().map_or(0, Bytes::len)
     }
 }
 
-/// One change to an ordered map.
+/// A key and the change to apply to it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Write {
     pub key: Key,
@@ -41,14 +42,14 @@ impl Write {
         Write { key, change }
     }
 
-    /// Bytes of key and value.
+    /// Returns the combined size of the key and the value in bytes.
     pub fn bytes(&self) -> usize {
         self.key.len() + self.change.bytes()
     }
 }
 
-/// Changes that are applied together: all of them or none. In order: of two writes to one key the
-/// later wins.
+/// A sequence of writes that is applied atomically. If a key is written more than once, the last
+/// write wins.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WriteBatch {
     writes: Vec<Write>,
@@ -92,7 +93,7 @@ impl WriteBatch {
         self.writes.is_empty()
     }
 
-    /// Bytes of all keys and values.
+    /// Returns the total size of all keys and values in bytes.
     pub fn bytes(&self) -> usize {
         self.bytes
     }

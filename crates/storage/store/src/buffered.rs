@@ -1,16 +1,18 @@
-//! A buffer in front of a store, for rows that live for moments.
+//! A write buffer that keeps short-lived rows out of the underlying store.
 //!
-//! Most messages are deleted soon after they were sent. Here their rows are inserted, read and
-//! deleted without the base hearing of them. What is left is *spilled*, committed to the base, when
-//! the buffer is full and before every flush.
+//! Most messages are deleted soon after they are sent. Their rows are inserted, read and deleted in
+//! this buffer without ever reaching the base store. The remaining rows are *spilled*, that is,
+//! committed to the base store, when the buffer is full and before every flush.
 //!
 //! Invariants:
-//! 1. A commit holds all parts that it changes, and a spill takes all parts at one moment and
-//!    commits them as one batch. So the base has a prefix of the batches, each whole.
-//! 2. Spills follow each other. After one has failed there is no other, which would leave a hole.
-//!    A spill that finds the disk full is repeated first; meanwhile commits go on and stay in memory.
-//! 3. Parts are locked in their order, and never while the base is used: a disk that is slow to
-//!    write holds up no reader.
+//! 1. A commit locks every part of the buffer that it modifies. A spill captures all parts at the
+//!    same instant and commits them as one batch. The base store therefore always contains a prefix
+//!    of the committed batches, with no partial batches.
+//! 2. Spills run one at a time. After a spill fails, no further spills are attempted, because they
+//!    would leave a gap. A spill that fails because the disk is full is retried before the next one
+//!    starts, and new commits accumulate in memory until then.
+//! 3. Parts are locked in ascending order, and no part is locked while the base store is accessed.
+//!    A slow disk write therefore never blocks readers.
 
 mod part;
 mod snapshot;
@@ -32,14 +34,18 @@ use self::spill::{Failures, Spills};
 use crate::{DiskNeeds, Replacement, Store, StoreError, View, WriteBatch, wait_for_space};
 
 const ALL_PARTS: RangeInclusive<usize> = 0..=PARTS - 1;
-/// A part with so many rows makes the buffer full: each row more makes its searches and copies slower.
+/// Number of rows in a single part that triggers a spill. Lookups and copies become slower as a
+/// part grows.
 const PART_ROWS_MAX: usize = 64 * 1024;
-/// While the disk is full the buffer may grow to this size. Beyond it, commits wait for space.
+/// Maximum size of the buffer while the disk is full. Beyond this size, commits block until space
+/// is available.
 const POSTPONED_BYTES_MAX: usize = 1 << 30;
-/// A reader that spills have overtaken so often makes the next one wait.
+/// Number of times a reader retries after racing with a spill. After that, it blocks spills while
+/// it opens its view.
 const OPEN_TRIES_MAX: usize = 3;
 
-/// A store with a buffer. Clones share both; the last one spills.
+/// A [`Store`] with a write buffer in front of it. Clones share the same buffer, which is spilled
+/// when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct Buffered<S: Store>(Arc<Shared<S>>);
 
@@ -47,19 +53,19 @@ pub struct Buffered<S: Store>(Arc<Shared<S>>);
 struct Shared<S: Store> {
     base: S,
     parts: [Mutex<Part>; PARTS],
-    /// Of all young layers. Changes only under the lock of a part.
+    /// The total size of all active layers. It is only modified while a part is locked.
     young_bytes: AtomicUsize,
     spill_bytes: usize,
     spill_on: SpillOn,
-    /// No spill begins while this is held.
+    /// The state of the current spill. Holding this lock prevents a new spill from starting.
     spills: Mutex<Spills>,
     spills_begun: AtomicU64,
     failures: Arc<Failures>,
 }
 
 impl<S: Store> Buffered<S> {
-    /// Spills when `spill_bytes` have gathered. Takes twice as much memory: what was spilled last
-    /// stays for readers.
+    /// Wraps `base` in a buffer that spills when it reaches `spill_bytes` bytes. Memory use can be
+    /// twice that amount, because the most recently spilled rows are kept for readers.
     pub fn new(base: S, spill_bytes: usize, spill_on: SpillOn) -> Self {
         let failures = Arc::<Failures>::default();
         Self(Arc::new(Shared {
@@ -74,7 +80,8 @@ impl<S: Store> Buffered<S> {
         }))
     }
 
-    /// The store behind the buffer. It lacks the latest rows, and nobody else may write to it.
+    /// Returns the underlying store. It does not contain the most recent writes, and callers must
+    /// not write to it directly.
     pub fn base(&self) -> &S {
         &self.0.base
     }
@@ -85,7 +92,7 @@ impl<S: Store> Shared<S> {
         self.parts[parts].iter().map(Mutex::lock).collect()
     }
 
-    /// True if the buffer is full.
+    /// Adds `batch` to the buffer. Returns `true` if the buffer is now full.
     fn write(&self, batch: WriteBatch) -> bool {
         let numbers = batch.writes().iter().map(|write| part_of(&write.key));
         let Some((first, last)) = numbers.clone().min().zip(numbers.max()) else {
@@ -110,7 +117,7 @@ impl<S: Store> Shared<S> {
         spills.begin(&self.base, self.take_young(), on)
     }
 
-    /// Spills a full buffer, or lets it grow if the disk is full.
+    /// Spills the buffer, or lets it keep growing if the disk is full.
     fn spill_or_postpone(&self, spills: &mut Spills) -> Result<(), StoreError> {
         let bytes = self.young_bytes.load(Ordering::Relaxed);
         if bytes >= POSTPONED_BYTES_MAX {
@@ -128,12 +135,13 @@ impl<S: Store> Shared<S> {
         }
     }
 
-    /// Returns when the base has all that was committed before the call.
+    /// Spills synchronously, so that the base store contains everything committed before the call.
     fn spill_now(&self) -> Result<(), StoreError> {
         self.spill(&mut self.spills.lock(), SpillOn::Caller)
     }
 
-    /// Makes every young layer the spilled one. Answers the parts as they were.
+    /// Replaces each part's spilled layer with its active layer and starts a new active layer.
+    /// Returns the previous contents of the parts.
     fn take_young(&self) -> Vec<Part> {
         let mut parts = self.lock(ALL_PARTS);
         self.young_bytes.store(0, Ordering::Relaxed);
@@ -146,7 +154,8 @@ impl<S: Store> Shared<S> {
         parts.iter_mut().map(take).collect()
     }
 
-    /// Some parts, and a view of the base that has nothing later than they have.
+    /// Captures the given parts together with a view of the base store that is no newer than they
+    /// are.
     fn open<T>(&self, parts: RangeInclusive<usize>, open_base: impl Fn() -> T) -> (Vec<Part>, T) {
         let open = || {
             let locked = self.lock(parts.clone()).into_iter();
@@ -167,7 +176,8 @@ impl<S: Store> Shared<S> {
 
 impl<S: Store> Drop for Shared<S> {
     fn drop(&mut self) {
-        // What fails here is applied again from the log.
+        // Errors can be ignored, because any lost writes are replayed from the Raft log after a
+        // restart.
         let _ = self.spill_now();
     }
 }
@@ -197,7 +207,7 @@ impl<S: Store> Store for Buffered<S> {
         let begun = self.0.spills_begun.load(Ordering::SeqCst);
         if self.0.write(batch) {
             let mut spills = self.0.spills.lock();
-            // Another group may have spilled meanwhile.
+            // Skip the spill if another group started one while we were waiting for the lock.
             if self.0.spills_begun.load(Ordering::SeqCst) == begun {
                 self.0.spill_or_postpone(&mut spills)?;
             }
@@ -224,7 +234,8 @@ impl<S: Store> Store for Buffered<S> {
         let replacement = self.base().prepare_range(range, rows, scratch)?;
         let shared = Arc::clone(&self.0);
         Ok(Replacement::new(move || {
-            // Old rows of the range would hide the new ones. Each spill empties one layer of them.
+            // Buffered rows in the range would shadow the new rows. Spill twice to clear both the
+            // active and the spilled layer.
             wait_for_space(|| shared.spill_now())?;
             wait_for_space(|| shared.spill_now())?;
             replacement.replace()

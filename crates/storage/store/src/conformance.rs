@@ -1,9 +1,15 @@
-//! The test suite of every [`Store`]: run by the tests of the twin and of the real store, so that
-//! what simulation proves on the one holds on the other. Panics at the first breach.
+//! A conformance test suite for [`Store`] implementations.
 //!
-//! Checked against a plain map: reads and scans of store, overlay and snapshot; snapshots that
-//! never change; batches that are seen and kept whole; a crash that leaves a prefix and loses
-//! nothing flushed; ranges replaced all or nothing.
+//! Both the in-memory store and the RocksDB store run this suite, so that simulation results
+//! obtained with the former also apply to the latter. The suite panics at the first violation.
+//!
+//! It compares the store with a plain map and checks that:
+//!
+//! - Reads and scans of the store, overlays and snapshots return the expected rows.
+//! - Snapshots never change.
+//! - Batches are atomic, both for readers and across crashes.
+//! - A crash leaves a prefix of the batches, including everything that was flushed.
+//! - Range replacements are atomic.
 
 mod directed;
 mod model;
@@ -14,22 +20,24 @@ pub use self::directed::{batches_are_seen_whole, replace_range_is_all_or_nothing
 pub use self::model::matches_the_model;
 use crate::Store;
 
-/// A store under test, and the means to crash it.
+/// A store under test that can be crashed and reopened.
 pub trait Subject {
     type Store: Store;
 
     fn store(&self) -> &Self::Store;
 
-    /// A directory for [`Store::replace_range`].
+    /// Returns a scratch directory for [`Store::replace_range`].
     fn scratch(&self) -> &Path;
 
-    /// Ends the store's process without warning and opens what it left. All handles, cursors and
-    /// snapshots of the old one are gone by then, except for those in the subject.
+    /// Simulates a process crash and reopens the store. The suite drops all of its own handles,
+    /// cursors and snapshots before calling this.
     fn crash(&mut self, seed: u64);
 }
 
-/// Runs the whole suite on stores that `make` gives, empty ones. `steps` is the length of the
-/// random run; 2,000 takes a second or so on the twin.
+/// Runs the whole suite. `make` must return a new, empty store each time it is called.
+///
+/// `steps` is the length of the randomized test. On the in-memory store, 2,000 steps take about one
+/// second.
 pub fn test_all<S: Subject>(mut make: impl FnMut() -> S, seed: u64, steps: usize) {
     matches_the_model(make(), seed, steps);
     batches_are_seen_whole(&make(), 20 * steps);

@@ -1,6 +1,8 @@
-//! Digests that replicas compare. XXH3 (64 bits) is fixed by its specification, so nodes of
-//! different versions and processors agree; it finds non-determinism, it is no defence against
-//! forgery.
+//! Digests for comparing the state of replicas.
+//!
+//! The digests use 64-bit XXH3, whose output is fixed by its specification, so nodes with different
+//! versions or CPUs compute the same values. They detect non-determinism but do not protect against
+//! deliberate tampering.
 
 use std::ops::Range;
 
@@ -11,8 +13,10 @@ use crate::{Cursor, StoreError, View};
 const PUT: u64 = 0x5055_5400_0000_0001;
 const DELETE: u64 = 0x4445_4c00_0000_0002;
 
-/// A running digest of writes in the order they are made. Each hash seeds the next one, and XXH3
-/// takes the length in, so neither order nor the border between key and value can be confused.
+/// A running digest over a sequence of writes.
+///
+/// Each hash seeds the next one, and XXH3 includes the length of its input. The digest therefore
+/// depends on both the order of the writes and the boundary between each key and its value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct WriteDigest(u64);
 
@@ -34,12 +38,13 @@ fn link(seed: u64, bytes: &[u8]) -> u64 {
     XxHash3_64::oneshot_with_seed(seed, bytes)
 }
 
-/// Chains the digest of an entry to that of all entries before it.
+/// Combines the digest of an entry with the digest of all preceding entries.
 pub fn chain_digest(before: u64, entry: u64) -> u64 {
     link(before, &entry.to_le_bytes())
 }
 
-/// A digest of all rows of `range`, for comparing whole replicas. Reads every row.
+/// Computes a digest of all rows in `range`, for comparing entire replicas. This reads every row in
+/// the range.
 pub fn digest_range<V: View>(view: &V, range: Range<&[u8]>) -> Result<u64, StoreError> {
     let mut digest = WriteDigest::default();
     let mut cursor = view.scan(range)?;
@@ -53,7 +58,7 @@ pub fn digest_range<V: View>(view: &V, range: Range<&[u8]>) -> Result<u64, Store
 mod tests {
     use super::*;
 
-    /// Persisted chains compare across versions: these values must never change.
+    /// These values must never change, because digests are persisted and compared across versions.
     #[test]
     fn golden() {
         let mut digest = WriteDigest::default();

@@ -1,10 +1,10 @@
-/// What a store may still ask of the disk that it lies on, whatever is committed to it: room that must
-/// not go to anything else.
+/// The free disk space that must be reserved for a store's flushes and compactions, regardless of
+/// future commits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskNeeds {
-    /// What a flush writes at most.
+    /// Maximum number of bytes that a flush can write.
     pub flush_bytes: u64,
-    /// What rewriting files takes for a moment, before the old ones are gone. Without this room
-    /// deleted rows never give their space back.
+    /// Temporary space that a compaction needs before it can delete its input files. Without it,
+    /// the space used by deleted rows can never be reclaimed.
     pub rewrite_bytes: u64,
 }

@@ -5,49 +5,54 @@ use thiserror::Error;
 
 const SPACE_RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// Why a store could not do what it was asked. Whoever sees one from [`Store::commit`] or
-/// [`Store::flush`] must end the process: what memory holds and what the disk holds may differ.
-/// The exception is [`NoSpace`](Self::NoSpace), after which the operation can be repeated.
+/// Error returned by store operations.
+///
+/// If [`Store::commit`] or [`Store::flush`] fails, the caller must exit the process, because the
+/// state in memory may no longer match the disk. The exception is [`NoSpace`](Self::NoSpace), after
+/// which the operation can be retried.
 ///
 /// [`Store::commit`]: crate::Store::commit
 /// [`Store::flush`]: crate::Store::flush
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum StoreError {
-    /// The device or file system refused; the operation may have happened in part on disk, never
-    /// visibly.
-    #[error("store input or output failed: {0}")]
+    /// An I/O operation failed. It may have been partially written to disk, but a partial result is
+    /// never visible to readers.
+    #[error("state store I/O error: {0}")]
     Io(String),
 
-    /// The device itself failed, at a read or a write: other nodes may have what it held.
-    #[error("the store's device failed: {0}")]
+    /// The storage device failed during a read or write. The data may still be available on other
+    /// nodes.
+    #[error("the state store's disk failed: {0}")]
     Device(String),
 
-    #[error("no space left for the store: {0}")]
+    #[error("no disk space left for the state store: {0}")]
     NoSpace(String),
 
-    /// What is on disk is not what was written. Never repaired by deleting.
-    #[error("store is corrupt: {0}")]
+    /// The data on disk is corrupt. The store never deletes data in an attempt to repair it.
+    #[error("the state store is corrupt: {0}")]
     Corruption(String),
 
-    /// Another process, or another handle of this one, has the directory open.
-    #[error("store {path} is in use by another process: {reason}")]
+    /// The directory is already open, either in another process or through another handle in this
+    /// process.
+    #[error("the state store in {path} is in use by another process: {reason}")]
     InUse { path: PathBuf, reason: String },
 
-    /// The directory does not hold a store that this version can open.
-    #[error("store {path} cannot be opened: {reason}")]
+    /// The directory does not contain a store that this version can open.
+    #[error("could not open the state store in {path}: {reason}")]
     Incompatible { path: PathBuf, reason: String },
 
-    /// The rows handed to [`Store::replace_range`](crate::Store::replace_range) are out of order,
-    /// doubled or outside the range.
-    #[error("rows for the range are not acceptable: {0}")]
+    /// The rows passed to [`Store::replace_range`](crate::Store::replace_range) are unsorted,
+    /// contain duplicates or fall outside the range.
+    #[error("invalid rows for range replacement: {0}")]
     Rows(String),
 
-    /// The iterator of rows handed to [`Store::replace_range`](crate::Store::replace_range) failed.
-    #[error("rows for the range could not be read: {0}")]
+    /// The row iterator passed to [`Store::replace_range`](crate::Store::replace_range) returned an
+    /// error.
+    #[error("could not read rows for range replacement: {0}")]
     RowSource(String),
 
-    /// The store was closed, or its (simulated) process has crashed.
-    #[error("store is closed")]
+    /// The store has been closed, or its simulated process has crashed.
+    #[error("the state store is closed")]
     Closed,
 }
 
@@ -57,10 +62,11 @@ impl StoreError {
     }
 }
 
-/// Repeats `operation` for as long as it fails for lack of disk space. Blocks.
+/// Retries `operation` for as long as it fails because the disk is full, blocking the current
+/// thread.
 ///
-/// This is for steps that can neither be skipped nor undone. There is no deadline, because the only
-/// alternative is to stop the process, which would meet the same full disk when it starts again.
+/// Use this for steps that can be neither skipped nor undone. There is no timeout, because the only
+/// alternative is to exit, and the disk would still be full after a restart.
 pub fn wait_for_space<T>(
     mut operation: impl FnMut() -> Result<T, StoreError>,
 ) -> Result<T, StoreError> {

@@ -6,23 +6,25 @@ use std::ops::Deref;
 
 use bytes::Bytes;
 
-/// Holds every key of a message, but for those with a long group id.
+/// Maximum length of a key that is stored inline. This covers every message key unless it includes
+/// a long message group ID.
 const INLINE_BYTES: usize = 48;
 
-/// The key of a row. A short one needs no allocation, and a map compares it where it lies.
+/// The key of a row. Short keys are stored inline, which avoids an allocation and a pointer
+/// dereference on each comparison.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Key(Form);
 
 #[derive(Clone, PartialEq, Eq)]
 enum Form {
-    /// The bytes, filled up with zeros, and their number.
+    /// An inline key, padded with zeros, and its length.
     Short([u8; INLINE_BYTES], u8),
-    /// More than [`INLINE_BYTES`].
+    /// A heap-allocated key that is longer than [`INLINE_BYTES`].
     Long(Box<[u8]>),
 }
 
 impl Key {
-    /// The key with `part` behind it.
+    /// Returns this key with `part` appended.
     #[inline(always)]
     pub fn with(mut self, part: impl AsRef<[u8]>) -> Key {
         let part = part.as_ref();
@@ -81,7 +83,8 @@ impl From<Key> for Bytes {
     }
 }
 
-/// The order of the bytes. Eight are compared at a time: a call of `memcmp` costs more than the whole key.
+/// Keys are ordered lexicographically. Inline keys are compared eight bytes at a time, which is
+/// cheaper than calling `memcmp` for such short inputs.
 impl Ord for Key {
     #[inline]
     fn cmp(&self, other: &Key) -> Ordering {
@@ -118,7 +121,7 @@ mod tests {
     #[test]
     fn keys_sort_as_their_bytes_do() {
         let mut random = Random::new(1);
-        // Mostly zeros, so that keys differ late, or in their length alone.
+        // Use mostly zero bytes, so that keys share long prefixes or differ only in length.
         let mut bytes = || -> Vec<u8> {
             let length = random.below(2 * INLINE_BYTES as u64);
             let byte = |_| u8::from(random.once_in(30)) * random.next_u64() as u8;

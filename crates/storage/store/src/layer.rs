@@ -1,4 +1,4 @@
-//! Changes that lie over a view and hide its rows.
+//! An in-memory set of changes that shadows the rows of an underlying view.
 
 mod cursor;
 mod table;
@@ -12,17 +12,18 @@ pub use self::cursor::LayerCursor;
 use self::table::Table;
 use crate::{Key, Write};
 
-/// A key begins with the four bytes of its group's id and one of its table.
+/// Length of the key prefix that identifies a table, consisting of a four-byte group ID and a
+/// one-byte table ID.
 const TABLE_PREFIX_BYTES: usize = 5;
-/// Rows that a small layer has room for from the start: those of a few commands.
+/// Initial capacity of a small layer, which is enough for the rows of a few commands.
 const SMALL_ROWS: usize = 28;
 
-/// One change for each row: what all writes to it come to.
+/// A set of pending changes, with all writes to the same row merged into one change.
 #[derive(Clone, Default)]
 pub struct Layer {
-    /// By their numbers, in order.
+    /// The changes to each table, sorted by table number.
     tables: Vec<(u64, Table)>,
-    /// All rows count as those of one table.
+    /// Whether all rows are kept in a single table, regardless of their prefix.
     is_small: bool,
     size: Size,
 }
@@ -34,7 +35,8 @@ struct Size {
 }
 
 impl Layer {
-    /// For few rows and a short life: a map for each table would cost more than it saves.
+    /// Creates a layer optimized for a few short-lived rows. It uses a single map, because separate
+    /// maps for each table would cost more than they save.
     pub(crate) fn small() -> Layer {
         Layer {
             tables: vec![(0, Table::with_capacity(SMALL_ROWS))],
@@ -52,7 +54,8 @@ impl Layer {
         self.tables[position].1.write(write, &mut self.size);
     }
 
-    /// `Some(None)` for a row that is deleted, `None` if only the view below can tell.
+    /// Looks up `key`. Returns `Some(None)` if this layer deletes the row, and `None` if the layer
+    /// does not contain the key.
     pub(crate) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
         let (_, table) = &self.tables[self.position(self.table_of(key)).ok()?];
         Some(table.get(key)?.value().cloned())
@@ -62,12 +65,12 @@ impl Layer {
         self.size.rows
     }
 
-    /// Its memory, about.
+    /// Returns the approximate memory use of the layer in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.size.bytes
     }
 
-    /// The change with the lowest key from `start` on and below `end`.
+    /// Returns the change with the lowest key between `start` and the exclusive bound `end`.
     fn first(&self, start: Bound<&Key>, end: &Key) -> Option<Write> {
         let numbers = match start {
             Bound::Included(key) | Bound::Excluded(key) => self.table_of(key)..=self.table_of(end),
@@ -79,19 +82,19 @@ impl Layer {
         first.filter(|write| write.key < *end)
     }
 
-    /// The changes in key order.
+    /// Returns the changes in key order.
     pub(crate) fn sorted_writes(&self) -> impl Iterator<Item = Write> {
         let tables = self.tables.iter();
         tables.flat_map(|(_, table)| table.sorted_writes())
     }
 
-    /// The changes in an order that differs between processes.
+    /// Returns the changes in an unspecified order, which may differ between processes.
     pub(crate) fn into_writes(self) -> impl Iterator<Item = Write> {
         let tables = self.tables.into_iter();
         tables.flat_map(|(_, table)| table.into_writes())
     }
 
-    /// A higher key never has a lower number.
+    /// Returns the table number for `key`. The mapping preserves key order.
     #[inline]
     fn table_of(&self, key: &[u8]) -> u64 {
         let byte = |index| u64::from(key.get(index).copied().unwrap_or(0));

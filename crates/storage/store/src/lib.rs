@@ -1,16 +1,18 @@
-//! Ordered key-value state under the replicated state machines.
+//! The ordered key-value store that holds the state of the replicated state machines.
 //!
-//! A [`Store`] holds the applied state of every group of a node, each group in a key range of its
-//! own. It has no write-ahead log: the Raft log is its log. Three promises carry recovery:
+//! A [`Store`] contains the applied state of every Raft group on a node, with a separate key range
+//! for each group. It has no write-ahead log of its own, because lost writes are replayed from the
+//! Raft log. Recovery relies on three guarantees:
 //!
-//! 1. A [`WriteBatch`] is applied whole or not at all, now and after a crash.
-//! 2. After a crash the store holds a *prefix* of the committed batches, in commit order over all
-//!    groups, and at least everything committed before the last [`Store::flush`] that returned.
-//! 3. A [`Store::Snapshot`] never changes, whatever is committed after it was taken.
+//! 1. A [`WriteBatch`] is atomic, both for readers and across a crash.
+//! 2. After a crash, the store contains a *prefix* of the committed batches, in commit order across
+//!    all groups. The prefix includes everything committed before the last successful
+//!    [`Store::flush`].
+//! 3. A [`Store::Snapshot`] is not affected by later commits.
 //!
-//! State machines see only [`View`] and [`Txn`]; they are generic over both, so that the in-memory
-//! twin ([`memory`]) and RocksDB run the same code. [`conformance`] is the test suite of both.
-//! [`Buffered`] stands in front of either and keeps short-lived rows from reaching it.
+//! State machines are generic over [`View`] and [`Txn`], so the same code runs on RocksDB and on
+//! the in-memory store in [`memory`]. Both implementations are tested with the [`conformance`]
+//! suite. [`Buffered`] can wrap either one to keep short-lived rows from reaching it.
 
 mod batch;
 mod buffered;
@@ -44,29 +46,34 @@ use std::path::Path;
 
 use bytes::Bytes;
 
-/// A crash-consistent ordered map shared by all groups of a node. Cheap to clone.
+/// A crash-consistent ordered map that is shared by all groups on a node. Implementations must be
+/// cheap to clone.
 pub trait Store: View + Clone + Send + Sync + 'static {
-    /// An unchanging view of the store.
+    /// An immutable point-in-time view of the store.
     type Snapshot: View + Send + Sync + 'static;
 
-    /// Applies a batch: visible to every later read when this returns, durable only after
-    /// [`flush`](Self::flush).
+    /// Applies a batch atomically. The writes are visible to readers when this method returns, but
+    /// are only guaranteed to be durable after [`flush`](Self::flush).
     fn commit(&self, batch: WriteBatch) -> Result<(), StoreError>;
 
-    /// Writes everything committed before the call to disk and syncs it. Blocks; may take long.
+    /// Makes everything committed before the call durable. This may block for a long time.
     fn flush(&self) -> Result<(), StoreError>;
 
-    /// The store as it is now.
+    /// Returns a snapshot of the current contents of the store.
     fn snapshot(&self) -> Self::Snapshot;
 
-    /// Replaces everything in `range` by `rows`, which come in key order, all or nothing:
-    /// after a crash either the old or the new rows are there, and once this returns the new ones
-    /// and everything committed before the call. `scratch` is a directory on the same file system
-    /// for files under construction; what a crash leaves in it is of no use to anybody.
+    /// Atomically replaces all rows in `range` with `rows`, which must be sorted by key.
     ///
-    /// Nobody may commit to the range meanwhile (the group installs a snapshot and applies
-    /// nothing). Commits outside the range go on, and may be lost in a crash that keeps the rows:
-    /// promise 2 orders batches among themselves.
+    /// After a crash, the range contains either the old rows or the new rows. Once this method
+    /// returns, the new rows and all earlier commits are durable.
+    ///
+    /// `scratch` is a directory for temporary files, which must be on the same file system as the
+    /// store. Any files that a crash leaves there can be deleted.
+    ///
+    /// The caller must not commit to `range` during the call. A group satisfies this because it
+    /// applies no entries while it installs a snapshot. Concurrent commits to other ranges are
+    /// allowed, but a crash may lose them while keeping the new rows, because the prefix guarantee
+    /// only orders batches relative to each other.
     fn replace_range(
         &self,
         range: Range<Bytes>,
@@ -76,8 +83,9 @@ pub trait Store: View + Clone + Send + Sync + 'static {
         self.prepare_range(range, rows, scratch)?.replace()
     }
 
-    /// The part of [`replace_range`](Self::replace_range) that takes long and changes nothing: the
-    /// range may be read and written meanwhile. [`Replacement::replace`] does the rest.
+    /// Performs the slow part of [`replace_range`](Self::replace_range) without modifying the
+    /// store, so the range can still be read and written concurrently. Call
+    /// [`Replacement::replace`] to complete the operation.
     fn prepare_range(
         &self,
         range: Range<Bytes>,
@@ -85,37 +93,42 @@ pub trait Store: View + Clone + Send + Sync + 'static {
         scratch: &Path,
     ) -> Result<Replacement, StoreError>;
 
-    /// Bytes that the store's memory takes now, for metrics.
+    /// Returns the store's current memory use in bytes, for metrics.
     fn memory_bytes(&self) -> u64;
 
-    /// Why the store cannot write what it has in memory, if so. While nothing is committed, only
-    /// this call tells. Must not block.
+    /// Returns the error that prevents the store from writing its in-memory data to disk, if any.
+    /// This is the only way to detect such an error while nothing is being committed.
+    /// Implementations must not block.
     fn failure(&self) -> Option<StoreError> {
         None
     }
 
-    /// What must stay free on the disk for the store. A store in memory needs nothing.
+    /// Returns the free disk space that must be reserved for the store. An in-memory store needs
+    /// none.
     fn disk_needs(&self) -> DiskNeeds {
         DiskNeeds::default()
     }
 
-    /// Returns the approximate size of all rows, including those that are not flushed yet.
+    /// Returns the approximate size of all rows, including those that have not been flushed yet.
     fn stored_bytes(&self) -> u64 {
         0
     }
 
-    /// What the rows in each range take on disk, roughly.
+    /// Returns the approximate disk space used by each of `ranges`, in bytes.
     fn disk_bytes(&self, ranges: &[Range<Bytes>]) -> Vec<u64> {
         vec![0; ranges.len()]
     }
 
-    /// Rewrites some files in which deleted rows take much space, and gives that space back. What is
-    /// written meanwhile fits into `bytes_max`. Blocks. False if no rewrite is worth it, or none fits.
+    /// Compacts some files that contain many deleted rows in order to free disk space, writing at
+    /// most `bytes_max` bytes.
+    ///
+    /// This method blocks. It returns `false` if no compaction is worthwhile or none fits within
+    /// the limit.
     fn reclaim(&self, _bytes_max: u64) -> Result<bool, StoreError> {
         Ok(false)
     }
 
-    /// Whether the store may rewrite files by itself, which takes the room that it needs for that.
+    /// Enables or disables automatic compactions, which temporarily need additional disk space.
     fn allow_rewrites(&self, _allowed: bool) -> Result<(), StoreError> {
         Ok(())
     }

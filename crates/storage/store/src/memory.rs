@@ -1,15 +1,14 @@
-//! The in-memory twin: a [`Store`] with the crash behaviour of the real one, for tests and
-//! simulation.
+//! An in-memory [`Store`] for tests and simulation, with the same crash behavior as the RocksDB
+//! store.
 //!
 //! Invariants:
-//! 1. `live` is `durable` with every batch of `unflushed` applied in order.
-//! 2. What a crash leaves is `durable` plus a prefix of `unflushed`: never a hole, never half a
-//!    batch.
-//! 3. After a crash the old handles answer [`StoreError::Closed`]; the process they stood for is
-//!    gone.
+//! 1. `live` equals `durable` with every batch in `unflushed` applied in order.
+//! 2. A crash preserves `durable` plus a prefix of `unflushed`, with no gaps or partial batches.
+//! 3. After a crash, the old handles return [`StoreError::Closed`], because they belong to the
+//!    crashed process.
 //!
-//! Like the real store's memtable, `unflushed` is bounded: beyond `memtable_bytes` the oldest
-//! batches become durable by themselves.
+//! Like a RocksDB memtable, `unflushed` is bounded. When it exceeds `memtable_bytes`, the oldest
+//! batches are flushed automatically.
 
 mod cursor;
 mod fault;
@@ -30,10 +29,10 @@ use self::gate::Gate;
 use self::state::{Rows, State};
 use crate::{Change, CheckedRows, Replacement, Store, StoreError, View, Write, WriteBatch};
 
-/// Unflushed bytes that a twin keeps unless told otherwise.
+/// Default limit on the size of unflushed batches, in bytes.
 const MEMTABLE_BYTES: usize = 8 << 20;
 
-/// A store in memory. Clones share one state.
+/// An in-memory [`Store`]. Clones share the same state.
 #[derive(Clone)]
 pub struct MemoryStore {
     state: Arc<Mutex<State>>,
@@ -45,8 +44,8 @@ impl MemoryStore {
         Self::with_memtable_bytes(MEMTABLE_BYTES)
     }
 
-    /// A store whose oldest batches become durable by themselves once more than `memtable_bytes`
-    /// wait for a flush.
+    /// Creates a store that automatically flushes its oldest batches whenever more than
+    /// `memtable_bytes` bytes are unflushed.
     pub fn with_memtable_bytes(memtable_bytes: usize) -> Self {
         Self {
             state: Arc::new(Mutex::new(State::new(memtable_bytes))),
@@ -54,8 +53,8 @@ impl MemoryStore {
         }
     }
 
-    /// The store as a new process finds it after this one died: everything flushed and, chosen by
-    /// `seed`, some prefix of the batches committed since. This handle and its clones are closed.
+    /// Simulates a crash and returns the recovered store. It contains all flushed batches and a
+    /// prefix of the later batches, chosen by `seed`. This handle and its clones are closed.
     pub fn crash(&self, seed: u64) -> Self {
         Self {
             state: Arc::new(Mutex::new(self.state.lock().crash(seed))),
@@ -63,8 +62,8 @@ impl MemoryStore {
         }
     }
 
-    /// What a copy of the store's files would hold now, chosen by `seed` as by [`crash`](Self::crash). It goes its
-    /// own way.
+    /// Returns an independent copy of the store as [`crash`](Self::crash) would recover it with
+    /// `seed`, without closing this store. This simulates copying the files of a running store.
     pub fn fork(&self, seed: u64) -> Self {
         Self {
             state: Arc::new(Mutex::new(self.state.lock().clone().crash(seed))),
@@ -72,28 +71,29 @@ impl MemoryStore {
         }
     }
 
-    /// Makes a later operation fail; see [`Fault`]. Replaces a fault that has not struck yet.
+    /// Schedules a [`Fault`], replacing any pending fault.
     pub fn inject(&self, fault: Fault) {
         self.state.lock().fault = Some(fault);
     }
 
-    /// While `is_full`, every write fails with [`StoreError::NoSpace`].
+    /// Simulates a full disk. While `is_full` is set, every write fails with
+    /// [`StoreError::NoSpace`].
     pub fn set_full(&self, is_full: bool) {
         self.state.lock().is_full = is_full;
     }
 
-    /// Takes back a fault that has not struck yet.
+    /// Cancels the pending fault, if any.
     pub fn clear_fault(&self) {
         self.state.lock().fault = None;
     }
 
-    /// Whether a fault is still to strike.
+    /// Returns `true` if a fault is pending.
     pub fn has_fault(&self) -> bool {
         self.state.lock().fault.is_some()
     }
 
-    /// While `is_held`, [`prepare_range`](Store::prepare_range) does not end, as if there were rows
-    /// without end.
+    /// Blocks [`prepare_range`](Store::prepare_range) while `is_held` is set, to simulate a very
+    /// large snapshot.
     pub fn hold_preparing(&self, is_held: bool) {
         self.preparing.set_closed(is_held);
     }
@@ -141,7 +141,7 @@ impl Store for MemoryStore {
         self.state.lock().run(Operation::Flush, State::flush)
     }
 
-    /// A snapshot of a closed store is empty.
+    /// Returns a snapshot of the store. If the store is closed, the snapshot is empty.
     fn snapshot(&self) -> MemorySnapshot {
         MemorySnapshot {
             rows: self.rows().unwrap_or_default(),
@@ -170,7 +170,7 @@ impl Store for MemoryStore {
     }
 }
 
-/// The rows of a [`MemoryStore`] at one moment.
+/// A point-in-time view of a [`MemoryStore`].
 #[derive(Clone)]
 pub struct MemorySnapshot {
     rows: Arc<Rows>,

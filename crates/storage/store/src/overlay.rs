@@ -1,9 +1,11 @@
-//! Pending writes over a base view: what `apply` runs against.
+//! The transaction type that state machines use to apply entries.
 //!
-//! One overlay serves one run of entries: their writes gather, reads see them at once, and the
-//! whole becomes one [`WriteBatch`]. Between two entries
-//! [`take_entry_digest`](Overlay::take_entry_digest) says what the entry before wrote, so that
-//! replicas can be compared entry by entry however they grouped the entries into batches.
+//! An overlay collects the writes of a batch of entries, makes them visible to its own reads
+//! immediately, and commits them as a single [`WriteBatch`].
+//!
+//! Calling [`take_entry_digest`](Overlay::take_entry_digest) after each entry returns a digest of
+//! that entry's writes. This allows replicas to be compared entry by entry, even if they grouped
+//! the entries into different batches.
 
 use std::fmt;
 use std::ops::Range;
@@ -13,7 +15,8 @@ use bytes::Bytes;
 use crate::digest::WriteDigest;
 use crate::{Change, Layer, LayerCursor, Store, StoreError, Txn, View, Write, WriteBatch};
 
-/// A transaction over `base`. Nothing reaches the base before a commit.
+/// A transaction that buffers writes on top of `base`. The base is not modified until the overlay
+/// is committed.
 pub struct Overlay<'v, V> {
     base: &'v V,
     pending: Layer,
@@ -29,13 +32,13 @@ impl<'v, V: View> Overlay<'v, V> {
         }
     }
 
-    /// A digest of the writes since the last call (or the start), in the order they were made:
-    /// equal on every replica that ran the same entry on the same state. Zero if there were none.
+    /// Returns a digest of the writes made since the previous call, or zero if there were none.
+    /// Replicas that apply the same entry to the same state compute the same digest.
     pub fn take_entry_digest(&mut self) -> u64 {
         self.digest.take()
     }
 
-    /// Number of keys written so far.
+    /// Returns the number of keys with a pending write.
     pub fn len(&self) -> usize {
         self.pending.len()
     }
@@ -44,7 +47,7 @@ impl<'v, V: View> Overlay<'v, V> {
         self.len() == 0
     }
 
-    /// Returns the view without the pending writes.
+    /// Returns the underlying view, which does not include the pending writes.
     pub fn base(&self) -> &'v V {
         self.base
     }
@@ -54,7 +57,7 @@ impl<'v, V: View> Overlay<'v, V> {
         self.pending.sorted_writes()
     }
 
-    /// The last write to each key, in key order.
+    /// Converts the overlay into a batch that contains the last write to each key, in key order.
     pub fn into_batch(self) -> WriteBatch {
         let mut batch = WriteBatch::with_capacity(self.pending.len());
         batch.extend(self.pending.sorted_writes());
@@ -63,7 +66,7 @@ impl<'v, V: View> Overlay<'v, V> {
 }
 
 impl<S: Store> Overlay<'_, S> {
-    /// Commits the writes to the base, as one batch.
+    /// Commits the pending writes to the base store as a single batch.
     pub fn commit(self) -> Result<(), StoreError> {
         let mut batch = WriteBatch::with_capacity(self.pending.len());
         batch.extend(self.pending.into_writes());
@@ -119,7 +122,7 @@ impl<V: View> Txn for Overlay<'_, V> {
     fn write(&mut self, write: Write) {
         if let Change::Insert(_) = write.change {
             let is_there = || matches!(self.contains(&write.key), Ok(true));
-            debug_assert!(!is_there(), "{:?} is inserted twice", write.key);
+            debug_assert!(!is_there(), "inserted key {:?} already exists", write.key);
         }
         match write.change.value() {
             Some(value) => self.digest.put(&write.key, value),

@@ -4,17 +4,21 @@ use crate::StoreError;
 
 type Replace = Box<dyn FnOnce() -> Result<(), StoreError> + Send>;
 
-/// Rows that are ready to take the place of all others in a range of a store. Nobody sees them before
-/// [`replace`](Self::replace); if that is never called, nothing of them stays.
+/// A prepared replacement for all rows in a key range.
+///
+/// The new rows are not visible until [`replace`](Self::replace) is called. Dropping the value
+/// instead discards them.
 pub struct Replacement(Replace);
 
 impl Replacement {
-    /// `replace` owns what was prepared.
+    /// Creates a replacement from a closure that owns the prepared data and installs it when
+    /// called.
     pub fn new(replace: impl FnOnce() -> Result<(), StoreError> + Send + 'static) -> Replacement {
         Replacement(Box::new(replace))
     }
 
-    /// The last step of [`Store::replace_range`](crate::Store::replace_range).
+    /// Installs the prepared rows, completing
+    /// [`Store::replace_range`](crate::Store::replace_range).
     pub fn replace(self) -> Result<(), StoreError> {
         (self.0)()
     }

@@ -6,8 +6,9 @@ use crate::StoreError;
 
 type Row = Result<(Bytes, Bytes), StoreError>;
 
-/// Rows for [`Store::replace_range`](crate::Store::replace_range), each checked to lie within the
-/// range and above the one before. Every store reads its rows through this.
+/// An iterator adapter that validates the rows passed to
+/// [`Store::replace_range`](crate::Store::replace_range). Each key must be within the range and
+/// greater than the previous key. Every store implementation reads its rows through this adapter.
 pub struct CheckedRows<'a> {
     range: Range<Bytes>,
     before: Option<Bytes>,
@@ -15,7 +16,7 @@ pub struct CheckedRows<'a> {
 }
 
 impl<'a> CheckedRows<'a> {
-    /// Refuses an empty range.
+    /// Wraps `rows`. Returns an error if `range` is empty.
     pub fn new(
         range: Range<Bytes>,
         rows: &'a mut dyn Iterator<Item = Row>,
@@ -38,9 +39,9 @@ impl<'a> CheckedRows<'a> {
             )));
         }
         match self.before.replace(key.clone()) {
-            Some(before) if before >= *key => {
-                Err(StoreError::Rows(format!("key {key:?} follows {before:?}")))
-            }
+            Some(before) if before >= *key => Err(StoreError::Rows(format!(
+                "key {key:?} is not greater than the previous key {before:?}"
+            ))),
             _ => Ok(()),
         }
     }

@@ -1,4 +1,4 @@
-//! Rows that are protobuf messages.
+//! Helpers for rows whose values are protobuf messages.
 
 use bytes::Bytes;
 use prost::Message;
@@ -14,16 +14,17 @@ pub fn put<R: Message, T: Txn>(txn: &mut T, key: impl Into<Key>, row: &R) {
     txn.put_bytes(key, row.encode_to_vec().into());
 }
 
-/// [`put`] of a row that is certainly not there.
+/// Like [`put`], but for a row that is known not to exist.
 pub fn insert<R: Message, T: Txn>(txn: &mut T, key: impl Into<Key>, row: &R) {
     txn.insert(key, row.encode_to_vec().into());
 }
 
-/// A row that does not decode was not written by this program: the store is corrupt.
+/// Decodes a row. A decoding failure is reported as corruption, because Squorum only writes valid
+/// rows.
 pub fn decode<R: Message + Default>(value: Bytes) -> Result<R, StoreError> {
     R::decode(value).map_err(|error| {
         let path = std::any::type_name::<R>();
         let name = path.rsplit("::").next().unwrap_or(path);
-        StoreError::Corruption(format!("{name}: {error}"))
+        StoreError::Corruption(format!("could not decode {name}: {error}"))
     })
 }

@@ -4,10 +4,10 @@ use bytes::Bytes;
 
 use crate::{Change, Key, StoreError, Write};
 
-/// A key and its value, lent by a cursor.
+/// A key and its value, borrowed from a cursor.
 pub type Row<'a> = (&'a [u8], &'a [u8]);
 
-/// Reads of an ordered map.
+/// Read access to an ordered map.
 pub trait View {
     type Cursor<'a>: Cursor
     where
@@ -15,14 +15,17 @@ pub trait View {
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError>;
 
-    /// The rows of `range` in key order, none if its start is not below its end. Start exactly at
-    /// the first row wanted: a scan over deleted rows is paid for one by one.
+    /// Returns a cursor over the rows in `range`, in key order. The cursor is empty if the start of
+    /// the range is not less than its end.
     ///
-    /// Every cursor sees one state of the view, that of the moment `scan` was called.
+    /// The cursor sees the view as it was when `scan` was called.
+    ///
+    /// Start the range as close as possible to the first row that you need, because the scan has to
+    /// skip deleted rows one at a time.
     fn scan(&self, range: Range<&[u8]>) -> Result<Self::Cursor<'_>, StoreError>;
 
-    /// What is known of a row without a search: `Some(None)` if it is not there, `None` if only
-    /// [`get`](Self::get) can tell.
+    /// Looks up a row in the in-memory write buffers only. Returns `Some(None)` if the row is known
+    /// not to exist, and `None` if a full [`get`](Self::get) is required.
     fn glance(&self, _key: &[u8]) -> Option<Option<Bytes>> {
         None
     }
@@ -32,26 +35,28 @@ pub trait View {
     }
 }
 
-/// Rows in key order. A lending iterator: a row is valid until the next step.
+/// A lending iterator over rows in key order. Each row is only valid until the cursor is advanced.
 ///
-/// Callers use [`next`](Self::next); [`advance`](Self::advance) and [`row`](Self::row) are its two
-/// halves, so that cursors can be merged without copying rows.
+/// Most callers should use [`next`](Self::next). It is split into [`advance`](Self::advance) and
+/// [`row`](Self::row) so that cursors can be merged without copying rows.
 pub trait Cursor {
-    /// Steps to the next row (at first: to the first one). False at the end, and ever after.
+    /// Moves to the next row, or to the first row on the first call. Returns `false` once the
+    /// cursor is exhausted, and on every call after that.
     fn advance(&mut self) -> Result<bool, StoreError>;
 
-    /// The row that the last [`advance`](Self::advance) stepped to; `None` before the first step
-    /// and at the end.
+    /// Returns the current row, or `None` if the cursor has not been [advanced](Self::advance) yet
+    /// or is exhausted.
     fn row(&self) -> Option<Row<'_>>;
 
-    /// The value of [`row`](Self::row) as shared bytes: without a copy where the cursor has it so.
+    /// Returns the value of the current [`row`](Self::row) as [`Bytes`]. Implementations avoid a
+    /// copy if the value is already in a shared buffer.
     fn value_bytes(&self) -> Option<Bytes> {
         self.row().map(|(_, value)| Bytes::copy_from_slice(value))
     }
 
     #[allow(
         clippy::should_implement_trait,
-        reason = "lends, so it cannot be an Iterator"
+        reason = "a lending iterator cannot implement Iterator"
     )]
     fn next(&mut self) -> Result<Option<Row<'_>>, StoreError> {
         self.advance()?;
@@ -59,7 +64,7 @@ pub trait Cursor {
     }
 }
 
-/// A view that also takes writes, which later reads of the same transaction see.
+/// A [`View`] that also accepts writes. Writes are visible to later reads in the same transaction.
 pub trait Txn: View {
     fn write(&mut self, write: Write);
 
@@ -67,13 +72,14 @@ pub trait Txn: View {
         self.put_bytes(key, Bytes::copy_from_slice(value));
     }
 
-    /// [`put`](Self::put) without a copy of the value. The store may keep its buffer for long: a small
-    /// part of a large buffer is better copied.
+    /// Like [`put`](Self::put), but does not copy the value. The store may retain the underlying
+    /// buffer for a long time, so prefer `put` for a small slice of a large buffer.
     fn put_bytes(&mut self, key: impl Into<Key>, value: Bytes) {
         self.write(Write::new(key, Change::Put(value)));
     }
 
-    /// [`put_bytes`](Self::put_bytes) of a row that is certainly not there: see [`Change::Insert`].
+    /// Like [`put_bytes`](Self::put_bytes), but for a row that is known not to exist. See
+    /// [`Change::Insert`].
     fn insert(&mut self, key: impl Into<Key>, value: Bytes) {
         self.write(Write::new(key, Change::Insert(value)));
     }

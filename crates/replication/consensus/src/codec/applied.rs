@@ -1,7 +1,9 @@
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership};
 
-/// How far a group's rows have come. Written in the same batch as the rows, so the two never
-/// disagree, whatever a crash leaves.
+/// The last applied log ID and the membership of a group.
+///
+/// This is written in the same batch as the state machine's rows, so the two remain consistent
+/// after a crash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AppliedState {
     pub(crate) log_id: Option<LogId>,

@@ -1,4 +1,5 @@
-//! An entry of the log: one tag byte, then what the tag says.
+//! Encoding of log entries. An entry consists of a tag byte followed by a payload whose format
+//! depends on the tag.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use openraft::EntryPayload;
@@ -8,14 +9,15 @@ use super::CodecError;
 use super::message::MembershipMessage;
 use crate::raft_types::{self, Command, Membership, RaftEntry};
 
-/// A new leader's first entry: nothing.
+/// Tag of the no-op entry that a new leader appends. It has no payload.
 const BLANK: u8 = 0;
-/// What a client proposed: opaque to this crate.
+/// Tag of an entry proposed by a client. The payload is opaque to this crate.
 pub(crate) const NORMAL: u8 = 1;
-/// A [`MembershipMessage`].
+/// Tag of a membership change. The payload is a [`MembershipMessage`].
 const MEMBERSHIP: u8 = 2;
 
-/// The bytes that go to the log: shared, not copied, for what a client proposed.
+/// Encodes an entry for the write-ahead log. The buffer of a client proposal is shared rather than
+/// copied.
 pub(crate) fn encode(entry: &RaftEntry) -> squorum_log::Entry {
     let payload = match &entry.payload {
         EntryPayload::Blank => Bytes::from_static(&[BLANK]),
@@ -51,7 +53,7 @@ pub(crate) fn decode(entry: squorum_log::Entry) -> Result<RaftEntry, CodecError>
     })
 }
 
-/// What the client proposed, without the tag, as a slice of the same buffer.
+/// Returns the proposed bytes without the tag. The result shares the command's buffer.
 pub(crate) fn body(command: &Command) -> Bytes {
     command.0.slice(1..)
 }

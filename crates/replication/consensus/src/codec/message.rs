@@ -1,4 +1,4 @@
-//! The protobuf messages of this crate. Field numbers are never reused.
+//! Protobuf messages used by this crate. Field numbers must never be reused.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ pub(crate) struct VoterSetMessage {
     pub(crate) node_ids: Vec<u64>,
 }
 
-/// Two voter sets while a change is under way (joint consensus), else one. Field 3 is reserved for
-/// what nodes may have to say about themselves one day.
+/// The membership of a Raft group. It has two voter sets during joint consensus and one otherwise.
+/// Field 3 is reserved for per-node metadata.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct MembershipMessage {
     #[prost(message, repeated, tag = "1")]
@@ -46,7 +46,7 @@ pub(crate) struct VoteMessage {
     pub(crate) committed: bool,
 }
 
-/// How far a group's rows have come.
+/// The last applied log ID and the membership of a group.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct AppliedMessage {
     #[prost(message, optional, tag = "1")]
@@ -69,7 +69,8 @@ pub(crate) struct SnapshotHeaderMessage {
 pub(crate) struct SnapshotEndMessage {
     #[prost(uint64, tag = "1")]
     pub(crate) rows: u64,
-    /// XXH3 over all rows, as `squorum_store::digest_range` makes it.
+    /// XXH3 digest that covers all rows of the snapshot. It is computed by chaining the checksums
+    /// of the preceding chunks with `squorum_store::chain_digest`.
     #[prost(fixed64, tag = "2")]
     pub(crate) digest: u64,
 }

@@ -1,7 +1,9 @@
-//! The encoding of what this crate persists. Never change an encoding: add a version or a tag.
+//! Encodings of the data that this crate persists.
 //!
-//! An **entry** starts with a tag byte ([`entry`]). Every other value starts with a version byte,
-//! a protobuf message follows ([`message`]).
+//! An existing encoding must never change. Add a new version or tag instead.
+//!
+//! A log entry starts with a tag byte (see [`entry`]). Every other value consists of a version byte
+//! followed by a protobuf message (see [`message`]).
 
 mod applied;
 pub(crate) mod entry;
@@ -16,13 +18,14 @@ use thiserror::Error;
 pub(crate) use self::applied::AppliedState;
 pub(crate) use self::versioned::{decode_applied, decode_vote, encode_applied, encode_vote};
 
-/// Bytes that this version cannot read: damaged, or written by a newer one.
+/// Error returned when data cannot be decoded, either because it is corrupt or because a newer
+/// version wrote it.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum CodecError {
     #[error("{what} is empty")]
     Empty { what: &'static str },
-    #[error("{what} has version {version}, which this program does not know")]
+    #[error("{what} has unsupported version {version}")]
     Version { what: &'static str, version: u8 },
-    #[error("{what} cannot be decoded: {reason}")]
+    #[error("could not decode {what}: {reason}")]
     Malformed { what: &'static str, reason: String },
 }

@@ -1,4 +1,5 @@
-//! Golden bytes: what is on disk somewhere must stay readable for ever.
+//! Golden tests for the on-disk encodings. Data written by any earlier version must remain
+//! readable.
 #![allow(clippy::unwrap_used)]
 
 use bytes::Bytes;

@@ -46,7 +46,7 @@ pub(crate) fn encode_applied(applied: &AppliedState) -> Bytes {
 }
 
 pub(crate) fn decode_applied(bytes: &[u8]) -> Result<AppliedState, CodecError> {
-    decode_message::<AppliedMessage>("applied row", bytes).map(AppliedState::from)
+    decode_message::<AppliedMessage>("applied state record", bytes).map(AppliedState::from)
 }
 
 impl From<&AppliedState> for AppliedMessage {

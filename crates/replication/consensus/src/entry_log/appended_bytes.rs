@@ -2,28 +2,31 @@ use std::collections::VecDeque;
 
 use parking_lot::Mutex;
 
-/// Finds where the newest bytes of a group's log begin, for a given number of bytes.
+/// Tracks the size of a group's log, so that a retention limit in bytes can be converted to a log
+/// index.
 ///
-/// Counting begins when the group is started, and older entries count as nothing: then more stays
-/// in the log than was asked for, never less.
+/// Entries appended before the group was started are treated as having zero size. As a result, the
+/// log may retain more than was requested, but never less.
 #[derive(Debug, Default)]
 pub(crate) struct AppendedBytes(Mutex<Counts>);
 
 #[derive(Debug, Default)]
 struct Counts {
     total: u64,
-    /// (index, total up to and with it), ascending, at least [`STEP_BYTES`] apart.
+    /// Pairs of a log index and the cumulative size up to and including that index. The pairs are
+    /// in ascending order and at least [`STEP_BYTES`] apart.
     marks: VecDeque<(u64, u64)>,
 }
 
-/// Bytes between two marks: the log may keep so many more than was asked for.
+/// Minimum distance between two marks, in bytes. The log may exceed its retention limit by this
+/// amount.
 const STEP_BYTES: u64 = 64 << 10;
 
-/// What an entry takes in the log besides its payload.
+/// Per-entry overhead in the log, in addition to the payload.
 const ENTRY_BYTES: u64 = 32;
 
 impl AppendedBytes {
-    /// Entries up to index `last` were appended.
+    /// Records an append of `entries` entries, ending at index `last`.
     pub(super) fn append(&self, last: u64, entries: usize, payload_bytes: usize) {
         let mut counts = self.0.lock();
         counts.total += payload_bytes as u64 + entries as u64 * ENTRY_BYTES;
@@ -34,7 +37,7 @@ impl AppendedBytes {
         }
     }
 
-    /// The entries after `last` were dropped.
+    /// Records that the entries after index `last` were truncated.
     pub(super) fn truncate(&self, last: Option<u64>) {
         let mut counts = self.0.lock();
         while counts
@@ -47,7 +50,7 @@ impl AppendedBytes {
         counts.total = counts.marks.back().map_or(0, |(_, total)| *total);
     }
 
-    /// The entries up to `upto` are gone.
+    /// Records that the entries up to and including index `upto` were purged.
     pub(super) fn purge(&self, upto: u64) {
         let mut counts = self.0.lock();
         while counts.marks.front().is_some_and(|(index, _)| *index < upto) {
@@ -55,7 +58,7 @@ impl AppendedBytes {
         }
     }
 
-    /// An index after which the log has at least `bytes`, as high as is known.
+    /// Returns the highest marked index that is followed by at least `bytes` bytes of log.
     pub(crate) fn index_before_last(&self, bytes: u64) -> Option<u64> {
         let counts = self.0.lock();
         let mut marks = counts.marks.iter().rev();

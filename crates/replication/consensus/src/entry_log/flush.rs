@@ -7,8 +7,11 @@ use squorum_log::LogError;
 use super::SyncProgress;
 use crate::raft_types::TypeConfig;
 
-/// An append on its way to the disk. Tells both who wait for it, `apply` and openraft, exactly
-/// once: a log that forgets a completion counts as failed, else openraft would wait for ever.
+/// An append that has not yet been synced to disk.
+///
+/// The result is reported exactly once to both the state machine and openraft. If the log drops the
+/// completion without calling it, the append is reported as failed, because openraft would
+/// otherwise wait forever.
 pub(crate) struct Flush {
     pub(crate) number: u64,
     pub(crate) progress: Arc<SyncProgress>,

@@ -6,17 +6,21 @@ use parking_lot::Mutex;
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-/// How long a follower that has the snapshot may go without taking a later entry.
+/// How long a hold outlives the installation of a snapshot if the follower accepts no further
+/// entries.
 const LINGER: Duration = Duration::from_secs(60);
 
-/// Bytes of log that are held for each byte of a snapshot that was sent.
+/// Number of log bytes that may be retained for each byte of the snapshot that has been sent.
 const HELD_FOR_SENT: u64 = 2;
 
-/// Holds the entries after a snapshot for the followers that are being sent it. If they were purged
-/// meanwhile, the next snapshot would follow, and a follower of a busy group would never catch up.
+/// Retention holds that prevent the log from being purged while a follower receives a snapshot.
 ///
-/// The more of the snapshot was sent, the more is held: a log that grows faster than that would
-/// outrun whatever is sent. So the log is bounded by what the group's rows take.
+/// If the entries that follow a snapshot were purged during the transfer, the follower would
+/// immediately need another snapshot. In a busy group it would never catch up.
+///
+/// The amount of log retained is proportional to the number of snapshot bytes sent, because a
+/// follower cannot catch up with a log that grows faster than that anyway. The size of the log is
+/// therefore bounded by the size of the group's state.
 #[derive(Debug, Default)]
 pub(crate) struct Holds(Mutex<Inner>);
 
@@ -29,15 +33,19 @@ struct Inner {
 #[derive(Debug)]
 struct Hold {
     number: u64,
-    /// Index of the last entry that the follower has, or will have when it has the snapshot.
+    /// The index of the last entry that the follower has, or will have once it installs the
+    /// snapshot.
     index: u64,
     sent_bytes: u64,
-    /// `None` while the snapshot is on its way.
+    /// The time at which the hold expires, or `None` while the snapshot is still being sent.
     until: Option<Instant>,
 }
 
-/// Lives as long as the snapshot is on its way. If it was not installed, the next one will be newer, so
-/// nothing is held for it any more: a follower that is not there does not make the log grow.
+/// A guard that keeps a hold in place while a snapshot is being sent.
+///
+/// If the guard is dropped before the snapshot is installed, the hold is released, because the next
+/// attempt will use a newer snapshot. This ensures that an unreachable follower cannot make the log
+/// grow.
 #[derive(Debug)]
 pub(crate) struct HoldGuard {
     holds: Arc<Holds>,
@@ -46,7 +54,8 @@ pub(crate) struct HoldGuard {
 }
 
 impl Holds {
-    /// Takes the place of an earlier hold for the same follower.
+    /// Retains the entries after `index` for `follower`, replacing any earlier hold for that
+    /// follower.
     pub(crate) fn begin(self: &Arc<Holds>, follower: NodeId, index: u64) -> HoldGuard {
         let mut inner = self.0.lock();
         inner.begun += 1;
@@ -65,7 +74,7 @@ impl Holds {
         }
     }
 
-    /// The follower has the log up to `index`.
+    /// Records that the follower's log matches the leader's up to `index`.
     pub(crate) fn matched(&self, follower: NodeId, index: u64) {
         let holds = &mut self.0.lock().holds;
         if let Some(hold) = holds.get_mut(&follower)
@@ -77,8 +86,11 @@ impl Holds {
         }
     }
 
-    /// The index after which entries must stay. `before_last` says after which index the log has its
-    /// newest so many bytes; each hold is for `bytes_min` at least.
+    /// Returns the highest index up to which the holds allow the log to be purged, or `None` if
+    /// there are no holds.
+    ///
+    /// `before_last` maps a number of bytes to the index that is followed by that much log. Each
+    /// hold may retain at least `bytes_min` bytes.
     pub(crate) fn lowest(
         &self,
         bytes_min: u64,
@@ -95,12 +107,12 @@ impl Holds {
 }
 
 impl HoldGuard {
-    /// `bytes` more of the snapshot were sent.
+    /// Records that another `bytes` bytes of the snapshot have been sent.
     pub(crate) fn sent(&self, bytes: u64) {
         self.change(|hold| hold.sent_bytes += bytes);
     }
 
-    /// The follower has the snapshot.
+    /// Records that the follower has installed the snapshot.
     pub(crate) fn installed(&self) {
         self.change(|hold| hold.until = Some(Instant::now() + LINGER));
     }
@@ -129,7 +141,7 @@ impl Drop for HoldGuard {
 mod tests {
     use super::*;
 
-    /// In a log whose entries have a byte each.
+    /// Calls `Holds::lowest` for a log in which every entry is one byte long.
     fn lowest(holds: &Holds, last: u64) -> Option<u64> {
         holds.lowest(5, |bytes| last.checked_sub(bytes))
     }
@@ -161,7 +173,7 @@ mod tests {
         assert_eq!(lowest(&holds, 12), Some(10));
         drop(other);
         assert_eq!(lowest(&holds, 22), Some(20));
-        // A follower's next hold does not end with the one before it.
+        // Dropping an old guard must not release a newer hold for the same follower.
         let _second = holds.begin(NodeId(1), 30);
         drop(first);
         assert_eq!(lowest(&holds, 32), Some(30));

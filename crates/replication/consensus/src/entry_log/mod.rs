@@ -1,4 +1,4 @@
-//! Between openraft and the log that all groups of a node share.
+//! Implements openraft's log storage on top of the write-ahead log that all groups on a node share.
 
 mod appended_bytes;
 mod flush;
@@ -18,13 +18,16 @@ pub(crate) use self::reader::{LogReader, READ_BYTES_MAX};
 pub(crate) use self::storage::{LogStorage, LogView, from_log};
 pub(crate) use self::sync_progress::SyncProgress;
 
-/// The log as this crate uses it: [`squorum_log::Log`], or a test's stand-in. Whatever is refused
-/// with an error has had no effect, and its completion is dropped.
+/// The write-ahead log interface used by this crate, implemented by [`squorum_log::Log`] and by
+/// test doubles.
 ///
-/// 1. An entry can be read when `append` returns; completions run after the sync, in the order in
-///    which the operations were submitted.
-/// 2. Operations reach the disk in that order.
-/// 3. After a failure no completion succeeds.
+/// If a method returns an error, the operation has no effect and its completion is dropped.
+/// Implementations must also guarantee the following:
+///
+/// 1. An entry is readable as soon as `append` returns. Completions run after the sync, in the
+///    order in which the operations were submitted.
+/// 2. Operations reach the disk in submission order.
+/// 3. After a failure, no completion reports success.
 pub trait EntryLog: Send + Sync + 'static {
     fn append(
         &self,
@@ -33,10 +36,11 @@ pub trait EntryLog: Send + Sync + 'static {
         completion: Completion,
     ) -> Result<(), LogError>;
 
-    /// Drops the entries after `kept`; all that are not purged if it is `None`.
+    /// Removes the entries after `kept`. If `kept` is `None`, removes all entries that have not
+    /// been purged.
     fn truncate_after(&self, group: GroupId, kept: Option<LogId>) -> Result<(), LogError>;
 
-    /// Drops the entries up to `upto`.
+    /// Removes the entries up to and including `upto`.
     fn purge(&self, group: GroupId, upto: LogId) -> Result<(), LogError>;
 
     fn save_vote(
@@ -46,11 +50,12 @@ pub trait EntryLog: Send + Sync + 'static {
         completion: Completion,
     ) -> Result<(), LogError>;
 
-    /// Becomes durable together with the next durable operation.
+    /// Records the last committed log ID. The value is persisted along with the next synced
+    /// operation.
     fn save_committed(&self, group: GroupId, committed: LogId);
 
-    /// The entries with indexes in `range` that the log has: from the first on as many as fit into
-    /// `bytes_max`, at least one.
+    /// Reads the entries in `range` that are present in the log. Reading stops at `bytes_max`
+    /// bytes, but the first entry is returned regardless of its size.
     fn read(
         &self,
         group: GroupId,
@@ -60,10 +65,11 @@ pub trait EntryLog: Send + Sync + 'static {
 
     fn state(&self, group: GroupId) -> GroupState;
 
-    /// Whether a read from index `from` on goes to the disk.
+    /// Returns `true` if a read starting at index `from` would require disk I/O.
     fn read_blocks(&self, group: GroupId, from: u64) -> bool;
 
-    /// Whether an operation with so many bytes of payload has to wait for the disk before it is taken.
+    /// Returns `true` if submitting an operation with a payload of `bytes` bytes would block on
+    /// disk I/O.
     fn write_blocks(&self, bytes: usize) -> bool;
 }
 
@@ -120,6 +126,6 @@ impl EntryLog for Log {
     }
 }
 
-/// For completions that nobody waits for: a failure poisons the log, and the next append reports
-/// it.
+/// A completion that discards its result. This is safe because a failure poisons the log, so the
+/// next append reports the error.
 fn ignore(_: Result<(), LogError>) {}

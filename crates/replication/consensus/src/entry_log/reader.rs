@@ -12,12 +12,14 @@ use crate::codec;
 use crate::options::ApplyOn;
 use crate::raft_types::{RaftEntry, RaftVote, TypeConfig};
 
-/// Most bytes of entries that are read at once: into one replication request, or for one batch of
-/// `apply`. openraft by itself would bound them by their number alone.
+/// Maximum total size of the entries read for one replication request or one apply batch. openraft
+/// only limits the number of entries.
 pub(crate) const READ_BYTES_MAX: usize = 4 << 20;
 
-/// Reads one group's entries. Reads that miss the log's memory wait for the disk: after a restart,
-/// and for a follower that is far behind.
+/// Reads the log entries of one group.
+///
+/// A read blocks on disk I/O if the entries are no longer cached in memory. This happens after a
+/// restart and when a follower is far behind.
 #[derive(Clone)]
 pub(crate) struct LogReader {
     pub(crate) log: Arc<dyn EntryLog>,
@@ -27,8 +29,8 @@ pub(crate) struct LogReader {
 }
 
 impl LogReader {
-    /// The first entries of `range`, as many as [`READ_BYTES_MAX`] allows, at least one if there is
-    /// one.
+    /// Reads entries from the start of `range`, up to [`READ_BYTES_MAX`] bytes. The first entry is
+    /// returned regardless of its size.
     fn read(&self, range: Range<u64>) -> io::Result<Vec<RaftEntry>> {
         if range.is_empty() {
             return Ok(Vec::new());
@@ -48,7 +50,7 @@ impl LogReader {
         }
     }
 
-    /// The part of `range` that the log has.
+    /// Clamps `range` to the entries that are present in the log.
     fn existing(&self, range: &impl RangeBounds<u64>) -> Range<u64> {
         let state = self.log.state(self.group);
         let start = match range.start_bound() {
@@ -74,7 +76,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
     ) -> io::Result<Vec<RaftEntry>> {
         let mut range = self.existing(&range);
         let mut entries: Vec<RaftEntry> = Vec::new();
-        // Every round reads one entry or more.
+        // The loop terminates because each iteration reads at least one entry.
         while !range.is_empty() {
             let mut read = self.read(range.clone())?;
             let Some(last) = read.last() else { break };
@@ -96,7 +98,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
         Ok(self.view.vote())
     }
 
-    /// Reads in pieces of [`READ_BYTES_MAX`] as the stream is drained.
+    /// Returns a stream that reads entries lazily, up to [`READ_BYTES_MAX`] bytes at a time.
     async fn entries_stream<RB>(
         &mut self,
         range: RB,

@@ -16,10 +16,10 @@ use crate::codec::{self, CodecError};
 use crate::options::ApplyOn;
 use crate::raft_types::{self, LogId, RaftEntry, RaftVote, TypeConfig};
 
-/// What the adapters of one group share about its log.
+/// Log state that is shared between a group's log storage and its state machine.
 ///
-/// Invariant: nothing above `durable` is ever purged, because only up to there the state is on
-/// disk and needs no re-applying.
+/// Entries after `durable` must never be purged. The state store has only been flushed up to that
+/// point, so later entries must be applied again after a crash.
 #[derive(Debug)]
 pub(crate) struct LogView {
     vote: Mutex<Option<RaftVote>>,
@@ -30,7 +30,8 @@ pub(crate) struct LogView {
 }
 
 impl LogView {
-    /// `durable`: what the store held when it was opened.
+    /// Loads the group's vote from `log`. `durable` is the last applied log ID found in the state
+    /// store when it was opened.
     pub(crate) fn open(
         log: &dyn EntryLog,
         group: GroupId,
@@ -56,7 +57,8 @@ impl LogView {
         vote.committed && known.is_some_and(|known| known.leader_id == vote.leader_id)
     }
 
-    /// The state up to `id` is on disk. Never goes back.
+    /// Records that the state store has been flushed up to `id`. The durable log ID never
+    /// decreases.
     pub(crate) fn set_durable(&self, id: LogId) {
         let mut durable = self.durable.lock();
         *durable = (*durable).max(Some(id));
@@ -67,7 +69,7 @@ impl LogView {
     }
 }
 
-/// openraft's log storage over the log that all groups share.
+/// Implements openraft's `RaftLogStorage` for one group on top of the shared write-ahead log.
 pub(crate) struct LogStorage {
     reader: LogReader,
     pub(crate) campaign: Arc<Campaign>,
@@ -92,7 +94,8 @@ impl LogStorage {
         }
     }
 
-    /// Runs `write` on this thread. If it has to wait, the worker's other tasks go on elsewhere.
+    /// Runs `write` on the current thread. If the write would block, the runtime first moves this
+    /// worker's other tasks to another thread.
     fn write<T>(&self, bytes: usize, write: impl FnOnce(&dyn EntryLog) -> T) -> T {
         match self.log().write_blocks(bytes) {
             true => self.reader.apply_on.run_here(|| write(self.log())),
@@ -128,8 +131,11 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         self.reader.clone()
     }
 
-    /// Returns after the sync. A vote that adds only that its candidate has won needs no sync: for whom
-    /// this node voted in the term is on disk already. So a new leader speaks at once.
+    /// Saves the vote and waits until it has been synced.
+    ///
+    /// If the vote differs from the stored one only in being committed, nothing is written, because
+    /// the term and the candidate are already on disk. This lets a new leader send its first
+    /// message without waiting for a sync.
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
         self.campaign.saving_vote(vote);
         if self.reader.view.is_known_but_for_the_win(vote) {
@@ -165,13 +171,14 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         let state = self.log().state(self.reader.group);
         let last = state.last.map_or(0, |last| last.index);
-        // An id beyond the last entry says nothing about the entries that are there: they may be
-        // others than were meant. A log that lost its end may hold such an id.
+        // If the log lost its tail, the committed ID may be past the last entry. Ignore it in that
+        // case, because the remaining entries are not necessarily the ones that were committed.
         let committed = state.committed.filter(|committed| committed.index <= last);
         Ok(committed.map(from_log))
     }
 
-    /// Returns when the entries can be read, calls back after the sync.
+    /// Appends entries to the log. Returns as soon as they are readable, and invokes `callback`
+    /// once they have been synced.
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>
     where
         I: IntoIterator<Item = RaftEntry> + Send,
@@ -214,7 +221,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         let durable = self.reader.view.durable();
         assert!(
             Some(upto) <= durable,
-            "purge up to {upto} of what is on disk up to {durable:?} only"
+            "cannot purge the log up to {upto}: the state is only durable up to {durable:?}"
         );
         self.reader.view.appended.purge(upto.index());
         let group = self.reader.group;

@@ -5,17 +5,18 @@ use parking_lot::Mutex;
 use squorum_log::LogError;
 use tokio::sync::watch;
 
-/// How much of a group's log this node has synced.
+/// Tracks how much of a group's log has been synced on this node.
 ///
-/// `apply` must not run ahead of it: a memtable flush could then make the state newer than the
-/// log, and a restart would find a state that its log does not explain. openraft applies whatever
-/// a quorum has, which need not include this node.
+/// openraft applies an entry as soon as a quorum has stored it, and that quorum need not include
+/// this node. However, the state machine must not get ahead of the local synced log. If it did, a
+/// memtable flush followed by a crash would leave a state that contains entries missing from the
+/// log.
 ///
 /// Invariants:
-/// 1. `pending` holds the appends that were submitted and did not complete, oldest first; appends
-///    are synced in that order.
-/// 2. `done` counts the synced ones, so append number `n` is synced if `done > n`.
-/// 3. After a failure nothing is ever reported as synced.
+/// 1. `pending` contains the appends that have been submitted but not completed, oldest first.
+///    Appends are synced in that order.
+/// 2. `done` counts the synced appends, so append number `n` is synced if `done > n`.
+/// 3. After a failure, no append is reported as synced.
 #[derive(Debug)]
 pub(crate) struct SyncProgress {
     appends: Mutex<Appends>,
@@ -41,7 +42,7 @@ struct Done {
 }
 
 impl SyncProgress {
-    /// All that the log has is synced.
+    /// Creates a tracker for a log whose existing entries are all synced.
     pub(crate) fn new() -> SyncProgress {
         SyncProgress {
             appends: Mutex::new(Appends::default()),
@@ -49,8 +50,8 @@ impl SyncProgress {
         }
     }
 
-    /// Call before the append, of entries from index `first` on, is handed to the log. Answers its
-    /// number.
+    /// Registers an append that starts at index `first` and returns its number. This must be called
+    /// before the append is submitted to the log.
     pub(crate) fn submit(&self, first: u64) -> u64 {
         let mut appends = self.appends.lock();
         let number = appends.submitted;
@@ -59,19 +60,20 @@ impl SyncProgress {
         number
     }
 
-    /// Call when the append has been synced, or can no more be.
+    /// Records that an append has been synced or has failed.
     pub(crate) fn complete(&self, number: u64, result: &Result<(), LogError>) {
         let mut appends = self.appends.lock();
         match result {
             Ok(()) => {
                 let append = appends.pending.pop_front();
-                let append = append.expect("an append completes after its submission");
-                assert_eq!(append.number, number, "appends are synced in order");
+                let append = append.expect("an append must be submitted before it completes");
+                assert_eq!(append.number, number, "appends must be synced in order");
                 drop(appends);
                 self.done.send_modify(|done| done.count = number + 1);
             }
             Err(error) => {
-                // Not always the oldest: the log may have refused it at once.
+                // The failed append is not necessarily the oldest, because the log may have
+                // rejected it on submission.
                 appends.pending.retain(|append| append.number != number);
                 drop(appends);
                 self.done.send_modify(|done| {
@@ -81,7 +83,7 @@ impl SyncProgress {
         }
     }
 
-    /// Waits until every entry up to `index` that was appended is synced.
+    /// Waits until all appended entries up to and including `index` have been synced.
     pub(crate) async fn synced(&self, index: u64) -> io::Result<()> {
         let needed = {
             let appends = self.appends.lock();

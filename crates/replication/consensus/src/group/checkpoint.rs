@@ -7,7 +7,7 @@ use crate::codec::AppliedState;
 use crate::error::CheckpointError;
 use crate::raft_types::LogId;
 
-/// How far a group's rows had come when [`Group::begin_checkpoint`] was called.
+/// The applied state of a group at the time [`Group::begin_checkpoint`] was called.
 #[derive(Debug, Clone)]
 pub struct CheckpointMark {
     applied: AppliedState,
@@ -15,13 +15,17 @@ pub struct CheckpointMark {
 }
 
 impl CheckpointMark {
-    /// Index of the last entry that the checkpoint covers; `None` if nothing was applied yet.
+    /// Returns the index of the last entry covered by the checkpoint, or `None` if no entry has
+    /// been applied yet.
     pub fn index(&self) -> Option<u64> {
         self.applied.log_id.map(|id| id.index())
     }
 
-    /// Lets the log go up to an index also where fewer bytes come after it than are kept otherwise: a
-    /// quiet group's few old entries would hold up what all groups have written since.
+    /// Allows the log to be purged up to `index`, even if that leaves less than the configured
+    /// retention.
+    ///
+    /// All groups share the same log segments, so a few old entries of an idle group would
+    /// otherwise prevent every later segment from being reclaimed.
     pub fn giving_up(self, index: Option<u64>) -> CheckpointMark {
         CheckpointMark {
             given_up: index,
@@ -31,8 +35,10 @@ impl CheckpointMark {
 }
 
 impl<O: Send + 'static> Group<O> {
-    /// Marks what is in the store now. Call it *before* [`flush`](squorum_store::Store::flush): what
-    /// the mark covers is on disk when that returns.
+    /// Starts a checkpoint by recording the group's current applied state.
+    ///
+    /// Call this *before* [`flush`](squorum_store::Store::flush). Everything covered by the mark is
+    /// then on disk when the flush returns.
     pub fn begin_checkpoint(&self) -> CheckpointMark {
         CheckpointMark {
             applied: self.inner.publication.applied(),
@@ -40,9 +46,12 @@ impl<O: Send + 'static> Group<O> {
         }
     }
 
-    /// The flush that began after `mark` was taken has returned: makes the mark the group's
-    /// snapshot and purges the log up to it, but for what is kept for followers. Returns when openraft
-    /// has taken it over; the purge follows, as soon as nothing of it is on its way to a follower.
+    /// Completes a checkpoint. Call this after a flush that started after `mark` was taken has
+    /// returned.
+    ///
+    /// The mark becomes the group's Raft snapshot, and the log is purged up to it, except for the
+    /// entries retained for followers. This method returns once openraft has accepted the snapshot.
+    /// The purge happens later, when none of the affected entries are being sent to a follower.
     pub async fn finish_checkpoint(&self, mark: CheckpointMark) -> Result<(), CheckpointError> {
         let Some(id) = mark.applied.log_id else {
             return Ok(());
@@ -50,8 +59,8 @@ impl<O: Send + 'static> Group<O> {
         self.inner.log.set_durable(id);
         let mut metrics = self.inner.metrics.clone();
         let reached = |snapshot: Option<LogId>| snapshot >= Some(id);
-        // Bounded by the group's life. More than one round only if openraft was busy with another
-        // snapshot and ignored the request.
+        // Retry until the group stops. A second iteration is only needed if openraft ignored the
+        // request because it was busy with another snapshot.
         while !reached(metrics.borrow_and_update().snapshot) {
             *self.inner.flushed.lock() = Some(mark.applied.clone());
             let triggered = self.inner.raft.trigger().snapshot().await;
@@ -67,7 +76,10 @@ impl<O: Send + 'static> Group<O> {
             };
             match tokio::time::timeout(RETRY_AFTER, taken_over).await {
                 Ok(result) => result?,
-                Err(_) => tracing::debug!(group = self.inner.group.0, "checkpoint asked for again"),
+                Err(_) => tracing::debug!(
+                    group = self.inner.group.0,
+                    "retrying the snapshot trigger for a checkpoint"
+                ),
             }
         }
         let Some(upto) = self.purge_upto(id.index(), mark.given_up) else {
@@ -77,9 +89,11 @@ impl<O: Send + 'static> Group<O> {
         purged.map_err(|_| CheckpointError::Stopped)
     }
 
-    /// The last index that nobody needs in the log. A follower that is further behind gets a
-    /// snapshot, so whoever is away does not make the log grow; what comes after a snapshot that is on
-    /// its way is kept for longer, within bounds.
+    /// Returns the highest index up to which the log can be purged.
+    ///
+    /// A follower that still needs purged entries receives a snapshot instead, so an offline
+    /// follower cannot make the log grow. While a snapshot is being sent, a bounded number of the
+    /// entries after it are retained as well.
     fn purge_upto(&self, durable: u64, given_up: Option<u64>) -> Option<u64> {
         let kept = self.inner.log_bytes_kept;
         if kept == 0 {
@@ -97,11 +111,13 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// A checkpoint that is on disk already takes openraft a few messages.
+/// How long to wait for openraft to accept a checkpoint before retrying. The data is already on
+/// disk, so this normally takes only a few internal messages.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// For followers that are being sent a snapshot, the log may hold at least this many times what it
-/// keeps otherwise.
+/// While a follower receives a snapshot, the log may grow to at least this multiple of its normal
+/// retention.
 const HELD_FACTOR: u64 = 16;
-/// The log may hold at least this many bytes for them, however little it keeps otherwise.
+/// While a follower receives a snapshot, the log may grow to at least this many bytes, regardless
+/// of its normal retention.
 const HELD_BYTES_MIN: u64 = 64 << 20;

@@ -1,9 +1,11 @@
-//! When this node calls an election: after it has heard nothing of a leader for a lease and an election
-//! timeout.
+//! The election timer.
 //!
-//! openraft would do so by a clock that goes on while its core waits for the disk, and would then miss
-//! a leader whose messages wait to be read. Here only time in which the core could have heard a leader
-//! counts.
+//! A node starts an election when it has received no message from a leader for one lease period
+//! plus one election timeout.
+//!
+//! openraft's built-in timer keeps running while the Raft core is blocked on disk I/O, so it can
+//! fire even though messages from the leader are waiting in the queue. This timer discounts the
+//! time during which the core could not process messages.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +24,8 @@ use crate::runtime::Runtime;
 use crate::state_machine::StateMachine;
 use crate::transport::Ballots;
 
-/// A core that answers later was held up, by its disk or by other work.
+/// If the Raft core takes longer than this to respond, we assume that it was blocked on disk I/O or
+/// other work.
 const HELD_UP: Duration = Duration::from_millis(10);
 
 pub(super) struct ElectionClock {
@@ -46,7 +49,7 @@ impl ElectionClock {
         }
     }
 
-    /// Runs until the group ends. Calls no election before `from`.
+    /// Runs the timer until the group stops. No election is started before `from`.
     pub(super) async fn run(mut self, from: Instant) {
         let mut due = from;
         if !self.is_sole_voter() {
@@ -65,7 +68,7 @@ impl ElectionClock {
         }
     }
 
-    /// Calls an election if one is due. Answers when to look again.
+    /// Starts an election if the timeout has expired. Returns the time of the next check.
     async fn look(&mut self) -> Result<Instant, Fatal<TypeConfig>> {
         let asked = Instant::now();
         let seen = core_state(&self.raft, |state| {
@@ -124,20 +127,22 @@ impl ElectionClock {
     }
 }
 
-/// How long a leader may be silent.
+/// The time that must pass without a message from the leader before this node starts an election.
 struct Patience {
-    /// The lease that this node promised to the leader; zero for a candidate.
+    /// The duration of the lease that this node granted to the leader, or zero if there is no
+    /// leader.
     lease: Duration,
     timeout: Duration,
 }
 
 impl Patience {
-    /// How much patience is left: the core heard somebody `heard_ago`, and took `held_up` to say
-    /// so.
+    /// Returns the time remaining until an election is due. `since_contact` is the age of the last
+    /// message that the core processed, and `blocked_for` is how long the core took to report it.
     fn rest(&self, heard_ago: Duration, held_up: Duration) -> Duration {
         let rest = (self.lease + self.timeout).saturating_sub(heard_ago);
         match held_up > HELD_UP {
-            // Whoever spoke meanwhile is heard only now.
+            // Messages that arrived while the core was blocked have not been processed yet, so wait
+            // for at least one more timeout.
             true => rest.max(self.timeout),
             false => rest,
         }
@@ -158,7 +163,7 @@ mod tests {
         assert_eq!(patience.rest(ms(50), ms(0)), ms(320));
         assert_eq!(patience.rest(ms(370), ms(1)), ms(0));
         assert_eq!(patience.rest(Duration::MAX, ms(0)), ms(0));
-        // A vote was synced meanwhile.
+        // The core was blocked for a second while it synced a vote.
         assert_eq!(patience.rest(ms(2000), ms(1000)), ms(170));
         assert_eq!(patience.rest(ms(50), ms(1000)), ms(320));
     }

@@ -1,12 +1,14 @@
-//! Giving the leadership to another member.
+//! Leadership transfer.
 //!
-//! A leader that hands over gives up its lease: the successor need not wait for it. openraft does
-//! not show that a leader is handing over, and never takes it back: it lasts until a higher term
-//! begins. So this node remembers the terms in which it must serve nothing from its own state.
+//! A leader gives up its lease when it starts a transfer, so the target does not have to wait for
+//! the lease to expire. openraft does not expose whether a transfer is in progress, and it never
+//! cancels one, so the transfer remains in effect until a higher term starts. This module therefore
+//! tracks the *fenced* terms, in which this node must not serve reads from its local state.
 //!
 //! Invariants:
-//! 1. Before openraft hears of a hand-over, no term may be served.
-//! 2. Afterwards exactly the terms are barred in which openraft may have begun it.
+//! 1. All terms are fenced before the transfer request is sent to openraft.
+//! 2. After openraft has processed the request, only the terms in which it may have started the
+//!    transfer remain fenced.
 
 use std::time::Duration;
 
@@ -21,21 +23,22 @@ use crate::core_state::core_state;
 use crate::error::TransferError;
 use crate::raft_types::TypeConfig;
 
-/// Until the successor leads.
+/// Maximum time to wait for the transfer target to become the leader.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A successor that lacks more entries than this would be waited for too long.
+/// Maximum number of entries by which a transfer target may lag behind the leader. With a larger
+/// lag, the group would be unavailable for too long.
 const LAG_MAX: u64 = 4096;
 
-/// The terms in which this node must not serve.
+/// Tracks the terms in which this node must not serve local reads because of a leadership transfer.
 #[derive(Debug)]
 pub(super) struct Handover {
-    /// All terms up to this one are barred.
+    /// The highest fenced term. All lower terms are fenced as well.
     barred: watch::Sender<u64>,
     pending: Mutex<()>,
 }
 
-/// Tells when terms are barred.
+/// A receiver that is notified when the highest fenced term changes.
 #[derive(Debug)]
 pub(super) struct HandoverWatch(watch::Receiver<u64>);
 
@@ -69,8 +72,10 @@ impl HandoverWatch {
 }
 
 impl<O: Send + 'static> Group<O> {
-    /// Hands the leadership to `to`, another voter. From now on this node serves nothing from its
-    /// own state and refuses proposals; returns when `to` leads. Goes on if the future is dropped.
+    /// Transfers leadership to the voter `to` and waits until that node has become the leader.
+    ///
+    /// Once the transfer starts, this node stops serving local reads and rejects proposals.
+    /// Dropping the future does not cancel the transfer.
     pub async fn transfer_leadership(&self, to: NodeId) -> Result<(), TransferError> {
         let group = self.clone();
         let transfer = tokio::spawn(async move { group.transfer(to).await });
@@ -97,7 +102,7 @@ impl<O: Send + 'static> Group<O> {
         self.wait_for_successor(to, barred).await
     }
 
-    /// Whether `to` could take over at once.
+    /// Checks that `to` is a voter that is caught up enough to take over immediately.
     fn check_successor(&self, to: NodeId) -> Result<(), TransferError> {
         let metrics = self.inner.metrics.borrow_watched();
         if metrics.state != ServerState::Leader {
@@ -122,15 +127,17 @@ impl<O: Send + 'static> Group<O> {
         is_near.then_some(()).ok_or(TransferError::NotCaughtUp(to))
     }
 
-    /// Tells openraft to hand over. The core handles messages in order, so its terms before and
-    /// after say in which one the hand-over began; if this node won a new term in between, openraft
-    /// is told once more.
+    /// Starts the transfer in openraft.
+    ///
+    /// The core processes messages in order, so reading its term before and after the request
+    /// reveals the term in which the transfer started. If this node won a new term in between, the
+    /// request is sent again.
     async fn begin_transfer(&self, to: NodeId) -> Result<Begun, Fatal<TypeConfig>> {
         let (mut term, mut leads) = self.own_term().await?;
         if !leads {
             return Ok(Begun::Never);
         }
-        // Every round but the last needs an election that this node won meanwhile.
+        // The loop only repeats if this node has won another election since the previous iteration.
         loop {
             self.inner.raft.trigger().transfer_leader(to.0).await?;
             let before = term;
@@ -139,13 +146,14 @@ impl<O: Send + 'static> Group<O> {
                 return Ok(Begun::InTerm(term));
             }
             if !leads {
-                // Should this node yet win that term, it does so after the message.
+                // This node may still win the new term, but only after the transfer request was
+                // processed, so that term does not need to be fenced.
                 return Ok(Begun::InTerm(term - 1));
             }
         }
     }
 
-    /// The core's term, and whether this node leads in it.
+    /// Returns the core's current term, and whether this node is the leader in that term.
     async fn own_term(&self) -> Result<(u64, bool), Fatal<TypeConfig>> {
         let own_id = self.inner.node.0;
         let read = core_state(&self.inner.raft, move |state| {
@@ -171,7 +179,7 @@ impl<O: Send + 'static> Group<O> {
 }
 
 enum Begun {
-    /// In this term, or in one below it.
+    /// The transfer started in the given term or an earlier one.
     InTerm(u64),
     Never,
 }

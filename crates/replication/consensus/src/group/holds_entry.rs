@@ -6,9 +6,11 @@ use crate::entry_log::EntryLog;
 use crate::error::StartError;
 use crate::rows::StoredState;
 
-/// Whether this node has a committed entry of a group: in its log, or in rows that came after it. A
-/// node that once acknowledged the entry has it for ever, unless its disk was replaced by an older
-/// copy.
+/// Returns `true` if this node has the given committed entry, either in its log or as part of its
+/// applied state.
+///
+/// A node never loses a committed entry that it has acknowledged, unless its disk is replaced with
+/// an older copy.
 pub fn holds_entry<S: Store>(
     group: GroupId,
     entry: LogId,
@@ -24,8 +26,9 @@ pub fn holds_entry<S: Store>(
     if found.first().is_some_and(|found| found.id == entry) {
         return Ok(true);
     }
-    // The rows are read after the log, which gives up entries only once the rows have them. A log that
-    // was not told yet of an installed snapshot has other entries in their place.
+    // Read the state after the log, because entries are only purged once the state contains them.
+    // The installed snapshot must be checked too, since the log may still contain conflicting
+    // entries if it has not been updated since the installation.
     let purged = log.state(group).purged.map(|purged| purged.index);
     let installed = StoredState::read(store, group)?.installed.log_id;
     let installed = installed.map(|installed| installed.index());

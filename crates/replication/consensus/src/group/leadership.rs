@@ -17,14 +17,16 @@ use crate::sleep_watch::SleepWatch;
 use crate::state_machine::{Publication, StateMachine};
 use crate::transport::Registration;
 
-/// Who leads a group, as far as this node knows.
+/// This node's view of the current leader and term of a group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Leadership {
     pub leader: Option<NodeId>,
     pub term: u64,
-    /// This node leads, does not hand over, and has applied an entry of its own term, so its state has
-    /// everything that was acknowledged before. The lease is not considered, because it can end without
-    /// an event: see [`Group::can_serve_locally`].
+    /// Whether this node is the leader, is not transferring leadership, and has applied an entry
+    /// from its own term. If so, its state includes every previously acknowledged write.
+    ///
+    /// This flag ignores the lease, because a lease can expire without triggering a notification.
+    /// See [`Group::can_serve_locally`].
     pub ready_to_serve: bool,
 }
 
@@ -33,14 +35,16 @@ impl<O: Send + 'static> Group<O> {
         *self.inner.leadership.borrow()
     }
 
-    /// Sees every change of [`leadership`](Self::leadership), the last one at least. Closed when
-    /// the group has ended.
+    /// Returns a receiver that is notified when [`leadership`](Self::leadership) changes. The
+    /// receiver may skip intermediate values, and the channel is closed when the group stops.
     pub fn watch_leadership(&self) -> watch::Receiver<Leadership> {
         self.inner.leadership.clone()
     }
 
-    /// True if this node leads, its lease holds, and its state has everything that was acknowledged
-    /// before: what it reads from its own state now is what a read through the log would find. Cheap.
+    /// Returns `true` if a read from the local state is currently linearizable.
+    ///
+    /// This is the case when this node is the leader, holds a valid lease, and has applied every
+    /// previously acknowledged write. The check is cheap.
     pub fn can_serve_locally(&self) -> bool {
         let metrics = self.inner.metrics.borrow_watched();
         metrics.state == ServerState::Leader
@@ -51,10 +55,13 @@ impl<O: Send + 'static> Group<O> {
             && self.lease_holds(&metrics)
     }
 
-    /// A lease begins when the messages were sent that a quorum took. A tenth is left for clocks that
-    /// do not run equally fast. A sole voter needs no lease; a leader that is no voter any more hands
-    /// over, and has none. A leader whose machine has slept since has none either: the clock that dates
-    /// the lease stood still.
+    /// Returns `true` if this node holds a valid leader lease.
+    ///
+    /// The lease starts at the time the messages acknowledged by a quorum were sent, and is
+    /// shortened by 10% to allow for clock drift. A sole voter does not need a lease. A leader that
+    /// is no longer a voter has no lease, because it is about to transfer leadership. Suspending
+    /// the machine also invalidates the lease, because the clock that measures it stops during the
+    /// suspend.
     fn lease_holds(&self, metrics: &RaftMetrics<TypeConfig>) -> bool {
         let own_id = self.inner.node.0;
         let membership = &metrics.membership_config;
@@ -74,7 +81,7 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// Publishes a group's leadership and reports its end, if that is a failure.
+/// A task that publishes leadership changes and reports a fatal error if the group fails.
 pub(super) struct LeadershipWatch {
     pub(super) group: GroupId,
     pub(super) node: NodeId,
@@ -82,13 +89,13 @@ pub(super) struct LeadershipWatch {
     pub(super) server_metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     pub(super) applied_term: watch::Receiver<u64>,
     pub(super) handover: HandoverWatch,
-    /// Peers reach the group as long as it runs.
+    /// Keeps the group reachable by peers until it stops.
     pub(super) registration: Option<Registration>,
     pub(super) leadership: watch::Sender<Leadership>,
     pub(super) on_fatal: FatalHook,
 }
 
-/// How long the core may take to say why it ended.
+/// Maximum time to wait for the Raft core to report why it stopped.
 const CORE_END_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl LeadershipWatch {
@@ -114,14 +121,14 @@ impl LeadershipWatch {
         (watch, receiver)
     }
 
-    /// Runs until the group ends.
+    /// Publishes leadership changes until the group stops.
     pub(super) async fn run(mut self) {
         loop {
             self.publish();
             let ended = tokio::select! {
                 biased;
                 changed = self.server_metrics.changed() => changed.is_err(),
-                // Its sender lives as long as a handle or the apply thread does.
+                // The sender stays alive as long as a group handle or the apply thread exists.
                 Ok(()) = self.applied_term.changed() => false,
                 () = self.handover.changed() => false,
             };
@@ -156,7 +163,8 @@ impl LeadershipWatch {
             .send_if_modified(|current| std::mem::replace(current, next) != next);
     }
 
-    /// The core sends its last metrics, with the reason of its end, before it drops them.
+    /// Invokes the fatal error hook unless the group was shut down normally. The core publishes the
+    /// reason in its final metrics before it closes the channel.
     async fn report_end(mut self) {
         let ended = async {
             while self.raft_metrics.borrow_watched().running_state.is_ok() {
@@ -169,7 +177,7 @@ impl LeadershipWatch {
         let reason = match &self.raft_metrics.borrow_watched().running_state {
             Err(Fatal::Stopped) => return,
             Err(fatal) => fatal.to_string(),
-            Ok(()) => "the group's core ended without a reason".to_string(),
+            Ok(()) => "the Raft core stopped without reporting a reason".to_string(),
         };
         let error = FatalError {
             group: self.group,
@@ -178,7 +186,7 @@ impl LeadershipWatch {
         tracing::error!(
             group = self.group.0,
             reason = error.reason,
-            "the group failed"
+            "Raft group failed"
         );
         self.on_fatal.report(error);
     }

@@ -1,7 +1,8 @@
-//! Who takes part in a group, and how that changes.
+//! Group membership and membership changes.
 //!
-//! A change of voters goes through a joint configuration. If a leader ends between its two steps, the
-//! next one finds the group in between and has to make the change once more.
+//! The set of voters is changed in two steps, using joint consensus. If the leader fails between
+//! the steps, the group remains in the joint configuration and the next leader must repeat the
+//! change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,17 +16,17 @@ use super::Group;
 use crate::error::MembershipError;
 use crate::raft_types::{Membership, TypeConfig};
 
-/// Time for both steps of a change; the group may still complete it later.
+/// Timeout for both steps of a membership change. A change that times out may still complete later.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 impl<O: Send + 'static> Group<O> {
-    /// The membership as of the last entry that this node has applied, which is committed.
+    /// Returns the membership as of the last entry applied on this node. This membership is always
+    /// committed.
     pub fn applied_membership(&self) -> GroupMembership {
         group_membership(self.inner.publication.applied().membership.membership())
     }
 
-    /// The membership as of the last entry in this node's log, and whether this node knows that entry
-    /// to be committed.
+    /// Returns the latest membership in this node's log, and whether it is known to be committed.
     pub fn newest_membership(&self) -> (GroupMembership, bool) {
         let metrics = self.inner.metrics.borrow_watched();
         let newest = &metrics.membership_config;
@@ -33,7 +34,7 @@ impl<O: Send + 'static> Group<O> {
         (group_membership(newest.membership()), is_committed)
     }
 
-    /// Adds nodes that are sent the log from now on and have no vote.
+    /// Adds `nodes` as learners, which replicate the log but do not vote.
     pub async fn add_learners(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembershipError> {
         let nodes = nodes.into_iter().map(|node| (node.0, EmptyNode {}));
         let nodes: BTreeMap<_, _> = nodes.collect();
@@ -45,13 +46,14 @@ impl<O: Send + 'static> Group<O> {
         self.change(ChangeMembers::RemoveNodes(nodes)).await
     }
 
-    /// Makes these nodes, learners or voters until now, the voters. Other voters leave the group.
+    /// Replaces the set of voters with `nodes`, each of which must already be a learner or a voter.
+    /// Any other voters are removed from the group.
     pub async fn set_voters(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembershipError> {
         let nodes = nodes.into_iter().map(|node| node.0).collect();
         self.change(ChangeMembers::ReplaceAllVoters(nodes)).await
     }
 
-    /// Returns when the change is committed.
+    /// Proposes a membership change and waits until it is committed.
     async fn change(&self, change: ChangeMembers<u64, EmptyNode>) -> Result<(), MembershipError> {
         let changed = self.inner.raft.change_membership(change, false);
         match tokio::time::timeout(TIMEOUT, changed).await {

@@ -1,4 +1,4 @@
-//! A group as the rest of the node sees it.
+//! The public interface of a Raft group.
 
 mod checkpoint;
 mod elections;
@@ -42,9 +42,11 @@ use crate::sleep_watch::SleepWatch;
 use crate::state_machine::{Publication, StateMachine};
 use crate::transport::Promises;
 
-/// A Raft group on this node. A cheap handle; `O` is what an entry's proposer is answered.
+/// A handle to a Raft group running on this node. `O` is the outcome returned to the proposer of an
+/// entry.
 ///
-/// The group runs until [`shutdown`](Self::shutdown), whether or not there are handles.
+/// The handle is cheap to clone. The group keeps running until [`shutdown`](Self::shutdown) is
+/// called, even if all handles are dropped.
 pub struct Group<O> {
     inner: Arc<Inner>,
     outcome: PhantomData<fn() -> O>,
@@ -60,7 +62,7 @@ struct Inner {
     publication: Arc<Publication>,
     entries: Arc<dyn EntryLog>,
     log: Arc<LogView>,
-    /// A checkpoint on its way to openraft.
+    /// A flushed checkpoint that is waiting for openraft to pick it up as a snapshot.
     flushed: Arc<Mutex<Option<AppliedState>>>,
     proposals: Arc<Semaphore>,
     entry_bytes_max: usize,
@@ -68,9 +70,9 @@ struct Inner {
     lease: std::time::Duration,
     promises: Arc<Promises>,
     sleep: Option<SleepWatch>,
-    /// The task that calls elections.
+    /// The task that runs the election timer.
     elections: tokio::sync::Mutex<Option<JoinHandle<()>>>,
-    /// Told when the apply thread has ended.
+    /// Resolves when the apply thread has exited.
     applier_ended: tokio::sync::Mutex<Option<oneshot::Receiver<()>>>,
 }
 
@@ -83,13 +85,15 @@ impl<O: Send + 'static> Group<O> {
         self.inner.node
     }
 
-    /// True once the group was founded, here or at another member.
+    /// Returns `true` if the group has been bootstrapped, either by this node or by another member.
     pub async fn is_initialized(&self) -> bool {
         self.inner.raft.is_initialized().await.unwrap_or(false)
     }
 
-    /// Founds the group with these voters. Once in a group's life; every member may do it, with the
-    /// same voters.
+    /// Bootstraps the group with `members` as its voters.
+    ///
+    /// A group is only bootstrapped once. Several members may call this method, provided that they
+    /// all pass the same voters.
     pub async fn initialize(
         &self,
         members: impl IntoIterator<Item = NodeId>,
@@ -110,36 +114,39 @@ impl<O: Send + 'static> Group<O> {
             })
     }
 
-    /// Index of the last entry whose writes are in the store, visible to readers.
+    /// Returns the index of the last entry whose writes are visible in the state store.
     pub fn applied_index(&self) -> Option<u64> {
         self.inner.publication.index()
     }
 
-    /// The last entry whose writes are in the store. It is committed, and this node will not forget it.
+    /// Returns the ID of the last entry whose writes are in the state store. The entry is committed
+    /// and is durable on this node.
     pub fn applied(&self) -> Option<squorum_log::LogId> {
         let (term, index) = term_index(&self.inner.publication.applied().log_id?);
         Some(squorum_log::LogId::new(term, index))
     }
 
-    /// Index of the last entry that this node has synced.
+    /// Returns the index of the last entry that this node has synced to disk.
     pub fn synced_index(&self) -> Option<u64> {
         self.inner.entries.state(self.inner.group).synced_index
     }
 
-    /// Ends the group on this node: returns when its apply thread has ended and it writes nothing
-    /// any more. Outstanding proposals end as
-    /// [`OutcomeUnknown`](crate::ProposeError::OutcomeUnknown).
+    /// Stops the group on this node and waits for its apply thread to exit. The group performs no
+    /// writes after this method returns.
+    ///
+    /// Pending proposals fail with [`OutcomeUnknown`](crate::ProposeError::OutcomeUnknown).
     pub async fn shutdown(self) {
-        // It would ask the core, which logs an error once it has ended.
+        // Stop the election timer first, because openraft logs an error if the core is queried
+        // after shutdown.
         if let Some(elections) = self.inner.elections.lock().await.take() {
             elections.abort();
             let _ = elections.await;
         }
         if let Err(error) = self.inner.raft.shutdown().await {
-            tracing::error!(group = self.inner.group.0, %error, "the group's core did not end well");
+            tracing::error!(group = self.inner.group.0, %error, "the Raft core did not shut down cleanly");
         }
         if let Some(ended) = self.inner.applier_ended.lock().await.take() {
-            // Told by value or by drop: the thread has ended either way.
+            // The thread signals its exit by dropping the sender, so a receive error is expected.
             let _ = ended.await;
         }
     }

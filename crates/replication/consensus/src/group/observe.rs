@@ -1,4 +1,4 @@
-//! What a group's state looks like from outside.
+//! Read-only accessors for a group's replication state.
 
 use std::time::Duration;
 
@@ -10,19 +10,20 @@ use squorum_types::NodeId;
 use super::Group;
 use crate::raft_types::term_index;
 
-/// How far a member is, as its leader knows.
+/// The replication progress of a member, as tracked by the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplicaProgress {
     pub node: NodeId,
-    /// Index of the last entry that it surely has on disk.
+    /// The index of the last entry that the member is known to have on disk.
     pub matched_index: Option<u64>,
-    /// How long ago the message was sent that the member answered last. `None` for the leader
-    /// itself.
+    /// The time elapsed since the leader sent the most recent message that the member acknowledged.
+    /// This is `None` for the leader itself.
     pub heard_ago: Option<Duration>,
 }
 
 impl<O: Send + 'static> Group<O> {
-    /// If this node leads: how far each member is. Else nothing.
+    /// Returns the replication progress of each member, or an empty list if this node is not the
+    /// leader.
     pub fn replication(&self) -> Vec<ReplicaProgress> {
         let metrics = self.inner.metrics.borrow_watched();
         let heard = metrics.heartbeat.as_ref();
@@ -38,7 +39,8 @@ impl<O: Send + 'static> Group<O> {
         progress.collect()
     }
 
-    /// If this node leads: the last entry that the member will have for ever. It is on its disk, and committed.
+    /// Returns the ID of the last entry that is both committed and stored on `member`'s disk. The
+    /// member can never lose this entry. Returns `None` if this node is not the leader.
     pub fn acknowledged_by(&self, member: NodeId) -> Option<LogId> {
         let matched = {
             let metrics = self.inner.metrics.borrow_watched();
@@ -49,7 +51,7 @@ impl<O: Send + 'static> Group<O> {
         Some(matched.min(self.applied()?))
     }
 
-    /// Index of the last entry in this node's log.
+    /// Returns the index of the last entry in this node's log.
     pub fn last_log_index(&self) -> Option<u64> {
         let state = self.inner.entries.state(self.inner.group);
         state.last.or(state.purged).map(|id| id.index)

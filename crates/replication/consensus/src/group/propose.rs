@@ -17,16 +17,19 @@ use crate::raft_types::{ProposalResponder, TypeConfig};
 type WriteResult = oneshot::Receiver<ClientWriteResult<TypeConfig>>;
 
 impl<O: Send + 'static> Group<O> {
-    /// Proposes an entry. It is handed to the group at once, before the returned future is polled:
-    /// entries of one caller stand in the log in the order of its calls. Dropping the future does
-    /// not take the proposal back.
+    /// Proposes an entry.
     ///
-    /// The future ends when this node has applied the entry, or cannot know what becomes of it.
+    /// The entry is submitted immediately, before the returned future is polled, so entries from
+    /// the same caller appear in the log in call order. Dropping the future does not cancel the
+    /// proposal.
+    ///
+    /// The future resolves when this node has applied the entry or can no longer determine its
+    /// outcome.
     pub fn propose<E: Into<EntryBuffer>>(
         &self,
         entry: E,
     ) -> impl Future<Output = Result<O, ProposeError>> + Send + use<O, E> {
-        // Read before the proposal: only terms above it end the wait.
+        // Read the term before proposing, because only a later term should abort the wait.
         let leadership = self.inner.leadership.clone();
         let term = leadership.borrow().term;
         let answer = self.enqueue(entry.into());
@@ -47,8 +50,9 @@ impl<O: Send + 'static> Group<O> {
             .inner
             .raft
             .client_write_ff(entry.into_command(), Some(responder));
-        // The core's channel has twice the room that all permits need, so this does not wait; the
-        // task's budget must not make it.
+        // The capacity of the core's channel is twice the number of permits, so the send completes
+        // immediately. `unconstrained` prevents Tokio's cooperative scheduling from forcing a
+        // yield.
         match tokio::task::unconstrained(write).now_or_never() {
             Some(Ok(())) => Ok(answer),
             Some(Err(_)) => Err(ProposeError::Stopped),
@@ -60,8 +64,8 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// Waits for the answer, but not beyond the term: a leader that was deposed may hold the entry
-/// without ever hearing what became of it.
+/// Waits for the result of a proposal, or until a new term starts. A deposed leader might otherwise
+/// wait forever, because it may never learn whether the entry was committed.
 async fn outcome<O: 'static>(
     answer: WriteResult,
     mut leadership: watch::Receiver<Leadership>,
@@ -80,12 +84,13 @@ async fn outcome<O: 'static>(
             .ok_or(unknown(UnknownReason::NoOutcome)),
         (Some(Ok(Err(error))), _) => Err(from_write_error(error)),
         (None, Some(true)) => Err(unknown(UnknownReason::HigherTerm)),
-        // The core dropped the proposal, or is gone.
+        // The core has dropped the proposal or has stopped.
         (Some(Err(_)), _) | (None, _) => Err(unknown(UnknownReason::Stopped)),
     }
 }
 
-/// Only what openraft refused before it appended the entry is `NotLeader`.
+/// Converts an openraft write error. The result is `NotLeader` only if openraft rejected the entry
+/// before appending it.
 fn from_write_error(error: ClientWriteError<TypeConfig>) -> ProposeError {
     match error {
         ClientWriteError::ForwardToLeader(forward) => ProposeError::NotLeader {
@@ -94,7 +99,8 @@ fn from_write_error(error: ClientWriteError<TypeConfig>) -> ProposeError {
         ClientWriteError::LogEntryDiscarded(_) => ProposeError::OutcomeUnknown {
             reason: UnknownReason::Discarded,
         },
-        // Answers to requests that are not made here. Their outcome is therefore not known.
+        // These errors belong to request types that `propose` never sends, so treat the outcome as
+        // unknown.
         ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_) => {
             ProposeError::OutcomeUnknown {
                 reason: UnknownReason::NoOutcome,
@@ -133,7 +139,7 @@ mod tests {
         assert_eq!(rejection, not_leader(Some(NodeId(5))));
         let rejection = rejected(forward(None, ForwardReason::LeaseExpired));
         assert_eq!(rejection, not_leader(None));
-        // It carries the same hint, and means something else.
+        // A discarded entry carries the same leader hint, but it may still be committed.
         let discarded = forward(Some(5), ForwardReason::NotLeader);
         let error = from_write_error(ClientWriteError::LogEntryDiscarded(discarded));
         assert_eq!(Err(error), unknown::<()>(UnknownReason::Discarded));
@@ -156,7 +162,7 @@ mod tests {
             Some(unknown(UnknownReason::HigherTerm))
         );
 
-        // An answer that is there already counts.
+        // A response that has already arrived takes precedence over the term change.
         let (answered, answer) = oneshot::channel();
         let response = ClientWriteResponse {
             log_id: log_id(3, 1),
@@ -166,7 +172,7 @@ mod tests {
         assert!(answered.send(Ok(response)).is_ok());
         assert_eq!(outcome(answer, leadership.clone(), 3).await, Ok(7_u32));
 
-        // The group ends: first its answers, then its leadership.
+        // When the group stops, it drops the response senders first and the leadership sender last.
         let (dropped, answer) = oneshot::channel();
         drop((dropped, watch));
         assert_eq!(

@@ -5,19 +5,23 @@ use crate::entry_log::{EntryLog, from_log};
 use crate::error::StartError;
 use crate::rows::StoredState;
 
-/// Entries that stay for a member that missed the last ones before all nodes ended.
+/// Number of applied entries to retain for a member that missed the last few entries before the
+/// whole cluster stopped.
 const KEPT: u64 = 16;
 
-/// Purges a group's log of what its rows hold, whatever is kept for others otherwise. For a node that
-/// starts on a full disk: to apply the rest of the log takes room. The store was opened just now, so its
-/// rows are on disk, and the group is not started yet.
+/// Purges the entries that are already in the state store from a group's log, ignoring the normal
+/// retention for followers.
+///
+/// A node calls this when it starts on a full disk, because applying the rest of the log requires
+/// free space. The store must have just been opened, so that all of its contents are on disk, and
+/// the group must not be running yet.
 pub fn purge_stored<S: Store>(
     group: GroupId,
     log: &dyn EntryLog,
     store: &S,
 ) -> Result<(), StartError> {
     let applied = StoredState::read(store, group)?.applied.log_id;
-    // What lies beyond the log came from a snapshot: starting the group settles that.
+    // If the state is ahead of the log, it came from a snapshot. `Group::start` handles that case.
     let last = log.state(group).last.map(from_log);
     let Some(applied) = applied.filter(|applied| last >= Some(*applied)) else {
         return Ok(());
@@ -29,7 +33,8 @@ pub fn purge_stored<S: Store>(
         group,
         reason: error.to_string(),
     };
-    // Its term is part of the id, and none is there if it was purged before.
+    // Read the entry to get the term of its log ID. The read returns nothing if the entry has
+    // already been purged.
     let entries = log.read(group, upto..upto + 1, 1).map_err(failed)?;
     match entries.first() {
         Some(entry) => log.purge(group, entry.id).map_err(failed),

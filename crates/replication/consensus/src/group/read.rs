@@ -11,9 +11,10 @@ use crate::error::ReadError;
 use crate::raft_types::term_index;
 
 impl<O: Send + 'static> Group<O> {
-    /// Confirms with a quorum that this node leads now, and waits until its state has everything
-    /// that was committed before the call (read index). Answers the index that the state has
-    /// reached at least.
+    /// Prepares a linearizable read using the ReadIndex protocol.
+    ///
+    /// Confirms with a quorum that this node is still the leader, then waits until every entry
+    /// committed before the call has been applied. Returns a lower bound on the applied index.
     pub async fn confirm_leadership(&self, deadline: Instant) -> Result<u64, ReadError> {
         let asked_at = Instant::now();
         let confirm = async {
@@ -36,8 +37,11 @@ impl<O: Send + 'static> Group<O> {
             .unwrap_or(Err(ReadError::NoQuorum))
     }
 
-    /// Waits until a quorum has taken what this node sent as the leader of `term` after `moment`. openraft
-    /// has seen to that, but dates answers too late at times: see [`Promises`](crate::transport::Promises).
+    /// Waits until a quorum has acknowledged a message that this node sent after `moment` as the
+    /// leader of `term`.
+    ///
+    /// openraft performs the same check, but it sometimes attributes an acknowledgement to a later
+    /// request. See [`LeaseAcks`](crate::transport::LeaseAcks).
     async fn heard_since(&self, moment: Instant, term: u64) -> Result<(), ReadError> {
         let configs = || {
             let metrics = self.inner.metrics.borrow_watched();
@@ -46,13 +50,15 @@ impl<O: Send + 'static> Group<O> {
         };
         let leader = (self.inner.node, term);
         let heard = self.inner.promises.of_quorum_after(moment, leader, configs);
-        // A heartbeat is on the way. A node that is not heard for a lease does not lead.
+        // A heartbeat is already in flight. If no quorum responds within one lease period, this
+        // node can no longer act as the leader.
         let heard = tokio::time::timeout(self.inner.lease, heard).await;
         heard.map_err(|_| ReadError::NoQuorum)
     }
 }
 
-/// openraft takes a wait of zero for "use the lease".
+/// Minimum wait timeout for a read. openraft interprets a timeout of zero as "use the lease
+/// duration".
 const MIN_WAIT: Duration = Duration::from_millis(1);
 
 fn from_read_error(

@@ -26,15 +26,17 @@ use crate::state_machine::{Applier, Jobs, Publication, ReplicatedState, StateMac
 use crate::transport::{Ballots, Network, Promises, RaftTransport, RunningGroup};
 
 impl<O: Send + 'static> Group<O> {
-    /// Starts a group on this node, which must be within a tokio runtime. `state` must be as the
-    /// store's rows have it. Returns when everything that this node knows to be committed is
-    /// applied again.
+    /// Starts a Raft group on this node. Returns once all entries known to be committed have been
+    /// reapplied.
     ///
-    /// A new group does nothing before it is founded ([`initialize`](Self::initialize)) or hears
-    /// of another member.
+    /// This must be called from within a Tokio runtime, and `state` must match the contents of
+    /// `store`.
+    ///
+    /// A new group stays idle until it is bootstrapped with [`initialize`](Self::initialize) or is
+    /// contacted by another member.
     #[allow(
         clippy::too_many_lines,
-        reason = "a list of parts and how they hang together"
+        reason = "straight-line code that wires the components together"
     )]
     pub async fn start<S, R>(
         options: GroupOptions,
@@ -80,8 +82,8 @@ impl<O: Send + 'static> Group<O> {
                 group,
                 reason: error.to_string(),
             })?;
-        // Before it restarted, this node may have promised a lease to the leader that it followed, and
-        // openraft does not remember.
+        // This node may have granted a lease to its leader before the restart. openraft does not
+        // persist leases, so wait for one lease period before voting.
         let owed = if may_owe_lease { lease } else { Duration::ZERO };
         let votes_from = Instant::now() + owed;
         let clock = ElectionClock::new(&raft, lease, Arc::clone(&ballots));
@@ -134,7 +136,7 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// What openraft works on.
+/// The log storage and state machine that are passed to openraft.
 pub(crate) struct Parts {
     pub(crate) storage: LogStorage,
     pub(crate) machine: StateMachine,
@@ -142,7 +144,8 @@ pub(crate) struct Parts {
 }
 
 impl Parts {
-    /// Starts the apply thread, which ends when the state machine is dropped.
+    /// Creates the storage adapters and starts the apply thread. The thread exits when the state
+    /// machine is dropped.
     pub(crate) fn new<S: Store, R: ReplicatedState<S>>(
         options: &GroupOptions,
         log: Arc<dyn EntryLog>,
@@ -154,8 +157,8 @@ impl Parts {
         if let Some(id) = &stored.applied.log_id {
             state.committed(id.index());
         }
-        // What an opened store holds is on disk: the log may be purged up to it, and it is a
-        // snapshot.
+        // Everything in a freshly opened store is on disk, so its applied state serves as the
+        // current snapshot and the log may be purged up to it.
         let view = Arc::new(LogView::open(&*log, group, stored.applied.log_id)?);
         let current = stored.applied.log_id.map(|_| stored.applied.clone());
         let publication = Arc::new(Publication::new(stored.applied));
@@ -198,7 +201,7 @@ impl Parts {
     }
 }
 
-/// Starts the thread that does the jobs. `ended` is dropped when it has ended.
+/// Spawns the apply thread. `ended` is dropped when the thread exits.
 fn spawn(
     group: GroupId,
     worker: Box<dyn Worker>,
@@ -206,10 +209,11 @@ fn spawn(
 ) -> Result<Jobs, StartError> {
     let (queue, jobs) = sync_channel(1);
     std::thread::Builder::new()
-        // Linux shows 15 characters.
+        // Linux truncates thread names to 15 characters.
         .name(format!("apply-{}", group.0))
         .spawn(move || {
-            // Locals are dropped in the reverse order, also by a panic: the worker first.
+            // Locals are dropped in reverse order, even during a panic, so the worker is dropped
+            // before the exit is signaled.
             let _ended = ended;
             let mut worker = worker;
             while let Ok(job) = jobs.recv()
@@ -220,8 +224,10 @@ fn spawn(
     Ok(Jobs::Thread(queue))
 }
 
-/// The state may lie beyond the log's end only if it came from a snapshot and the crash came before
-/// the log learned of it.
+/// Checks that the applied state is not ahead of the log.
+///
+/// The only valid exception is a state that was installed from a snapshot, if the node crashed
+/// before the log was updated.
 fn check_log_explains_state(
     options: &GroupOptions,
     log: &dyn EntryLog,
@@ -231,7 +237,7 @@ fn check_log_explains_state(
     if stored.applied.log_id <= last || stored.applied.log_id == stored.installed.log_id {
         return Ok(());
     }
-    let show = |id: Option<LogId>| id.map_or_else(|| "nothing".to_string(), |id| id.to_string());
+    let show = |id: Option<LogId>| id.map_or_else(|| "none".to_string(), |id| id.to_string());
     Err(StartError::StateBeyondLog {
         group: options.group,
         state: show(stored.applied.log_id),
@@ -239,10 +245,12 @@ fn check_log_explains_state(
     })
 }
 
-/// A snapshot is on disk when it replaces the rows; only later the log is told that it overrules the
-/// tail of a leader that was deposed. If the crash came between, the log still has that tail, under the
-/// indexes of what the rows hold. openraft refuses the two together, and purging up to the rows would
-/// leave the entries above them.
+/// Discards the log if it conflicts with an installed snapshot.
+///
+/// A snapshot is durable as soon as it is installed, but conflicting entries from a deposed leader
+/// are only truncated afterwards. A crash between these steps leaves stale entries at indexes that
+/// the snapshot covers. openraft refuses to start in that state, and purging up to the snapshot
+/// would leave the later stale entries in place.
 fn drop_overruled_tail(
     group: GroupId,
     log: &dyn EntryLog,
@@ -253,8 +261,13 @@ fn drop_overruled_tail(
     if last >= applied || index(last) < index(applied) {
         return Ok(());
     }
-    tracing::warn!(?last, ?applied, "the log's tail is overruled by a snapshot");
-    // Drops the whole log: entries beyond the rows were overruled by what the rows hold.
+    tracing::warn!(
+        group = group.0,
+        last_index = index(last),
+        applied_index = index(applied),
+        "discarding log entries that conflict with an installed snapshot"
+    );
+    // Discard the whole log, because the entries after the snapshot conflict with it too.
     let dropped = log.truncate_after(group, None);
     dropped.map_err(|error| StartError::Raft {
         group,

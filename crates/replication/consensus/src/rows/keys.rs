@@ -1,39 +1,43 @@
-//! Where a group's rows lie: the group's id (`u32`, big-endian), then one byte that says whose row
-//! it is: 0 this crate's, from [`FIRST_STATE_BYTE`] on the replicated state's.
+//! Key layout of a group's rows in the state store.
+//!
+//! Every key starts with the group ID (`u32`, big-endian), followed by a byte that identifies the
+//! owner of the row. The value 0 is reserved for this crate. Values from [`FIRST_STATE_BYTE`]
+//! upwards belong to the state machine.
 
 use std::ops::Range;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use squorum_types::GroupId;
 
-/// The first value of the byte after the group's id that a state may use.
+/// The lowest value that a state machine may use for the key byte that follows the group ID.
 pub const FIRST_STATE_BYTE: u8 = 1;
 
 const OWN_BYTE: u8 = 0;
 const APPLIED: u8 = 1;
 const INSTALLED: u8 = 2;
 
-/// The keys of all rows of a group. `u32::MAX` is no group.
+/// Returns the key range that contains all rows of `group`. Panics if the ID is `u32::MAX`, which
+/// is not a valid group ID.
 pub fn group_key_range(group: GroupId) -> Range<Bytes> {
     let next = group
         .0
         .checked_add(1)
-        .expect("a group's id is below u32::MAX");
+        .expect("group IDs are less than u32::MAX");
     let key = |id: u32| Bytes::copy_from_slice(&id.to_be_bytes());
     key(group.0)..key(next)
 }
 
-/// The first key of the replicated state's own rows.
+/// Returns the lowest key that belongs to the group's state machine.
 pub(crate) fn first_state_key(group: GroupId) -> Bytes {
     key(group, &[FIRST_STATE_BYTE])
 }
 
-/// How far the rows have come: written with every batch.
+/// Returns the key of the group's applied state, which is updated with every batch.
 pub(crate) fn applied_key(group: GroupId) -> Bytes {
     key(group, &[OWN_BYTE, APPLIED])
 }
 
-/// How far the rows had come when they were installed from a snapshot.
+/// Returns the key of the applied state of the most recently installed snapshot.
 pub(crate) fn installed_key(group: GroupId) -> Bytes {
     key(group, &[OWN_BYTE, INSTALLED])
 }

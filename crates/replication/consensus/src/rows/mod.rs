@@ -1,4 +1,4 @@
-//! What a group's part of the store holds besides the replicated state's own rows.
+//! Raft metadata that is stored alongside each group's state machine rows.
 
 mod keys;
 mod stored_state;

@@ -4,12 +4,12 @@ use squorum_types::GroupId;
 use super::keys::{applied_key, installed_key};
 use crate::codec::{self, AppliedState, CodecError};
 
-/// What the store holds of a group besides the replicated state's rows.
+/// The Raft metadata of a group, as read from the state store.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct StoredState {
     pub(crate) applied: AppliedState,
-    /// Where the rows stood when they came from a snapshot, if they ever did. Explains a state
-    /// beyond the end of the log, as long as nothing was applied since.
+    /// The applied state of the most recently installed snapshot, if any. The state is allowed to
+    /// be ahead of the log as long as no entry has been applied since that snapshot.
     pub(crate) installed: AppliedState,
 }
 

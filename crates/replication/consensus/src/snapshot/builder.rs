@@ -15,12 +15,12 @@ use crate::raft_types::TypeConfig;
 
 const SPACE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Makes what the store has on disk openraft's snapshot. Nothing is copied: the rows are read when
-/// a peer asks for them.
+/// Presents the flushed contents of the state store to openraft as a snapshot. No data is copied,
+/// because rows are only read when the snapshot is sent to a peer.
 pub(crate) struct SnapshotBuilder {
-    /// How far the rows had come when the builder was made.
+    /// The applied state at the time the builder was created.
     pub(crate) applied: AppliedState,
-    /// A checkpoint that is on disk already.
+    /// A checkpoint that has already been flushed, if there is one.
     pub(crate) flushed: Option<AppliedState>,
     pub(crate) apply_on: ApplyOn,
     pub(crate) log: Arc<LogView>,
@@ -29,12 +29,12 @@ pub(crate) struct SnapshotBuilder {
 }
 
 impl SnapshotBuilder {
-    /// A checkpoint that is on disk: the one at hand, or one of its own.
+    /// Returns a durable checkpoint, flushing the store if the builder was not given one.
     async fn checkpoint(&mut self) -> io::Result<AppliedState> {
         if let Some(flushed) = self.flushed.take() {
             return Ok(flushed);
         }
-        // An error would stop the group, so a full disk is waited out.
+        // Returning an error would stop the group, so keep retrying while the disk is full.
         loop {
             let store = Arc::clone(&self.store);
             match self.apply_on.run(move || store.flush()).await {

@@ -1,6 +1,10 @@
-//! One chunk: `crc32c (u32, little-endian, over all that follows) | version (1) | kind | body`.
-//! The body of a rows chunk is `key length (u32) | value length (u32) | key | value`, repeated, of
-//! the other two a protobuf message.
+//! The wire format of snapshot chunks.
+//!
+//! A chunk has the layout `crc32c | version (1) | kind | body`. The checksum is a little-endian
+//! `u32` that covers the rest of the chunk.
+//!
+//! The body of a rows chunk is a sequence of `key length (u32) | value length (u32) | key | value`
+//! records. The body of a header or end chunk is a protobuf message.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
@@ -15,7 +19,7 @@ const HEADER: u8 = 0;
 const ROWS: u8 = 1;
 const END: u8 = 2;
 
-/// Bytes before the body.
+/// Size of the checksum, version and kind fields that precede the body.
 const PREFIX_BYTES: usize = 6;
 
 pub(super) enum Chunk {
@@ -24,7 +28,7 @@ pub(super) enum Chunk {
     End(SnapshotEndMessage),
 }
 
-/// The rows of one chunk.
+/// The encoded rows of a chunk.
 #[derive(Debug, Default)]
 pub(super) struct RowsBody(Bytes);
 
@@ -34,12 +38,12 @@ impl RowsBody {
             return Ok(None);
         }
         if self.0.len() < 8 {
-            return Err(SnapshotError::Damaged("a row's lengths are cut off"));
+            return Err(SnapshotError::Damaged("truncated row header"));
         }
         let key_bytes = self.0.get_u32_le() as usize;
         let value_bytes = self.0.get_u32_le() as usize;
         if self.0.len() < key_bytes + value_bytes {
-            return Err(SnapshotError::Damaged("a row is cut off"));
+            return Err(SnapshotError::Damaged("truncated row"));
         }
         Ok(Some((
             self.0.split_to(key_bytes),
@@ -48,7 +52,7 @@ impl RowsBody {
     }
 }
 
-/// A rows chunk under construction.
+/// A builder for a rows chunk.
 pub(super) struct RowsBuilder {
     buffer: BytesMut,
     pub(super) rows: u64,
@@ -63,11 +67,11 @@ impl RowsBuilder {
     }
 
     pub(super) fn push(&mut self, key: &[u8], value: &[u8]) {
-        // Rows are far below 4 GiB: the log's largest entry is half a segment.
+        // Rows are much smaller than 4 GiB, because a log entry is limited to half a segment.
         self.buffer
-            .put_u32_le(u32::try_from(key.len()).expect("a key is below 4 GiB"));
+            .put_u32_le(u32::try_from(key.len()).expect("keys are smaller than 4 GiB"));
         self.buffer
-            .put_u32_le(u32::try_from(value.len()).expect("a value is below 4 GiB"));
+            .put_u32_le(u32::try_from(value.len()).expect("values are smaller than 4 GiB"));
         self.buffer.put_slice(key);
         self.buffer.put_slice(value);
         self.rows += 1;
@@ -97,14 +101,14 @@ pub(super) fn encode_end(end: SnapshotEndMessage) -> Bytes {
     encode(END, &end)
 }
 
-/// The checksum of a chunk, as its first bytes say.
+/// Returns the checksum stored at the start of `chunk`, without verifying it.
 pub(super) fn checksum(chunk: &[u8]) -> u32 {
     chunk
         .first_chunk()
         .map_or(0, |bytes| u32::from_le_bytes(*bytes))
 }
 
-/// Whether the chunk says that it is the last one.
+/// Returns `true` if `chunk` is marked as the final chunk of a snapshot.
 pub(super) fn is_end(chunk: &[u8]) -> bool {
     chunk.get(PREFIX_BYTES - 1) == Some(&END)
 }
@@ -112,11 +116,11 @@ pub(super) fn is_end(chunk: &[u8]) -> bool {
 pub(super) fn decode(mut bytes: Bytes) -> Result<Chunk, SnapshotError> {
     let what = "snapshot chunk";
     if bytes.len() < PREFIX_BYTES {
-        return Err(SnapshotError::Damaged("shorter than its prefix"));
+        return Err(SnapshotError::Damaged("chunk is too short"));
     }
     let expected = bytes.get_u32_le();
     if crc32c::crc32c(&bytes) != expected {
-        return Err(SnapshotError::Damaged("its checksum is wrong"));
+        return Err(SnapshotError::Damaged("checksum mismatch"));
     }
     let version = bytes.get_u8();
     if version != VERSION {
@@ -141,7 +145,7 @@ pub(super) fn decode(mut bytes: Bytes) -> Result<Chunk, SnapshotError> {
         END => Ok(Chunk::End(
             SnapshotEndMessage::decode(bytes).map_err(malformed)?,
         )),
-        _ => Err(SnapshotError::Damaged("of an unknown kind")),
+        _ => Err(SnapshotError::Damaged("unknown chunk kind")),
     }
 }
 

@@ -8,19 +8,19 @@ use super::on_disk::OnDisk;
 use super::{ChunkSource, SnapshotError, SnapshotHeader};
 use crate::raft_types::SnapshotMeta;
 
-/// A snapshot at hand: its header has been read, and the rows are to be had.
+/// An open snapshot whose header has been read and whose rows have not been consumed yet.
 pub(crate) struct SnapshotData {
     header: SnapshotHeader,
     content: Content,
 }
 
 pub(super) enum Content {
-    /// The rows come when they are asked for.
+    /// The rows are read on demand from a chunk source.
     Chunks {
         header: Bytes,
         source: Box<dyn ChunkSource>,
     },
-    /// They came from a peer and only have to take the place of the group's own.
+    /// The rows have been received from a peer and are ready to replace the group's current rows.
     Prepared(OnDisk<Replacement>),
 }
 
@@ -35,7 +35,7 @@ impl SnapshotData {
                     source,
                 },
             }),
-            Chunk::Rows(_) | Chunk::End(_) => Err(SnapshotError::Damaged("the header is missing")),
+            Chunk::Rows(_) | Chunk::End(_) => Err(SnapshotError::Damaged("missing header")),
         }
     }
 
@@ -46,12 +46,13 @@ impl SnapshotData {
         }
     }
 
-    /// Where the rows stand, as they say themselves.
+    /// Returns the last log ID and the membership recorded in the snapshot's header.
     pub(crate) fn meta(&self) -> SnapshotMeta {
         self.header.applied.snapshot_meta()
     }
 
-    /// All chunks, to be sent. A snapshot that came from a peer has none any more.
+    /// Converts the snapshot into chunks for sending. Fails if the snapshot was received from a
+    /// peer, because its chunks have already been consumed.
     pub(crate) fn into_chunks(self) -> Result<Chunks, SnapshotError> {
         match self.content {
             Content::Chunks { header, source } => Ok(Chunks {
@@ -75,7 +76,7 @@ impl fmt::Debug for SnapshotData {
     }
 }
 
-/// The chunks of a snapshot at hand. Blocks, as [`ChunkSource`] does.
+/// The chunks of an open snapshot. As with [`ChunkSource`], reading a chunk may block.
 pub(crate) struct Chunks {
     header: Option<Bytes>,
     rest: Box<dyn ChunkSource>,

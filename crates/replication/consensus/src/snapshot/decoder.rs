@@ -5,8 +5,8 @@ use super::chunk::{self, Chunk, RowsBody};
 use super::{ChunkSource, SnapshotError};
 use crate::codec::message::SnapshotEndMessage;
 
-/// The rows of a snapshot. Fails, instead of ending, if anything is missing: whoever installs the
-/// rows must take all or none.
+/// An iterator over the rows of a snapshot. If any data is missing, the iterator yields an error
+/// instead of ending, so that a partial snapshot is never installed.
 pub(crate) struct Rows {
     source: Box<dyn ChunkSource>,
     body: RowsBody,
@@ -15,7 +15,8 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// `header`: the chunk that was read already.
+    /// Creates the iterator. `header` is the first chunk, which the caller has already read from
+    /// `source`.
     pub(super) fn new(source: Box<dyn ChunkSource>, header: &Bytes) -> Rows {
         let mut rows = Rows {
             source,
@@ -32,7 +33,7 @@ impl Rows {
     }
 
     fn next_row(&mut self) -> Result<Option<(Bytes, Bytes)>, SnapshotError> {
-        // Bounded by the chunks: each round that does not return takes one.
+        // The loop terminates because each iteration either returns or consumes a chunk.
         loop {
             if let Some(row) = self.body.next_row()? {
                 self.seen.rows += 1;
@@ -45,8 +46,8 @@ impl Rows {
                     self.body = body;
                 }
                 Chunk::End(end) if end == self.seen => return Ok(None),
-                Chunk::End(_) => return Err(SnapshotError::Damaged("chunks are missing")),
-                Chunk::Header(_) => return Err(SnapshotError::Damaged("a second header")),
+                Chunk::End(_) => return Err(SnapshotError::Damaged("missing chunks")),
+                Chunk::Header(_) => return Err(SnapshotError::Damaged("duplicate header")),
             }
         }
     }

@@ -7,11 +7,11 @@ use super::{ChunkSource, SnapshotError, SnapshotHeader};
 use crate::codec::message::SnapshotEndMessage;
 use crate::rows::{StoredState, first_state_key, group_key_range};
 
-/// A rows chunk is sent when it has this many bytes.
+/// Target size of a rows chunk, in bytes.
 const CHUNK_BYTES: usize = 1 << 20;
 
-/// Makes chunks of a group's rows in an unchanging view of the store. It seeks anew for every
-/// chunk, so it holds no cursor meanwhile.
+/// Encodes a group's rows into chunks, reading from an immutable view of the store. The encoder
+/// seeks again for each chunk, so it does not hold a cursor open between chunks.
 pub(super) struct Encoder<V> {
     view: V,
     header: SnapshotHeader,
@@ -21,7 +21,7 @@ pub(super) struct Encoder<V> {
 
 enum Stage {
     Header,
-    /// Rows from this key on.
+    /// The next chunk contains rows starting at this key.
     Rows(Bytes),
     Done,
 }
@@ -38,7 +38,8 @@ impl<V: View> Encoder<V> {
         })
     }
 
-    /// The rows from `start` on that fit into a chunk, and the key to go on from.
+    /// Reads one chunk of rows beginning at `start`. Returns the chunk and the key at which the
+    /// next chunk begins.
     fn rows(&self, start: &Bytes) -> Result<(RowsBuilder, Bytes), SnapshotError> {
         let end = group_key_range(self.header.group).end;
         let mut cursor = self.view.scan(start..&end)?;
@@ -77,7 +78,7 @@ impl<V: View + Send> ChunkSource for Encoder<V> {
     }
 }
 
-/// The lowest key above `key`.
+/// Returns the smallest key that is greater than `key`.
 fn successor(key: &[u8]) -> Bytes {
     let mut next = BytesMut::with_capacity(key.len() + 1);
     next.put_slice(key);

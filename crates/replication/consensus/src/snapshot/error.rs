@@ -6,7 +6,8 @@ use thiserror::Error;
 
 use crate::codec::CodecError;
 
-/// Why a snapshot could not be read, sent or installed. Never answered by installing a part.
+/// Error returned when a snapshot cannot be read, sent or installed. A snapshot that fails is never
+/// partially installed.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum SnapshotError {
     #[error(transparent)]
@@ -15,13 +16,13 @@ pub enum SnapshotError {
     #[error(transparent)]
     Codec(#[from] CodecError),
 
-    #[error("a snapshot chunk is damaged: {0}")]
+    #[error("corrupt snapshot chunk: {0}")]
     Damaged(&'static str),
 
-    #[error("a snapshot ended early")]
+    #[error("the snapshot is truncated")]
     Truncated,
 
-    #[error("a snapshot of group {} came for group {}", found.0, expected.0)]
+    #[error("received a snapshot of group {}, but expected group {}", found.0, expected.0)]
     WrongGroup { found: GroupId, expected: GroupId },
 }
 

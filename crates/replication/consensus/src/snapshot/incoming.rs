@@ -8,8 +8,10 @@ use super::on_disk::OnDisk;
 use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotStore, chunk};
 use crate::options::ApplyOn;
 
-/// A snapshot that comes in, chunk by chunk. Meanwhile a thread of its own makes the store's tables
-/// from the chunks, so that little is left to do when all have come. The group goes on until then.
+/// A snapshot that is being received from the leader.
+///
+/// A background thread builds the store's table files as chunks arrive, so little work remains
+/// after the last chunk. The group keeps running during the transfer.
 pub(crate) struct IncomingSnapshot {
     store: Arc<dyn SnapshotStore>,
     way: Way,
@@ -21,7 +23,7 @@ enum Way {
         chunks: mpsc::Sender<Bytes>,
         prepared: JoinHandle<Result<SnapshotData, SnapshotError>>,
     },
-    /// Keeps the chunks in memory where no threads may be used.
+    /// Buffers the chunks in memory. This is used in simulations, which cannot spawn threads.
     Memory(Vec<Bytes>),
 }
 
@@ -29,7 +31,7 @@ impl IncomingSnapshot {
     pub(crate) fn begin(store: Arc<dyn SnapshotStore>, apply_on: ApplyOn) -> IncomingSnapshot {
         let way = match apply_on {
             ApplyOn::OwnThread => {
-                // What the thread has in hand, and one more.
+                // Buffer one chunk in addition to the chunk that the thread is processing.
                 let (chunks, incoming) = mpsc::channel(1);
                 let store = Arc::clone(&store);
                 let prepare = move || prepare(&*store, Box::new(Incoming(incoming)), apply_on);
@@ -45,25 +47,26 @@ impl IncomingSnapshot {
         }
     }
 
-    /// Whether the last chunk has come.
+    /// Returns `true` if the final chunk has been received.
     pub(crate) fn is_complete(&self) -> bool {
         self.is_complete
     }
 
-    /// Takes a chunk when there is room for it. Only [`finish`](Self::finish) tells whether it was
-    /// damaged.
+    /// Adds a chunk, waiting until the buffer has capacity for it. Corrupt chunks are not reported
+    /// until [`finish`](Self::finish) is called.
     pub(crate) async fn push(&mut self, bytes: Bytes) {
         self.is_complete = chunk::is_end(&bytes);
         match &mut self.way {
             Way::Thread { chunks, .. } => {
-                // The thread has ended early: the snapshot was damaged.
+                // The send only fails if the thread exited early because the snapshot is corrupt.
                 self.is_complete |= chunks.send(bytes).await.is_err();
             }
             Way::Memory(chunks) => chunks.push(bytes),
         }
     }
 
-    /// The whole snapshot, ready to be installed. Fails if anything is damaged or missing.
+    /// Returns the complete snapshot, ready to be installed. Fails if any chunk is corrupt or
+    /// missing.
     pub(crate) async fn finish(self) -> Result<SnapshotData, SnapshotError> {
         match self.way {
             Way::Thread { chunks, prepared } => {
@@ -72,7 +75,7 @@ impl IncomingSnapshot {
                     Ok(prepared) => prepared,
                     Err(error) => match error.try_into_panic() {
                         Ok(panic) => std::panic::resume_unwind(panic),
-                        // The runtime ends, and with it whoever waits here.
+                        // The runtime is shutting down and will drop this task as well.
                         Err(_) => std::future::pending().await,
                     },
                 }
@@ -91,7 +94,8 @@ fn prepare(
     apply_on: ApplyOn,
 ) -> Result<SnapshotData, SnapshotError> {
     let (header, rows) = store.prepare(SnapshotData::new(chunks)?)?;
-    // This leaves the last step little to flush of what others wrote meanwhile.
+    // Flush the writes that other groups made during the transfer now, so that the final
+    // installation step has little left to flush.
     store.flush()?;
     Ok(SnapshotData::prepared(header, OnDisk::new(rows, apply_on)))
 }

@@ -1,9 +1,11 @@
-//! Snapshots of one group's rows.
+//! Raft snapshots of a group's state.
 //!
-//! A snapshot describes itself: where it stands (log id and membership) is read from the rows of
-//! the same unchanging view of the store that the other rows come from, never from live state. It
-//! travels as [`chunk`]s: a header, rows, an end; each has a checksum, and the end a digest over
-//! all of them.
+//! A snapshot is self-describing. Its log ID and membership are read from the same immutable view
+//! of the store as its rows, never from the live state.
+//!
+//! A snapshot is transferred as a sequence of [`chunk`]s: a header, any number of rows chunks, and
+//! an end chunk. Each chunk has a checksum, and the end chunk contains a digest of all preceding
+//! chunks.
 
 mod builder;
 mod chunk;
@@ -29,15 +31,15 @@ use squorum_types::GroupId;
 
 use crate::codec::AppliedState;
 
-/// Where the rows of a snapshot stand.
+/// The group and the applied state that a snapshot represents.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SnapshotHeader {
     pub(crate) group: GroupId,
     pub(crate) applied: AppliedState,
 }
 
-/// The chunks of a snapshot, one after the other; `None` after the last. Blocks: not for an
-/// asynchronous worker.
+/// A source of snapshot chunks, which returns `None` after the last chunk. Reading may block, so it
+/// must not be done on an async worker thread.
 pub(crate) trait ChunkSource: Send {
     fn next_chunk(&mut self) -> Result<Option<Bytes>, SnapshotError>;
 }

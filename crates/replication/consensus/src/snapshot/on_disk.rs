@@ -2,8 +2,10 @@ use tokio::runtime::Handle;
 
 use crate::options::ApplyOn;
 
-/// A value whose files are deleted when it is dropped. Deleting takes some file systems a second
-/// for each gibibyte, so a thread for blocking work does it, unless no threads may be used.
+/// A wrapper for a value that deletes files when it is dropped.
+///
+/// Some file systems take about one second per GiB to delete a file, so the value is dropped on
+/// Tokio's blocking pool. In [`ApplyOn::Caller`] mode, it is dropped inline.
 pub(super) struct OnDisk<T: Send + 'static> {
     what: Option<T>,
     apply_on: ApplyOn,
@@ -16,7 +18,9 @@ impl<T: Send + 'static> OnDisk<T> {
     }
 
     pub(super) fn into_inner(mut self) -> T {
-        self.what.take().expect("only here and on drop")
+        self.what
+            .take()
+            .expect("the value is only taken by into_inner or drop")
     }
 }
 

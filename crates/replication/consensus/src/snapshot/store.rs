@@ -10,26 +10,28 @@ use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotHeader};
 use crate::codec;
 use crate::rows::{applied_key, group_key_range, installed_key};
 
-/// A group's part of the store as snapshots need it, whatever the store's type.
+/// The state store operations needed for a group's snapshots. The trait erases the concrete store
+/// type.
 pub(crate) trait SnapshotStore: Send + Sync {
-    /// The group's rows as they are now.
+    /// Opens a snapshot of the group's current rows.
     fn open(&self) -> Result<Box<dyn ChunkSource>, SnapshotError>;
 
-    /// Makes a snapshot ready to take the place of all of the group's rows, the rows that say how far
-    /// they go included, in one step. Blocks as long as its chunks come; the group may go on.
+    /// Prepares `snapshot` to atomically replace all of the group's rows, including its applied
+    /// state. This blocks until all chunks have been read, but the group can keep running during
+    /// that time.
     fn prepare(
         &self,
         snapshot: SnapshotData,
     ) -> Result<(SnapshotHeader, Replacement), SnapshotError>;
 
-    /// [`Store::flush`]: blocks, may take long.
+    /// Calls [`Store::flush`], which may block for a long time.
     fn flush(&self) -> Result<(), StoreError>;
 }
 
 pub(crate) struct GroupStore<S> {
     pub(crate) store: S,
     pub(crate) group: GroupId,
-    /// For files under construction.
+    /// Directory for temporary files.
     pub(crate) scratch: PathBuf,
 }
 

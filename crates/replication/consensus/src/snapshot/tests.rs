@@ -17,7 +17,7 @@ use crate::rows::{applied_key, first_state_key, group_key_range, installed_key};
 
 const GROUP: GroupId = GroupId(7);
 
-/// Chunks as they came over a wire.
+/// A chunk source that replays chunks as if they had been received from a peer.
 struct Received(std::vec::IntoIter<Bytes>);
 
 impl ChunkSource for Received {
@@ -33,7 +33,8 @@ fn applied() -> AppliedState {
     }
 }
 
-/// Three chunks of rows, and rows of others around them that must stay out.
+/// Creates a store with three chunks' worth of rows. The neighboring groups also have rows, which
+/// must not appear in the snapshot.
 fn store() -> (MemoryStore, Vec<(Bytes, Bytes)>) {
     let store = MemoryStore::new();
     let mut batch = WriteBatch::new();
@@ -48,7 +49,7 @@ fn store() -> (MemoryStore, Vec<(Bytes, Bytes)>) {
         batch.put(key.clone(), value.clone());
         rows.push((key, value));
     }
-    // A value that is larger than a chunk, then an empty key's row.
+    // Add a value that is larger than a whole chunk.
     let key = Bytes::from([&first_state_key(GROUP)[..], &[200]].concat());
     batch.put(key.clone(), vec![1; 3 << 20]);
     rows.push((key, vec![1; 3 << 20].into()));
@@ -79,7 +80,7 @@ fn read(chunks: Vec<Bytes>) -> Result<(AppliedState, Vec<(Bytes, Bytes)>), Snaps
         },
     ) = snapshot.into_content()
     else {
-        panic!("nobody has prepared it");
+        panic!("expected an unprepared snapshot");
     };
     assert_eq!(header.group, GROUP);
     let rows = Rows::new(source, &first);
@@ -120,7 +121,7 @@ fn a_damaged_snapshot_never_ends_well() {
         assert!(read(missing).is_err(), "without chunk {at}");
         let mut doubled = whole.clone();
         doubled.insert(at, whole[at].clone());
-        // A snapshot ends with its end.
+        // A duplicate end chunk is harmless, because reading stops at the first one.
         assert_eq!(
             read(doubled).is_err(),
             at + 1 < whole.len(),
@@ -140,7 +141,7 @@ fn a_damaged_snapshot_never_ends_well() {
     assert!(read(swapped).is_err());
 }
 
-/// The format is on other nodes' wires: it must never change.
+/// The chunk format must never change, because nodes running other versions depend on it.
 #[test]
 fn golden() {
     let store = MemoryStore::new();

@@ -1,12 +1,12 @@
-//! Applies a group's entries, on the group's own thread.
+//! Applies committed entries on the group's apply thread.
 //!
 //! Invariants:
-//! 1. A batch of entries becomes one [`Overlay`] and one commit, together with the row that says
-//!    how far it went.
-//! 2. Nobody hears of an entry before that commit: first [`ReplicatedState::committed`], then the
-//!    published index, then the proposers.
-//! 3. After the first failure nothing more is applied: the job is answered with it, and openraft
-//!    stops the group.
+//! 1. Each batch of entries is written through one [`Overlay`] and committed atomically, together
+//!    with the new applied state.
+//! 2. No effect of an entry is visible before that commit. Afterwards, the applier calls
+//!    [`ReplicatedState::committed`], publishes the applied index and responds to the proposers, in
+//!    that order.
+//! 3. No entry is applied after a failure. The job returns the error, and openraft stops the group.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ pub(crate) struct Applier<S, R> {
 
 impl<S: Store, R: ReplicatedState<S>> Worker for Applier<S, R> {
     fn work(&mut self, job: Job) -> bool {
-        // Nobody waits for the answer if the group was shut down meanwhile.
+        // Send errors are ignored, because the receiver is dropped when the group shuts down.
         match job {
             Job::Apply { batch, done } => {
                 let result = self.apply(batch);
@@ -95,7 +95,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
         Ok(())
     }
 
-    /// Replaces all of the group's rows, the rows that say how far they go included, in one step.
+    /// Atomically replaces all of the group's rows, including its applied state, with the snapshot.
     fn install(&mut self, snapshot: SnapshotData) -> Result<(), SnapshotError> {
         let (header, rows) = self.snapshots.prepare(snapshot)?;
         rows.replace()?;

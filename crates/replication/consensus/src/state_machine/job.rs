@@ -8,21 +8,22 @@ use tokio::sync::oneshot;
 use crate::raft_types::{RaftEntry, TypeConfig};
 use crate::snapshot::{SnapshotData, SnapshotError};
 
-/// A committed entry and who waits for its outcome.
+/// A committed entry, along with a responder if a local proposer is waiting for the outcome.
 pub(crate) type Committed = (RaftEntry, Option<ApplyResponder<TypeConfig>>);
 
-/// Who does the jobs of a group: an [`Applier`](super::Applier), whatever its types.
+/// A type-erased [`Applier`](super::Applier) that executes the jobs of one group.
 pub(crate) trait Worker: Send {
-    /// Does one job and answers it. False after a failure: then it must be asked no more.
+    /// Executes a job and sends its result. Returns `false` if the job failed, after which the
+    /// worker must not be used again.
     fn work(&mut self, job: Job) -> bool;
 }
 
-/// Where a group's jobs are done.
+/// The executor for a group's jobs.
 pub(crate) enum Jobs {
-    /// On the group's own thread. The queue has room for one job, and there is never more than one
-    /// under way, so handing it over does not block.
+    /// Runs jobs on the group's apply thread. Submitting never blocks, because the queue holds one
+    /// job and at most one job is pending at a time.
     Thread(SyncSender<Job>),
-    /// By whoever hands over the job. `_ended` is dropped together with the worker.
+    /// Runs jobs on the submitting thread. `_ended` is dropped together with the worker.
     Inline {
         worker: Mutex<Option<Box<dyn Worker>>>,
         _ended: oneshot::Sender<()>,
@@ -30,7 +31,7 @@ pub(crate) enum Jobs {
 }
 
 impl Jobs {
-    /// Hands over a job. If the worker has stopped, the job is dropped and its answer never comes.
+    /// Submits a job. If the worker has stopped, the job is dropped without a result.
     pub(crate) fn submit(&self, job: Job) {
         match self {
             Jobs::Thread(queue) => {
@@ -46,7 +47,7 @@ impl Jobs {
     }
 }
 
-/// What an applier is asked to do, one after the other.
+/// A unit of work for the applier. Jobs are executed sequentially.
 pub(crate) enum Job {
     Apply {
         batch: Vec<Committed>,

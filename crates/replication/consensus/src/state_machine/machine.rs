@@ -16,18 +16,18 @@ use crate::options::ApplyOn;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
 use crate::snapshot::{SnapshotBuilder, SnapshotData, SnapshotStore};
 
-/// Most entries in one batch of `apply`, and so in one commit.
+/// Maximum number of entries that are applied in one batch, and therefore in one store commit.
 const BATCH_ENTRIES_MAX: usize = 1024;
 
-/// A checkpoint that the store has on disk and openraft not yet as its snapshot.
+/// A checkpoint that has been flushed to disk but has not yet become openraft's snapshot.
 pub(crate) type Flushed = Arc<Mutex<Option<AppliedState>>>;
 
-/// openraft's view of a group's state.
+/// Implements openraft's `RaftStateMachine` for one group.
 ///
 /// Invariants:
-/// 1. A batch is applied only when this node's own log is synced through its last entry.
-/// 2. `current`, the snapshot that openraft knows and purges by, never goes beyond what the store
-///    has on disk: it is set by a checkpoint whose mark was taken before its flush began.
+/// 1. A batch is applied only after the local log has been synced up to the batch's last entry.
+/// 2. `current`, the snapshot that limits how far openraft purges the log, is never ahead of the
+///    flushed state. This holds because a checkpoint takes its mark before it starts the flush.
 pub(crate) struct StateMachine {
     pub(crate) jobs: Jobs,
     pub(crate) apply_on: ApplyOn,
@@ -39,7 +39,7 @@ pub(crate) struct StateMachine {
 }
 
 impl StateMachine {
-    /// Applies what openraft says is committed.
+    /// Applies a batch of committed entries once they have been synced to the local log.
     async fn apply_batch(&self, batch: Vec<Committed>) -> io::Result<()> {
         let Some((last, _)) = batch.last() else {
             return Ok(());
@@ -93,7 +93,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         SnapshotBuilder {
-            // Read before a flush that is still to come.
+            // Read the applied state before the builder flushes, so that the flush covers it.
             applied: self.publication.applied(),
             flushed: self.flushed.lock().take(),
             apply_on: self.apply_on,
@@ -110,7 +110,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     ) -> io::Result<()> {
         if snapshot.meta() != *meta {
             return Err(io::Error::other(
-                "the snapshot's rows are not those of its metadata",
+                "the snapshot's contents do not match its metadata",
             ));
         }
         let (done, answer) = oneshot::channel();

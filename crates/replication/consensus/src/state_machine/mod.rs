@@ -1,7 +1,7 @@
-//! Between openraft and the state that a group replicates.
+//! Connects openraft to a group's replicated state machine.
 //!
-//! [`StateMachine`] is what openraft sees; it is not generic. It hands every batch of committed
-//! entries to the group's own apply thread ([`applier`]), where the [`ReplicatedState`] lives.
+//! [`StateMachine`] is the non-generic type that openraft calls. It passes each batch of committed
+//! entries to the group's apply thread (see [`applier`]), which owns the [`ReplicatedState`].
 
 mod applier;
 mod job;

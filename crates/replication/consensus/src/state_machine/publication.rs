@@ -4,12 +4,12 @@ use tokio::sync::watch;
 use crate::codec::AppliedState;
 use crate::raft_types::term_index;
 
-/// What the apply thread tells everybody else: how far the rows in the store have come.
+/// The latest applied state of a group, published by the apply thread for other threads to read.
 #[derive(Debug)]
 pub(crate) struct Publication {
     applied: Mutex<AppliedState>,
-    /// Term of the last applied entry. A leader whose own term this is has applied everything that
-    /// was committed before it.
+    /// The term of the last applied entry. Once this equals a leader's own term, the leader has
+    /// applied every entry committed in earlier terms.
     term: watch::Sender<u64>,
 }
 
@@ -38,7 +38,8 @@ impl Publication {
         self.term.subscribe()
     }
 
-    /// The store holds this, visible to readers.
+    /// Publishes a new applied state. The corresponding writes must already be visible in the
+    /// store.
     pub(crate) fn publish(&self, applied: AppliedState) {
         let term = term_of(&applied);
         *self.applied.lock() = applied;

@@ -1,27 +1,33 @@
 use bytes::Bytes;
 use squorum_store::{Overlay, Store, StoreError};
 
-/// What a group replicates. Synchronous and deterministic: replicas that apply the same entries to
-/// the same rows must write the same rows. Lives on its group's apply thread.
+/// A state machine that is replicated by a Raft group and runs on the group's apply thread.
 ///
-/// The state's rows have keys that begin with the group's id (`u32`, big-endian) and then a byte
-/// from [`FIRST_STATE_BYTE`](crate::FIRST_STATE_BYTE) on; see
+/// Implementations must be synchronous and deterministic. Replicas that start with the same rows
+/// and apply the same entries must produce the same writes.
+///
+/// Every key must start with the group ID (`u32`, big-endian), followed by a byte that is at least
+/// [`FIRST_STATE_BYTE`](crate::FIRST_STATE_BYTE). See also
 /// [`group_key_range`](crate::group_key_range).
 pub trait ReplicatedState<S: Store>: Send + 'static {
-    /// What the proposer of an entry is answered.
+    /// The result that is returned to the proposer of an entry.
     type Outcome: Send + 'static;
 
-    /// Applies one entry, which is what was handed to [`propose`](crate::Group::propose), within
-    /// `txn`. Entries come in the order of their indexes, with gaps: some entries of the log are
-    /// the group's own. After a restart the entries beyond the last flush of the store come again,
-    /// on the rows as they were then.
+    /// Applies one entry within the transaction `txn`. `entry` contains the bytes that were passed
+    /// to [`propose`](crate::Group::propose).
     ///
-    /// `wants_outcome`: a proposer of this node waits for the outcome, so only then must what it alone wants
-    /// (bodies) be read. The writes must not depend on it.
+    /// Entries are applied in index order. The indexes may have gaps, because Raft uses some
+    /// entries internally. After a restart, the store reverts to its last flush and all later
+    /// entries are applied again.
+    ///
+    /// `wants_outcome` is `true` if a proposer on this node is waiting for the outcome. If it is
+    /// `false`, the implementation can skip reading data that only the outcome needs, such as
+    /// message bodies. The writes must not depend on this flag.
     ///
     /// # Errors
     ///
-    /// The store's alone; any is fatal for the node. What a command may not do is an outcome.
+    /// Fails only on a store error, which is fatal for the node. An invalid command must be
+    /// reported in the outcome instead.
     fn apply(
         &mut self,
         index: u64,
@@ -30,20 +36,23 @@ pub trait ReplicatedState<S: Store>: Send + 'static {
         txn: &mut Overlay<'_, S>,
     ) -> Result<Self::Outcome, StoreError>;
 
-    /// Shows the writes of a batch of entries just before they are committed to the store.
+    /// Called with the writes of a batch of entries just before they are committed to the store.
     ///
     /// # Errors
     ///
-    /// A store error, which is fatal for the node.
+    /// Fails only on a store error, which is fatal for the node.
     fn committing(&mut self, _txn: &Overlay<'_, S>) -> Result<(), StoreError> {
         Ok(())
     }
 
-    /// The writes of every entry up to `index` are in the store, visible to readers. Called once
-    /// for a batch of entries, before any proposer gets its outcome, and once for the rows that the
-    /// group was started with or that a snapshot brought: publish effects now.
+    /// Called when the writes of all entries up to `index` are visible in the store.
+    /// Implementations should publish their side effects from this method.
+    ///
+    /// It is called once per batch, before any proposer receives its outcome. It is also called for
+    /// the initial state when the group starts, and after a snapshot is installed.
     fn committed(&mut self, index: u64);
 
-    /// All of the group's rows were replaced by a snapshot's: forget what was read before.
+    /// Called after a snapshot has replaced all of the group's rows. Implementations must discard
+    /// any cached data.
     fn reload(&mut self, store: &S) -> Result<(), StoreError>;
 }

@@ -78,7 +78,7 @@ async fn apply_waits_for_this_nodes_own_sync() {
     node.log.hold();
     node.append(0..2).await;
     let applying = tokio::time::timeout(Duration::from_millis(50), node.apply(0)).await;
-    assert!(applying.is_err(), "applied what is not synced");
+    assert!(applying.is_err(), "an unsynced entry was applied");
     assert_eq!(node.applied(), None);
     while node.log.held() == 0 {
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -102,8 +102,8 @@ async fn nothing_is_applied_after_a_failed_sync() {
     assert_eq!(node.applied(), None);
 }
 
-/// The mark is taken before the flush: what is applied in between is not in the snapshot's
-/// metadata, although it may be in its rows.
+/// The checkpoint mark is taken before the flush. An entry applied between the two may appear in
+/// the snapshot's rows, but must not appear in its metadata.
 #[tokio::test]
 async fn snapshot_metadata_never_exceeds_what_was_flushed() {
     let mut node = adapters();
@@ -114,7 +114,7 @@ async fn snapshot_metadata_never_exceeds_what_was_flushed() {
     let snapshot = builder.build_snapshot().await.unwrap();
     assert_eq!(snapshot.meta.last_log_id, Some(log_id(1, 0)));
     assert_eq!(snapshot.snapshot.meta().last_log_id, Some(log_id(1, 1)));
-    // The log is purged that far and no further: the next entry is not known to be on disk.
+    // The log can only be purged up to the mark, because the next entry is not known to be flushed.
     node.parts.storage.purge(log_id(1, 0)).await.unwrap();
     let purge = std::panic::AssertUnwindSafe(node.parts.storage.purge(log_id(1, 1)));
     assert!(purge.catch_unwind().await.is_err());
@@ -174,7 +174,8 @@ async fn an_installed_snapshot_replaces_everything_and_explains_itself() {
     );
     let summary = |node: &Adapters| Ledger::open(&node.store, GroupId(1)).unwrap().summary();
     assert_eq!(summary(&follower), summary(&leader));
-    // On disk at once, with the row that explains a state beyond the log.
+    // The snapshot is durable immediately, including the record that allows the state to be ahead
+    // of the log.
     let stored = StoredState::read(&follower.store.crash(0), GroupId(1)).unwrap();
     assert_eq!(stored.applied, stored.installed);
     assert_eq!(stored.applied.log_id, Some(log_id(1, 8)));

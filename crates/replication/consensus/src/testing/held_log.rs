@@ -9,7 +9,7 @@ use squorum_types::GroupId;
 use super::slow_disk::SlowDisk;
 use crate::EntryLog;
 
-/// A log whose appends complete when a test says so.
+/// A log wrapper that lets a test control when appends complete.
 pub struct HeldLog {
     log: Log,
     held: Mutex<Held>,
@@ -31,17 +31,18 @@ impl HeldLog {
         }
     }
 
-    /// From now on each sync takes so long: an append needs one, a vote two. Once in a log's life.
+    /// Makes every subsequent sync take `sync_time`. An append needs one sync and a vote needs two.
+    /// This may only be called once per log.
     pub fn slow_down(&self, sync_time: Duration) {
         self.disk.slow_down(sync_time);
     }
 
-    /// Appends from now on do not complete.
+    /// Holds back the completions of all subsequent appends.
     pub fn hold(&self) {
         self.held.lock().is_holding = true;
     }
 
-    /// Completes what was held, in order, and holds no longer.
+    /// Runs the held completions in order and stops holding new ones.
     pub fn release(&self) {
         let mut held = self.held.lock();
         held.is_holding = false;
@@ -50,19 +51,19 @@ impl HeldLog {
         }
     }
 
-    /// Completes what is held with an error.
+    /// Fails all held appends with `error`.
     pub fn fail(&self, error: &LogError) {
         for (completion, _) in self.held.lock().completions.drain(..) {
             completion(Err(error.clone()));
         }
     }
 
-    /// Drops what is held, as a broken log might.
+    /// Drops the held completions without calling them, as a faulty log might.
     pub fn forget(&self) {
         self.held.lock().completions.clear();
     }
 
-    /// Appends that are held.
+    /// Returns the number of appends that are currently held.
     pub fn held(&self) -> usize {
         self.held.lock().completions.len()
     }
@@ -85,7 +86,8 @@ impl std::fmt::Debug for HeldLog {
     }
 }
 
-/// The log's own completion comes at once; the held one in its place, in the same order.
+/// The underlying log completes each operation as usual. The wrapper then delays the caller's
+/// completion while preserving the order.
 impl EntryLog for std::sync::Arc<HeldLog> {
     fn append(
         &self,

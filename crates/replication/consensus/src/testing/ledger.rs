@@ -7,8 +7,10 @@ use squorum_types::GroupId;
 
 use crate::{FIRST_STATE_BYTE, ReplicatedState};
 
-/// A state that shows every mistake: it chains all entries into one digest, counts them, and keeps
-/// each in a row of its own. Lost, doubled or reordered entries change the digest for ever.
+/// A test state machine that makes replication errors detectable.
+///
+/// It counts the entries, chains them into a digest and stores each one in its own row. A lost,
+/// duplicated or reordered entry changes the digest permanently.
 #[derive(Debug)]
 pub struct Ledger {
     group: GroupId,
@@ -19,18 +21,18 @@ pub struct Ledger {
     told: Arc<AtomicU64>,
 }
 
-/// What a proposer is answered.
+/// The result of applying an entry to a [`Ledger`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Outcome {
     pub index: u64,
-    /// Entries so far, this one included.
+    /// The number of entries applied so far, including this entry.
     pub entries: u64,
-    /// Of all entries so far.
+    /// The digest of all entries applied so far.
     pub digest: u64,
 }
 
 impl Ledger {
-    /// The ledger as the store has it.
+    /// Loads the ledger of `group` from `store`.
     pub fn open<S: Store>(store: &S, group: GroupId) -> Result<Ledger, StoreError> {
         let mut ledger = Ledger {
             group,
@@ -44,7 +46,7 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// The digest after `entry`, which came after what gave `before`.
+    /// Returns the digest that results from appending `entry` to a ledger whose digest is `before`.
     pub fn chain(before: u64, entry: &[u8]) -> u64 {
         entry.chunks(8).fold(before, |digest, chunk| {
             let mut word = [0; 8];
@@ -53,12 +55,13 @@ impl Ledger {
         })
     }
 
-    /// Index of the last entry that the ledger was told is committed, for a test to look at.
+    /// Returns a shared counter that holds the last index passed to `committed`, so that tests can
+    /// observe it.
     pub fn told(&self) -> Arc<AtomicU64> {
         Arc::clone(&self.told)
     }
 
-    /// Entries so far and their digest.
+    /// Returns the number of applied entries and their digest.
     pub fn summary(&self) -> (u64, u64) {
         (self.entries, self.digest)
     }
@@ -83,7 +86,7 @@ impl<S: Store> ReplicatedState<S> for Ledger {
     ) -> Result<Outcome, StoreError> {
         assert!(
             self.last_index < Some(index),
-            "entries come in order, each once"
+            "entries must be applied in order and exactly once"
         );
         self.last_index = Some(index);
         self.entries += 1;
@@ -103,9 +106,12 @@ impl<S: Store> ReplicatedState<S> for Ledger {
     fn committed(&mut self, index: u64) {
         assert!(
             self.last_index <= Some(index),
-            "all of a batch is committed"
+            "a commit must cover the whole batch"
         );
-        assert!(self.committed < Some(index), "a batch is committed once");
+        assert!(
+            self.committed < Some(index),
+            "a batch must only be committed once"
+        );
         self.committed = Some(index);
         self.told.store(index, Ordering::Release);
     }

@@ -1,5 +1,5 @@
-//! Tests as functions, for the crates that have another kind of store: openraft's storage suite
-//! over this crate's adapters, and a state to replicate.
+//! Test support for crates that provide another store implementation. It includes a runner for
+//! openraft's storage test suite and a simple state machine.
 
 mod held_log;
 mod ledger;
@@ -27,9 +27,10 @@ use crate::raft_types::{TypeConfig, log_id};
 use crate::rows::StoredState;
 use crate::state_machine::StateMachine;
 
-/// Runs openraft's storage suite over stores from `make_store`, each of them new and empty, and a
-/// real log in a temporary directory. Panics where openraft's tests do; what they return as an
-/// error is answered as text.
+/// Runs openraft's storage test suite against a real log in a temporary directory and the stores
+/// returned by `make_store`, which must be new and empty.
+///
+/// Panics if an assertion in the suite fails. Storage errors are returned as strings.
 pub async fn storage_suite<S, F>(make_store: F) -> Result<(), String>
 where
     S: Store,
@@ -40,8 +41,9 @@ where
         .map_err(|error| error.to_string())
 }
 
-/// A log with small segments, as many tests open one. The writer of a log that has just been dropped
-/// may still hold the directory: it is waited for.
+/// Opens a log with small segments, which is cheap enough to do in every test. If the writer thread
+/// of a recently dropped log still holds the directory lock, this waits for the lock to be
+/// released.
 pub fn small_log(directory: impl Into<PathBuf>) -> Log {
     let directory = directory.into();
     let options = Options {
@@ -55,7 +57,7 @@ pub fn small_log(directory: impl Into<PathBuf>) -> Log {
             Err(OpenError::Locked) if Instant::now() < deadline => {
                 std::thread::sleep(Duration::from_millis(2));
             }
-            opened => return opened.expect("a directory that can be used"),
+            opened => return opened.expect("failed to open the test log"),
         }
     }
 }
@@ -66,15 +68,17 @@ impl<S: Store, F: Fn() -> S + Send + Sync + 'static>
     StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for Builder<F>
 {
     async fn build(&self) -> Result<(TempDir, LogStorage, StateMachine), StorageError<TypeConfig>> {
-        let directory = tempfile::tempdir().expect("a temporary directory");
+        let directory = tempfile::tempdir().expect("failed to create a temporary directory");
         let log = small_log(directory.path().join("log"));
         let scratch = directory.path().join("scratch");
         let options = GroupOptions::new(GroupId(1), NodeId(0), scratch);
         let store = (self.0)();
-        let stored = StoredState::read(&store, options.group).expect("an empty store");
-        let ledger = Ledger::open(&store, options.group).expect("an empty store");
-        let parts = Parts::new(&options, Arc::new(log), store, ledger, stored).expect("a thread");
-        // The suite purges what was never applied.
+        let stored =
+            StoredState::read(&store, options.group).expect("failed to read the empty store");
+        let ledger = Ledger::open(&store, options.group).expect("failed to read the empty store");
+        let parts = Parts::new(&options, Arc::new(log), store, ledger, stored)
+            .expect("failed to start the apply thread");
+        // The suite purges entries that were never applied, so disable the durability check.
         parts.machine.log.set_durable(log_id(u64::MAX, u64::MAX));
         Ok((directory, parts.storage, parts.machine))
     }

@@ -5,12 +5,12 @@ use crate::codec::AppliedState;
 use crate::raft_types::term_index;
 use crate::rows::StoredState;
 
-/// How far a group's rows have come, as they say themselves: for whoever looks at a store from
-/// outside. Each is the term and index of an entry.
+/// The log position recorded in a group's rows, for tests that inspect a store directly. Each field
+/// is a `(term, index)` pair.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Position {
     pub applied: Option<(u64, u64)>,
-    /// Where the rows stood when they last came from a snapshot.
+    /// The position of the most recently installed snapshot.
     pub installed: Option<(u64, u64)>,
 }
 

@@ -3,7 +3,8 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-/// Reports syncs late. They run one after the other, each for all that waits.
+/// Simulates a slow disk by delaying completions. Syncs run sequentially, and each sync covers all
+/// operations that are waiting.
 #[derive(Default)]
 pub(super) struct SlowDisk(Mutex<Option<Sender<Operation>>>);
 
@@ -13,7 +14,7 @@ struct Operation {
 }
 
 impl SlowDisk {
-    /// From now on a sync takes so long. Once in a disk's life.
+    /// Makes every subsequent sync take `sync_time`. This may only be called once.
     pub(super) fn slow_down(&self, sync_time: Duration) {
         let (operations, waiting) = channel::<Operation>();
         std::thread::spawn(move || {
@@ -29,13 +30,13 @@ impl SlowDisk {
         *self.0.lock() = Some(operations);
     }
 
-    /// `done` after so many syncs.
+    /// Calls `done` after a delay of `syncs` syncs.
     pub(super) fn synced(&self, syncs: u32, done: impl FnOnce() + Send + 'static) {
         let disk = self.0.lock();
         match &*disk {
             Some(disk) => {
                 let done = Box::new(done);
-                // Its thread lives as long as this does.
+                // The send cannot fail, because the thread runs until the sender is dropped.
                 let _ = disk.send(Operation { syncs, done });
             }
             None => {

@@ -1,11 +1,12 @@
-//! The stream of entries from a group's leader to one peer.
+//! The pipelined AppendEntries stream from a group's leader to one peer.
 //!
 //! Invariants:
-//! 1. Requests arrive in the order in which openraft made them, and are answered in that order.
-//! 2. Requests without an answer are bounded by number and bytes; further ones are not even read
-//!    from the log.
-//! 3. Entries are read only while the stream is polled. When openraft drops the stream, nothing
-//!    reads any more.
+//! 1. Requests are delivered in the order in which openraft produced them, and responses arrive in
+//!    the same order.
+//! 2. The number and total size of in-flight requests are bounded. While the limit is reached, no
+//!    further entries are read from the log.
+//! 3. Entries are only read while the stream is being polled, so reading stops as soon as openraft
+//!    drops the stream.
 
 use std::collections::VecDeque;
 use std::future;
@@ -29,22 +30,26 @@ use super::commit_hold::CommitHold;
 use super::messages;
 use crate::raft_types::TypeConfig;
 
-/// Most requests without an answer.
+/// Maximum number of in-flight requests.
 const REQUESTS_MAX: usize = 64;
-/// No further request while those without an answer have so many bytes. One request has no more
-/// than [`READ_BYTES_MAX`](crate::entry_log::READ_BYTES_MAX), or one entry.
+/// Total size of in-flight requests at which the stream stops sending. A single request contains at
+/// most [`READ_BYTES_MAX`](crate::entry_log::READ_BYTES_MAX) bytes, unless it consists of one
+/// larger entry.
 const BYTES_MAX: usize = 8 << 20;
 
-/// Time within which the oldest request must be answered. Its answer needs the peer's disk.
+/// Maximum time to wait for the response to the oldest in-flight request. This includes the time
+/// that the peer needs to sync its log.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(5);
 
 type AppendResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 type Request = AppendEntriesRequest<TypeConfig>;
 type Responses = Streaming<wire::AppendResponse>;
 
-/// Sends `input` to the peer and yields its answers. Ends after the first failure or refusal, and
-/// when everything is answered. Tells `taken` the term and the sending time of each request that the
-/// peer took.
+/// Sends the requests from `input` to the peer and yields the responses.
+///
+/// The stream ends after the first error or rejection, or when every request has received a
+/// response. For each request that the peer accepts, `on_ack` is called with the term of the
+/// request and the time at which it was sent.
 pub(super) fn stream<S>(
     connection: Connection,
     group: GroupId,
@@ -67,20 +72,21 @@ struct AppendStream<S, T> {
     connection: Connection,
     generation: u64,
     input: S,
-    /// To the peer; gone when the input has ended. It has room for all that may be unanswered.
+    /// The channel to the peer, or `None` once the input has ended. Its capacity covers the maximum
+    /// number of in-flight requests.
     requests: Option<mpsc::Sender<wire::AppendRequest>>,
     responses: Inbound,
-    /// Nothing was asked for yet.
+    /// Whether the first request has yet to be read from the input.
     is_new: bool,
-    /// Oldest first.
+    /// Requests that are awaiting a response, oldest first.
     unanswered: VecDeque<Unanswered>,
-    /// When the oldest of them is overdue.
+    /// The deadline for the response to the oldest in-flight request.
     overdue_at: Instant,
     commits: CommitHold,
     taken: T,
 }
 
-/// A request that was sent.
+/// A request that has been sent and is awaiting a response.
 struct Unanswered {
     term: u64,
     bytes: usize,
@@ -94,7 +100,7 @@ enum Inbound {
 
 impl Inbound {
     async fn next(&mut self) -> Result<Option<wire::AppendResponse>, Status> {
-        // Two rounds at most: the first makes it open.
+        // The loop runs at most twice, because the first iteration opens the stream.
         loop {
             match self {
                 Inbound::Opening(opening) => {
@@ -107,11 +113,11 @@ impl Inbound {
     }
 }
 
-/// What happened first.
+/// The next event that the append stream has to handle.
 enum Event {
     Answer(Result<Option<wire::AppendResponse>, Status>),
     Request(Option<Request>),
-    /// A commit has waited long enough for entries.
+    /// A delayed commit notification is due, because no new entries arrived in time to carry it.
     Commit,
     Overdue,
 }
@@ -122,14 +128,14 @@ where
     T: Fn(u64, Instant),
 {
     fn open(connection: Connection, group: GroupId, input: S, taken: T) -> AppendStream<S, T> {
-        // One more for the opening, and one for a commit that waited.
+        // Reserve two extra slots, for the opening message and for a delayed commit notification.
         let (requests, outgoing) = mpsc::channel(REQUESTS_MAX + 2);
         let opening = wire::AppendRequest {
             group: group.0,
             ..Default::default()
         };
         let is_sent = requests.try_send(opening);
-        debug_assert!(is_sent.is_ok(), "the channel is new");
+        debug_assert!(is_sent.is_ok(), "a new channel cannot be full");
         let generation = connection.generation();
         let mut client = raft_client(&connection);
         let responses = Box::pin(async move { client.append(ReceiverStream::new(outgoing)).await });
@@ -147,9 +153,10 @@ where
         }
     }
 
-    /// The next answer. Sends requests meanwhile.
+    /// Waits for the next response, sending further requests as they become available.
     async fn next(&mut self) -> Option<AppendResult> {
-        // Every round takes a request, of which there is a bounded number without an answer, or ends.
+        // Each iteration either returns or consumes a request, and the number of in-flight requests
+        // is bounded.
         loop {
             if self.requests.is_none() && self.unanswered.is_empty() {
                 return None;
@@ -170,7 +177,7 @@ where
                 }
                 Event::Answer(Ok(Some(response))) => return Some(self.answer(response)),
                 Event::Answer(Ok(None)) => {
-                    return Some(Err(network_error("the peer ended the stream")));
+                    return Some(Err(network_error("the peer closed the append stream")));
                 }
                 Event::Answer(Err(status)) => {
                     let error = CallError::from(status);
@@ -181,7 +188,9 @@ where
                 }
                 Event::Overdue => {
                     self.connection.failed(self.generation);
-                    return Some(Err(network_error("the peer does not answer")));
+                    return Some(Err(network_error(
+                        "timed out waiting for an append response",
+                    )));
                 }
             }
         }
@@ -198,7 +207,8 @@ where
                 tokio::time::sleep_until(self.overdue_at).await;
             }
         };
-        // openraft pauses after failures within its requests: nothing may fail before the first one.
+        // openraft implements its retry backoff inside the request stream. Wait for the first
+        // request before reporting any error, or the backoff would be skipped.
         if self.is_new && has_room {
             self.is_new = false;
             return Event::Request(self.input.next().await);
@@ -225,7 +235,7 @@ where
             bytes: bytes(&request),
             sent_at,
         });
-        // Fails only if the stream has failed, which the answers tell.
+        // The send only fails if the stream is broken, and the response side reports that error.
         let _ = requests.try_send(messages::append(&request));
     }
 

@@ -1,13 +1,15 @@
-//! Who waits for whose vote, in one group.
+//! Tracks the pending vote and pre-vote requests of one group.
 //!
-//! A voter syncs its vote before it answers. On a slow disk the candidate's patience ends before that, and
-//! it would stand again in the next term: the answer would come too late, the voter sync once more, and
-//! so on. Before it stands, a candidate asks who would vote for it, and that is where it is held back:
+//! A voter must sync its vote before it responds. On a slow disk, the candidate's election timeout
+//! can expire first. The candidate would then start a new term, which makes the response obsolete
+//! and forces the voter to sync again, and the cycle could repeat forever. The following rules
+//! break the cycle in the pre-vote phase:
 //!
-//! 1. A candidate asks no peer that still has to answer its request for a vote.
-//! 2. A voter that is about to vote for one candidate promises its vote to no other.
-//! 3. Of two candidates that ask each other at the same time one gives way. Else both would stand,
-//!    vote for themselves, and have lost the time of their syncs.
+//! 1. A candidate sends no pre-vote request to a peer that has not yet responded to its vote
+//!    request.
+//! 2. A node grants no pre-votes while it is processing a vote request.
+//! 3. If two candidates send each other pre-vote requests at the same time, one of them yields.
+//!    Otherwise both would vote for themselves and waste a round of syncs.
 //! 4. A candidate whose [`Campaign`] is in progress vetoes the pre-votes of other members.
 
 use std::collections::BTreeMap;
@@ -23,9 +25,9 @@ use crate::campaign::Campaign;
 #[derive(Debug)]
 pub(crate) struct Ballots {
     node: NodeId,
-    /// What this node has asked its peers and was not answered yet.
+    /// The number of in-flight requests of each kind that this node has sent to each peer.
     asked: Mutex<BTreeMap<(Question, NodeId), usize>>,
-    /// Votes that this node is about to give.
+    /// The number of incoming vote requests that this node is currently processing.
     giving: AtomicUsize,
     pub(super) campaign: Arc<Campaign>,
     pub(super) vetoes: Vetoes,
@@ -34,17 +36,17 @@ pub(crate) struct Ballots {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Question {
     Vote,
-    /// Whether the peer would vote for this node.
+    /// A request that checks whether the peer would vote for this node, without changing its term.
     PreVote,
 }
 
-/// Until the peer has answered, or never will.
+/// A guard that marks an outgoing request as pending until the peer responds or the request fails.
 pub(super) struct Asked {
     ballots: Arc<Ballots>,
     question: (Question, NodeId),
 }
 
-/// Until the vote is given.
+/// A guard that is held while this node processes an incoming vote request.
 pub(super) struct Giving<'a>(&'a Ballots);
 
 impl Ballots {
@@ -71,15 +73,15 @@ impl Ballots {
         self.asked.lock().contains_key(&(question, peer))
     }
 
-    /// Begins a pre-vote round among `voters`. It waits for all peers except the last leader, which is
-    /// presumed lost.
+    /// Starts a pre-vote round among `voters`. The round waits for every peer except the last
+    /// leader, which is presumed to have failed.
     pub(crate) fn begin_pre_vote(&self, voters: impl Iterator<Item = NodeId>) {
         let last_leader = self.campaign.last_leader();
         let awaited = voters.filter(|voter| *voter != self.node && Some(*voter) != last_leader);
         self.vetoes.begin_round(awaited.collect());
     }
 
-    /// The peers that have not yet responded to this node's vote requests.
+    /// Returns the peers that have not yet responded to this node's vote requests.
     pub(super) fn pending_voters(&self) -> Vec<NodeId> {
         let asked = self.asked.lock();
         let votes = asked
@@ -93,7 +95,7 @@ impl Ballots {
         Giving(self)
     }
 
-    /// Whether this node may say that it would vote for `candidate`.
+    /// Returns `true` if this node may grant a pre-vote to `candidate`.
     pub(super) fn may_promise(&self, candidate: NodeId) -> bool {
         let gives_way = candidate > self.node || !self.is_asked(Question::PreVote, candidate);
         gives_way && self.giving.load(Ordering::Relaxed) == 0

@@ -27,7 +27,7 @@ use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
 use crate::snapshot::SnapshotData;
 
-/// Makes openraft's clients of one group.
+/// A factory that creates the network clients of one group for openraft.
 pub(crate) struct Network {
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) group: GroupId,
@@ -38,7 +38,7 @@ pub(crate) struct Network {
     pub(crate) heartbeat_interval: Duration,
 }
 
-/// The way of one group to one peer.
+/// A client that sends one group's Raft RPCs to one peer.
 pub(crate) struct PeerClient {
     transport: Arc<RaftTransport>,
     group: GroupId,
@@ -48,9 +48,9 @@ pub(crate) struct PeerClient {
     node: NodeId,
     apply_on: ApplyOn,
     heartbeat_interval: Duration,
-    /// Every append is a heartbeat, to be gathered with others.
+    /// Whether this client only sends heartbeats, which are batched with those of other groups.
     for_heartbeats: bool,
-    /// The right to send a snapshot, once this client has waited for it.
+    /// A snapshot permit that this client acquired during its previous attempt.
     turn: Option<Turn>,
 }
 
@@ -72,10 +72,11 @@ pub(super) fn raft_client(connection: &Connection) -> RaftClient<Connection> {
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
 }
 
-/// Whether openraft should back off or try again.
+/// Converts an RPC error for openraft, which backs off after `Unreachable` and retries after
+/// `NetworkError`.
 pub(super) fn rpc_error(error: &CallError) -> RPCError<TypeConfig> {
-    // A node that is not the member has no say in what comes next, so there is no hurry to ask it
-    // again.
+    // If a different incarnation responded, the peer is not the expected member and cannot affect
+    // the group, so there is no reason to retry quickly.
     let is_member = !matches!(error, CallError::OtherStart);
     if is_member && error.may_have_been_processed() {
         NetworkError::from_string(error).into()
@@ -88,12 +89,13 @@ fn malformed(status: &Status) -> RPCError<TypeConfig> {
     NetworkError::from_string(status.message()).into()
 }
 
-/// Until a peer has voted, or has taken the leadership that it is handed: after some syncs, before which
-/// it may have to finish others.
+/// Timeout for vote and leadership transfer requests. The peer needs several disk syncs to handle
+/// them, and may have to finish earlier syncs first.
 const VOTE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Until a peer says whether it would vote, which needs no disk.
+/// Timeout for pre-vote requests, which require no disk I/O.
 const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(150);
-/// The status with which a candidate vetoes a pre-vote. Older versions treat it as a missing response.
+/// The gRPC status code with which a candidate vetoes a pre-vote. Older versions treat it as a
+/// missing response.
 pub(super) const VETO: Code = Code::Aborted;
 
 impl Network {
@@ -114,9 +116,10 @@ impl Network {
 }
 
 impl PeerClient {
-    /// Sends a request whose answer may wait for the peer's disk. A late answer does not end the
-    /// connection, which carries the heartbeats of all groups and checks by itself that the peer is
-    /// alive.
+    /// Sends a request whose response may be delayed by the peer's disk.
+    ///
+    /// A timeout does not close the connection, because the connection also carries the heartbeats
+    /// of all groups and has its own liveness check.
     async fn ask<T, F>(
         &self,
         timeout: Duration,
@@ -126,11 +129,13 @@ impl PeerClient {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let connection = self.transport.connection(self.node, Lane::Control)?;
-        // The deadline of `call` never passes: the shorter one below ends the wait.
+        // Give `call` a longer deadline so that the timeout below always fires first.
         let answer = call(&connection, 2 * timeout, rpc(raft_client(&connection)));
         match tokio::time::timeout(timeout, answer).await {
             Ok(answer) => answer.map_err(|error| rpc_error(&error)),
-            Err(_) => Err(NetworkError::from_string("the peer does not answer in time").into()),
+            Err(_) => {
+                Err(NetworkError::from_string("timed out waiting for the peer to respond").into())
+            }
         }
     }
 }
@@ -158,16 +163,20 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 impl RaftNetworkV2<TypeConfig> for PeerClient {
     type SnapshotData = SnapshotData;
 
-    /// A heartbeat. openraft asks for nothing else in this way, because entries have a stream.
+    /// Sends a heartbeat. openraft only calls this method for heartbeats, because entries are sent
+    /// through `stream_append`.
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        assert!(request.entries.is_empty(), "entries go through the stream");
+        assert!(
+            request.entries.is_empty(),
+            "entries must be sent through the append stream"
+        );
         let message = messages::heartbeat(self.group, &request);
         let transport = Arc::clone(&self.transport);
-        // The next heartbeat must not wait for this one.
+        // Time out before the next heartbeat is due, so that it is not delayed.
         let timeout = self.heartbeat_interval * 9 / 10;
         let sent_at = Instant::now();
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
@@ -228,7 +237,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let pre_vote = self.ballots.vetoes.request(self.node);
         let (campaign, pending) = (&self.ballots.campaign, self.ballots.pending_voters());
         if pending.contains(&self.node) || campaign.is_undecided(&pending) {
-            return Err(NetworkError::from_string("the last election is not decided yet").into());
+            return Err(
+                NetworkError::from_string("the previous election is still undecided").into(),
+            );
         }
         let _asked = self.ballots.ask(Question::PreVote, self.node);
         let deadline = Instant::now() + PRE_VOTE_TIMEOUT;
@@ -259,15 +270,17 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let connection = self.transport.connection(self.node, Lane::Snapshot)?;
         let pace = &self.transport.snapshot_pace;
         let Some(_turn) = self.turn.take().or_else(|| pace.try_turn()) else {
-            // By the time this snapshot may go, the log may begin after it. After an error openraft
-            // takes a new one.
+            // The log may be purged past this snapshot while we wait for a permit. Return an error
+            // after the wait, so that openraft retries with a fresh snapshot.
             drop(snapshot);
             tokio::select! {
                 biased;
                 closed = cancel => return Err(closed.into()),
                 turn = pace.turn() => self.turn = Some(turn),
             }
-            let waited = NetworkError::from_string("the snapshot has waited for its turn");
+            let waited = NetworkError::from_string(
+                "retrying with a fresh snapshot after waiting for another transfer",
+            );
             return Err(RPCError::from(waited).into());
         };
         let last = snapshot.meta.last_log_id.map_or(0, |id| id.index());
@@ -286,7 +299,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             closed = cancel => return Err(closed.into()),
             sent = sending => sent?,
         };
-        // A higher vote means that the peer has thrown the snapshot away.
+        // If the peer responds with a higher vote, it has discarded the snapshot.
         if answered <= vote {
             hold.installed();
             counted.done();

@@ -1,13 +1,15 @@
-//! Leaves out requests that only tell of a commit, where a later request tells of it too.
+//! Coalesces commit notifications with later AppendEntries requests.
 //!
-//! openraft tells a peer of every commit at once, by a request without entries unless there are new
-//! ones. On a busy stream there soon will be: such a request waits a moment for them. Most are then
-//! left out, and with them half of what a peer reads and answers.
+//! openraft notifies a peer of every commit immediately, using an empty request if there are no new
+//! entries. On a busy stream, new entries usually follow soon and can carry the commit index, so
+//! the empty request is delayed briefly. Most empty requests are then never sent, which halves the
+//! number of requests that a peer has to handle.
 //!
-//! The moment is measured by the time that the commit took, so it suits every machine and disk. A stream
-//! is busy while entries have followed its commits within that moment.
+//! The delay is proportional to the latency of the commit, so it adapts to the speed of the machine
+//! and its disk. A stream is considered busy as long as new entries keep arriving within that
+//! delay.
 //!
-//! A request is left out only if a later one, which is sent, says all that it says.
+//! A request is only dropped if a later request that supersedes it is sent.
 
 use std::time::Duration;
 
@@ -16,11 +18,13 @@ use tokio::time::Instant;
 
 use crate::raft_types::TypeConfig;
 
-/// A commit waits so many times as long as it took, within these limits.
+/// A commit notification is delayed by this multiple of the commit latency, clamped to the range
+/// from `DELAY_MIN` to `DELAY_MAX`.
 const DELAY_FACTOR: u32 = 3;
 const DELAY_MIN: Duration = Duration::from_millis(1);
 const DELAY_MAX: Duration = Duration::from_millis(10);
-/// So many entries in a row make a stream busy: more than one message's send, receive and delete.
+/// Number of consecutive requests with entries after which a stream is considered busy. It is
+/// chosen so that sending, receiving and deleting a single message does not reach it.
 const BUSY_STREAK: u32 = 4;
 
 type Request = AppendEntriesRequest<TypeConfig>;
@@ -28,18 +32,19 @@ type Request = AppendEntriesRequest<TypeConfig>;
 #[derive(Default)]
 pub(super) struct CommitHold {
     held: Option<Request>,
-    /// When the last entries went.
+    /// The time at which entries were last sent.
     sent_at: Option<Instant>,
-    /// Until when the first commit after them may wait.
+    /// The deadline for sending the first commit notification that follows the last entries.
     until: Option<Instant>,
-    /// Requests with entries in a row that came in time to carry a commit.
+    /// The number of consecutive requests with entries that arrived in time to carry a commit
+    /// notification.
     streak: u32,
 }
 
 impl CommitHold {
-    /// The request, if it is to be sent now.
+    /// Returns `request` if it should be sent immediately, or `None` if it has been delayed.
     pub(super) fn admit(&mut self, request: Request, now: Instant) -> Option<Request> {
-        // It carries the same commit or a later one.
+        // The new request supersedes the delayed one, because its commit index is at least as high.
         self.held = None;
         if !request.entries.is_empty() {
             self.streak = match self.until.take() {
@@ -59,7 +64,7 @@ impl CommitHold {
         None
     }
 
-    /// Ends when the request that is held has waited long enough.
+    /// Waits until the delayed request is due. Never completes if no request is delayed.
     pub(super) async fn waited(&self) {
         match self.until.filter(|_| self.held.is_some()) {
             Some(until) => tokio::time::sleep_until(until).await,
@@ -67,7 +72,7 @@ impl CommitHold {
         }
     }
 
-    /// The request that is held, to be sent now.
+    /// Removes and returns the delayed request so that it can be sent.
     pub(super) fn release(&mut self) -> Option<Request> {
         self.held.take()
     }

@@ -1,8 +1,11 @@
-//! Whether a leader is heard.
+//! Tracks whether a leader is still in contact with a quorum.
 //!
-//! A leader that others do not hear, or that does not hear them, has to be silent for a while, so that
-//! they elect another. It is heard if its heartbeats *arrive*: what a peer answers to one waits for
-//! the peer's disk, and no other leader would be served by that disk any sooner.
+//! A leader that cannot exchange messages with a quorum must pause its heartbeats so that the other
+//! members can elect a new leader.
+//!
+//! A peer is considered reachable when a heartbeat is *delivered* to it, even if the result is
+//! still outstanding. The result may be delayed by the peer's disk, and electing a different leader
+//! would not make that disk any faster.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,20 +14,21 @@ use parking_lot::Mutex;
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-/// When the last heartbeat was sent that has arrived, per peer.
+/// The send time of the most recent heartbeat that was delivered to each peer.
 #[derive(Debug, Default)]
 pub(super) struct Contacts(Mutex<BTreeMap<NodeId, Instant>>);
 
 impl Contacts {
-    /// The peer has taken what was sent at `sent_at`.
+    /// Records that a heartbeat sent at `sent_at` was delivered to `peer`.
     pub(super) fn arrived(&self, peer: NodeId, sent_at: Instant) {
         let mut contacts = self.0.lock();
         let last = contacts.entry(peer).or_insert(sent_at);
         *last = sent_at.max(*last);
     }
 
-    /// When a majority, counting this node, last heard this node; at the earliest `since`, when it
-    /// began to lead. `None` if this node is a majority by itself.
+    /// Returns the last time at which this node was in contact with a majority, including itself.
+    /// The result is never earlier than `since`, the time at which this node became the leader.
+    /// Returns `None` if this node is the only voter.
     pub(super) fn silent_since(
         &self,
         others: impl Iterator<Item = NodeId>,
@@ -40,14 +44,17 @@ impl Contacts {
     }
 }
 
-/// Whether a leader that was not heard for `silent_for` may send heartbeats. Turns of silence, in which
-/// others can elect a leader, alternate with turns in which it tries to be heard.
+/// Returns `true` if a leader that has had no contact with a quorum for `silent_for` may send
+/// heartbeats.
+///
+/// After its lease expires, the leader alternates between pausing, which lets the other members
+/// elect a new leader, and trying to reach them again.
 pub(super) fn may_send(silent_for: Duration, lease: Duration) -> bool {
     let Some(beyond) = silent_for.checked_sub(lease) else {
         return true;
     };
-    // Others vote for a new leader when this one's lease is over, after one election timeout, which is
-    // shorter than a lease.
+    // The other members start an election after one lease period plus one election timeout. The
+    // timeout is shorter than a lease, so a pause of two lease periods is enough.
     let turn = 2 * lease;
     beyond.as_nanos() / turn.as_nanos().max(1) % 2 == 1
 }
@@ -72,9 +79,9 @@ mod tests {
         contacts.arrived(NodeId(4), at(10));
         assert_eq!(silent(1, began), Some(began));
         assert_eq!(silent(2, began), Some(at(30)));
-        // Two of four others are needed.
+        // A majority of five requires two of the four peers.
         assert_eq!(silent(4, began), Some(at(10)));
-        // It leads anew: what was before does not count.
+        // Contacts from before the node was re-elected are ignored.
         assert_eq!(silent(2, at(100)), Some(at(100)));
     }
 

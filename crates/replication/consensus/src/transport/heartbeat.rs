@@ -1,4 +1,4 @@
-//! Heartbeats of all groups of a node, gathered per peer.
+//! Batches the heartbeats of all groups on a node into one message per peer.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,14 +18,14 @@ use super::client::{raft_client, rpc_error};
 use super::{RaftTransport, messages};
 use crate::raft_types::TypeConfig;
 
-/// How long a heartbeat waits for those of other groups. Small against the interval at which
-/// heartbeats are sent, and to be counted in every lease.
+/// How long a heartbeat waits for the heartbeats of other groups. This should be small relative to
+/// the heartbeat interval, because the delay reduces the usable part of every lease.
 const WINDOW: Duration = Duration::from_millis(3);
 
 type HeartbeatResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
-/// What waits to be sent, per peer. A group has one heartbeat under way at a time, so the number of
-/// groups bounds it.
+/// The heartbeats waiting to be sent to each peer. A group has at most one pending heartbeat per
+/// peer, so the size of a batch is bounded by the number of groups.
 #[derive(Default)]
 pub(super) struct Heartbeats {
     waiting: Mutex<BTreeMap<NodeId, Batch>>,
@@ -38,7 +38,8 @@ struct Batch {
     timeout: Duration,
 }
 
-/// Sends a heartbeat within the next [`WINDOW`], together with all others to the same peer.
+/// Sends a heartbeat within the next [`WINDOW`], batched with any other heartbeats to the same
+/// peer.
 pub(super) async fn send(
     transport: Arc<RaftTransport>,
     peer: NodeId,
@@ -67,7 +68,7 @@ pub(super) async fn send(
 }
 
 fn unanswered() -> RPCError<TypeConfig> {
-    Unreachable::from_string("the heartbeat was not answered").into()
+    Unreachable::from_string("no response to the heartbeat").into()
 }
 
 impl Batch {
@@ -88,8 +89,8 @@ impl Batch {
             Ok(responses) => {
                 transport.registry.contacts.arrived(peer, sent_at);
                 let results = forward(responses, &mut answers);
-                // The connection works, or there would be no responses. A heartbeat without an
-                // answer in time delays its own group alone.
+                // The response stream is open, so the connection is healthy. A heartbeat that times
+                // out now only affects its own group.
                 let _ = tokio::time::timeout_at(deadline, results).await;
             }
             Err(error) => {
@@ -113,7 +114,8 @@ async fn begin(
         .map_err(|error| rpc_error(&error))
 }
 
-/// Passes each result to the group that waits for it, until the peer has answered all.
+/// Forwards each heartbeat result to the group that is waiting for it, until the response stream
+/// ends.
 async fn forward(
     mut responses: Streaming<wire::HeartbeatResponse>,
     answers: &mut [Option<oneshot::Sender<HeartbeatResult>>],

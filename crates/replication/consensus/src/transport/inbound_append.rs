@@ -1,4 +1,4 @@
-//! The entries that a leader sends to a group on this node.
+//! Handles AppendEntries streams from a leader to a group on this node.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,26 +12,29 @@ use tonic::{Status, Streaming};
 use super::registry::{Registry, RunningGroup};
 use super::{messages, service};
 
-/// Until a stream that was opened says what it is for.
+/// Maximum time to wait for the first message of a stream, which identifies the group.
 const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The first message.
+/// Receives the first message of a stream.
 pub(super) async fn opening<T>(requests: &mut Streaming<T>) -> Result<T, Status> {
     let first = tokio::time::timeout(OPENING_TIMEOUT, requests.message())
         .await
-        .map_err(|_| Status::deadline_exceeded("the stream says nothing"))??;
-    first.ok_or_else(|| messages::malformed("an empty stream"))
+        .map_err(|_| {
+            Status::deadline_exceeded("timed out waiting for the first message of the stream")
+        })??;
+    first.ok_or_else(|| messages::malformed("the stream is empty"))
 }
 
-/// Hands the requests to the group in order and answers each in the same order. Ends with the first
-/// refusal, with the requests, and when the group is paused.
+/// Passes the requests to the group and yields the responses in the same order. The stream ends
+/// when a request is rejected, when the leader closes its side, or when replication is paused.
 pub(super) fn serve(
     registry: Arc<Registry>,
     group: &RunningGroup,
     requests: Streaming<wire::AppendRequest>,
 ) -> impl Stream<Item = Result<wire::AppendResponse, Status>> + Send + 'static {
     let id = group.id;
-    // A message that cannot be read ends the requests; the leader is told after the answers.
+    // A malformed message ends the request stream. The error is sent to the leader after the
+    // responses to all earlier requests.
     let malformed = Arc::new(Mutex::new(None));
     let seen = Arc::clone(&malformed);
     let inputs = requests
@@ -39,11 +42,11 @@ pub(super) fn serve(
         .map(move |request| match request.map(messages::to_append) {
             Ok(Ok(request)) => Some(request),
             Ok(Err(status)) => {
-                tracing::warn!(group = id.0, %status, "a leader sent what cannot be read");
+                tracing::warn!(group = id.0, %status, "received a malformed append request from the leader");
                 *seen.lock() = Some(status);
                 None
             }
-            // The leader has gone.
+            // The leader has disconnected.
             Err(_) => None,
         })
         .take_while(|request| future::ready(request.is_some()))

@@ -1,8 +1,8 @@
-//! A snapshot that a leader sends to a group on this node.
+//! Receives and installs snapshots that a leader sends to a group on this node.
 //!
-//! Everything is checked before openraft hears of the snapshot: one that cannot be installed would
-//! stop the group. Everything that takes long is done by then as well: while openraft installs, the group
-//! neither votes nor takes entries.
+//! The snapshot is fully validated before it is passed to openraft, because a failed installation
+//! would stop the group. All slow work is also done beforehand, because the group can neither vote
+//! nor append entries while openraft installs a snapshot.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::core_state::core_state;
 use crate::raft_types::{LogId, RaftVote};
 use crate::snapshot::{IncomingSnapshot, SnapshotData, SnapshotError};
 
-/// Until the leader sends one more chunk.
+/// Maximum time to wait for the next chunk from the leader.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Requests = Streaming<wire::InstallSnapshotRequest>;
@@ -27,12 +27,14 @@ type Requests = Streaming<wire::InstallSnapshotRequest>;
 pub(super) async fn opening(requests: &mut Requests) -> Result<wire::SnapshotOpening, Status> {
     match inbound_append::opening(requests).await?.part {
         Some(Part::Opening(opening)) => Ok(opening),
-        Some(Part::Chunk(_)) | None => Err(messages::malformed("a snapshot without an opening")),
+        Some(Part::Chunk(_)) | None => Err(messages::malformed(
+            "the snapshot stream has no opening message",
+        )),
     }
 }
 
-/// Receives and installs. Answers this node's vote, which is higher than the sender's if the sender
-/// does not lead any more.
+/// Receives and installs a snapshot. Returns this node's vote, which is higher than `leader` if the
+/// sender has been deposed.
 pub(super) async fn install(
     registry: &Registry,
     group: &Arc<RunningGroup>,
@@ -49,11 +51,13 @@ pub(super) async fn install(
     if is_in_log(group, leader, meta.last_log_id).await? {
         return Ok(leader);
     }
-    tracing::info!(group = group.id.0, last = ?meta.last_log_id, "installing a snapshot");
+    let last_index = meta.last_log_id.map(|id| id.index());
+    tracing::info!(group = group.id.0, last_index, "installing a snapshot");
     let snapshot = Snapshot { meta, snapshot };
     let response = group.raft.install_full_snapshot(leader, snapshot).await;
     let answered = response.map_err(service::stopped)?.vote;
-    // Else a higher vote came between.
+    // If the votes differ, this node saw a higher vote during the transfer and discarded the
+    // snapshot.
     if answered == leader {
         registry.snapshots.installed.increment();
         registry.snapshots.installed_bytes.add(bytes);
@@ -61,12 +65,15 @@ pub(super) async fn install(
     Ok(answered)
 }
 
-/// Whether the log has what the snapshot ends with, and so all that it covers: entries and snapshots
-/// have connections of their own, so entries that follow the snapshot may have come before it. Such a
-/// snapshot brings nothing, and openraft would then believe that the log ends where the snapshot does.
+/// Returns `true` if the log already contains the snapshot's last entry, and therefore everything
+/// that the snapshot covers.
 ///
-/// This asks openraft by an append without entries in the leader's name, which renews this node's
-/// promise to the leader as the snapshot would.
+/// Entries and snapshots use separate connections, so later entries can overtake a snapshot. Such a
+/// snapshot is redundant, and installing it would make openraft assume that the log ends at the
+/// snapshot.
+///
+/// The check is made by sending openraft an empty AppendEntries request with the leader's vote.
+/// This also renews the leader's lease, just as the snapshot would have.
 async fn is_in_log(
     group: &RunningGroup,
     leader: RaftVote,
@@ -76,7 +83,7 @@ async fn is_in_log(
         vote: leader,
         prev_log_id: last,
         entries: Vec::new(),
-        // A snapshot has only what is committed.
+        // A snapshot only contains committed entries.
         leader_commit: last,
     };
     let response = group.raft.append_entries(nothing_after).await;
@@ -84,7 +91,8 @@ async fn is_in_log(
     Ok(matches!(response, AppendEntriesResponse::Success))
 }
 
-/// A whole snapshot, ready to be installed, and how many bytes it came in.
+/// Receives all chunks of a snapshot. Returns the prepared snapshot and the number of bytes
+/// received.
 async fn receive(
     registry: &Registry,
     group: &Arc<RunningGroup>,
@@ -96,12 +104,16 @@ async fn receive(
     while !incoming.is_complete() {
         let request = tokio::time::timeout(CHUNK_TIMEOUT, requests.message())
             .await
-            .map_err(|_| Status::deadline_exceeded("the snapshot does not go on"))??;
+            .map_err(|_| {
+                Status::deadline_exceeded("timed out waiting for the next snapshot chunk")
+            })??;
         let Some(Part::Chunk(chunk)) = request.and_then(|request| request.part) else {
             return Err(rejected(&SnapshotError::Truncated));
         };
         if !group.is_newest_snapshot(number) {
-            return Err(Status::aborted("a newer snapshot is coming"));
+            return Err(Status::aborted(
+                "the snapshot was superseded by a newer one",
+            ));
         }
         registry.check_replicates(group.id)?;
         bytes += chunk.len() as u64;
@@ -112,6 +124,6 @@ async fn receive(
 }
 
 fn rejected(error: &SnapshotError) -> Status {
-    tracing::warn!(%error, "a snapshot was refused");
+    tracing::warn!(%error, "rejected a snapshot from the leader");
     Status::data_loss(error.to_string())
 }

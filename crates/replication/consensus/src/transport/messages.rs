@@ -1,4 +1,5 @@
-//! Between openraft's words and those on the wire. What comes from a peer is checked here.
+//! Conversions between openraft's types and the protobuf wire types. Messages from peers are
+//! validated during the conversion.
 
 use openraft::raft::{
     AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest,
@@ -29,7 +30,7 @@ pub(super) fn vote(vote: &RaftVote) -> wire::Vote {
 }
 
 pub(super) fn to_vote(vote: Option<wire::Vote>) -> Result<RaftVote, Status> {
-    let message = vote.ok_or_else(|| malformed("a message without a vote"))?;
+    let message = vote.ok_or_else(|| malformed("the message has no vote"))?;
     let mut vote = RaftVote::new(message.term, message.node);
     vote.committed = message.committed;
     Ok(vote)
@@ -80,7 +81,7 @@ pub(super) fn to_append(
     for (index, entry) in (first..).zip(message.entries) {
         let entry = to_entry(entry)?;
         if entry.log_id.index() != index {
-            return Err(malformed("entries that do not follow one another"));
+            return Err(malformed("the entries do not have consecutive indexes"));
         }
         entries.push(entry);
     }
@@ -95,7 +96,7 @@ pub(super) fn to_append(
 fn to_entry(entry: wire::Entry) -> Result<RaftEntry, Status> {
     let id = entry
         .id
-        .ok_or_else(|| malformed("an entry without an id"))?;
+        .ok_or_else(|| malformed("the entry has no log ID"))?;
     codec::entry::decode(squorum_log::Entry {
         id: squorum_log::LogId::new(id.term, id.index),
         payload: entry.payload,
@@ -125,7 +126,7 @@ pub(super) fn to_append_result(
         Some(Kind::HigherVote(vote)) => {
             Ok(Err(StreamAppendError::HigherVote(to_vote(Some(vote))?)))
         }
-        None => Err(malformed("an answer without a result")),
+        None => Err(malformed("the response has no result")),
     }
 }
 

@@ -1,28 +1,33 @@
-//! Raft between nodes: what openraft sends goes over `squorum-peer`, what peers send comes to the
-//! groups that run here.
+//! The Raft network transport.
+//!
+//! This module sends openraft's RPCs over `squorum-peer` connections and dispatches incoming RPCs
+//! to the groups running on this node.
 //!
 //! ```text
-//!  group's core ──► Network ──► PeerClient ─┬─ heartbeats ──► Heartbeats: one message per peer
-//!                                           ├─ entries ─────► AppendStream: pipelined, in order
-//!                                           ├─ votes, hand-over
-//!                                           └─ snapshot ────► chunks, on a connection of its own
+//!  Raft core ──► Network ──► PeerClient ─┬─ heartbeats ──► Heartbeats: one message per peer
+//!                                        ├─ entries ─────► AppendStream: pipelined, in order
+//!                                        ├─ votes, leadership transfers
+//!                                        └─ snapshot ────► chunks, on a separate connection
 //!
-//!  peers ──► RaftService ──► Registry ──► group's core
+//!  peers ──► RaftService ──► Registry ──► Raft core
 //! ```
 //!
-//! What it keeps:
+//! Invariants:
 //!
-//! 1. openraft is told "unreachable", which makes it back off, only of what surely did not arrive or
-//!    was refused; all else is a network error, which it repeats.
-//! 2. Nothing waits without a bound: every RPC has a deadline of its own, and a stream has to make
-//!    progress. openraft's limits are for single messages and must not end a stream.
-//! 3. A group that does not run here is unavailable. It neither grants nor refuses a vote.
-//! 4. A node that has just restarted does not vote before every lease that it may have granted has
-//!    ended ([`Registry`]): openraft forgets them.
-//! 5. No deadline of a vote is shorter than a slow disk takes: see [`ballots`].
-//! 6. A leader's lease is dated by messages that a quorum took: see [`promises`].
-//! 7. Entries are read for a peer only while its answers are awaited, so that a stream that has
-//!    failed reads nothing that was purged since.
+//! 1. A failure is reported to openraft as "unreachable", which makes it back off, only if the
+//!    request was rejected or was definitely not delivered. Any other failure is a network error,
+//!    which openraft retries.
+//! 2. Every wait is bounded. Each RPC has its own deadline, and each stream must keep making
+//!    progress. openraft's timeouts are meant for single messages and must not terminate a stream.
+//! 3. A group that is not running on this node responds with "unavailable". It neither grants nor
+//!    rejects votes.
+//! 4. After a restart, a node does not vote until any lease that it may have granted has expired,
+//!    because openraft does not persist leases (see [`Registry`]).
+//! 5. Vote timeouts are long enough for a slow disk (see [`ballots`]).
+//! 6. A leader's lease starts at the send time of the messages that a quorum acknowledged (see
+//!    [`promises`]).
+//! 7. Entries are only read for a peer while openraft is waiting for its responses, so a failed
+//!    stream never reads entries that have since been purged.
 
 mod append;
 mod ballots;
@@ -58,7 +63,7 @@ pub use self::service::RaftService;
 pub use self::snapshot_metrics::SnapshotCounts;
 use self::snapshot_pace::SnapshotPace;
 
-/// Carries the messages of all groups of a node. One per node.
+/// The Raft transport of a node, shared by all of its groups.
 pub struct RaftTransport {
     peers: Peers,
     registry: Arc<Registry>,
@@ -67,7 +72,8 @@ pub struct RaftTransport {
 }
 
 impl RaftTransport {
-    /// Snapshots of all groups together go to peers at `snapshot_bytes_per_second` at most.
+    /// Creates a transport. `snapshot_bytes_per_second` limits the combined rate at which all
+    /// groups send snapshots.
     pub fn new(peers: Peers, snapshot_bytes_per_second: u64) -> Arc<RaftTransport> {
         Arc::new(RaftTransport {
             peers,
@@ -77,21 +83,24 @@ impl RaftTransport {
         })
     }
 
-    /// What peers call, for [`Services::for_members`](squorum_peer::Services::for_members).
+    /// Returns the gRPC service that handles Raft RPCs from peers. Register it with
+    /// [`Services::for_members`](squorum_peer::Services::for_members).
     pub fn service(&self) -> RaftServer<RaftService> {
         RaftServer::new(RaftService::new(Arc::clone(&self.registry)))
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Stops or resumes taking the entries and snapshots of shards. Paused replicas still vote and answer
-    /// heartbeats, and their leaders treat them like followers that are unreachable for replication.
+    /// Pauses or resumes the replication of shards to this node.
+    ///
+    /// A paused replica rejects entries and snapshots, but still votes and responds to heartbeats.
+    /// For the purposes of replication, its leader treats it as unreachable.
     pub fn pause_shards(&self, is_paused: bool) {
         let flag = &self.registry.are_shards_paused;
         flag.store(is_paused, Ordering::Relaxed);
     }
 
-    /// Snapshots that were sent and installed so far.
+    /// Returns the counters for sent and installed snapshots.
     pub fn snapshots(&self) -> SnapshotCounts {
         self.registry.snapshots.read()
     }

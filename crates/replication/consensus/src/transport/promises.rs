@@ -1,9 +1,12 @@
-//! What followers have promised their leader: each elects nobody else for one lease after it took a
-//! message of this leader.
+//! Tracks the acknowledgements on which a leader's lease is based.
 //!
-//! openraft dates an answer by the last entry that it acknowledges. A request that only tells of a commit
-//! has the same last entry as the one before it: an answer to the one before would date the lease from a
-//! request that nobody took, or that was never sent. So the lease is counted here, by messages.
+//! After a follower accepts a message from its leader, it does not vote for another candidate for
+//! one lease period.
+//!
+//! openraft matches a response to its request by the last log ID that it acknowledges. A commit
+//! notification has the same last log ID as the preceding request, so the response to that request
+//! could extend the lease based on a notification that was never received, or even sent. This
+//! module avoids the problem by tracking the send time of each individual message.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +17,8 @@ use tokio::time::Instant;
 #[derive(Debug, Default)]
 pub(crate) struct Promises(watch::Sender<Taken>);
 
-/// When the last message was sent that each follower took, in the last term in which one did.
+/// The send time of the latest message that each follower has acknowledged. Only the most recent
+/// term with an acknowledgement is tracked.
 #[derive(Debug, Default)]
 struct Taken {
     term: u64,
@@ -22,13 +26,14 @@ struct Taken {
 }
 
 impl Promises {
-    /// `follower` has taken what the leader of `term` sent at `sent_at`.
+    /// Records that `follower` acknowledged a message that the leader of `term` sent at `sent_at`.
     pub(super) fn taken(&self, follower: NodeId, term: u64, sent_at: Instant) {
         self.0
             .send_modify(|taken| taken.note(follower.0, term, sent_at));
     }
 
-    /// Since when `leader` has the promises of a quorum in `term`: when it had sent what they took.
+    /// Returns the start of `leader`'s lease in `term`. This is the latest time such that a quorum
+    /// has acknowledged messages sent at or after it.
     pub(crate) fn of_quorum(
         &self,
         (leader, term): (NodeId, u64),
@@ -37,7 +42,8 @@ impl Promises {
         self.0.borrow().by_quorum((leader.0, term), configs)
     }
 
-    /// Waits until a quorum has taken what `leader` sent in `term` after `moment`.
+    /// Waits until a quorum has acknowledged messages that `leader` sent in its term at or after
+    /// `moment`.
     pub(crate) async fn of_quorum_after(
         &self,
         moment: Instant,
@@ -49,7 +55,7 @@ impl Promises {
             .of_quorum(leader, &configs())
             .is_none_or(|sent_at| sent_at < moment)
         {
-            // Its sender is here.
+            // `changed` cannot fail, because `self` owns the sender.
             let _ = changes.changed().await;
         }
     }
@@ -67,7 +73,8 @@ impl Taken {
         }
     }
 
-    /// A majority of each of `configs`, of which there are two while members change.
+    /// Returns the latest send time acknowledged by a majority of every voter set in `configs`.
+    /// There are two voter sets during joint consensus.
     fn by_quorum(&self, (leader, term): (u64, u64), configs: &[BTreeSet<u64>]) -> Option<Instant> {
         let now = Instant::now();
         let sent_at = |voter: &u64| match *voter {
@@ -80,7 +87,7 @@ impl Taken {
             times.sort_unstable_by(|a, b| b.cmp(a));
             times.get(times.len() / 2).copied().flatten()
         };
-        // `None` is the least.
+        // `None` sorts first, so the result is `None` if any voter set lacks a majority.
         configs.iter().map(by_majority).min().flatten()
     }
 }
@@ -111,12 +118,12 @@ mod tests {
         assert_eq!(promises.of_quorum(LEADER, &five), None);
         promises.taken(NodeId(4), 7, at(10));
         assert_eq!(promises.of_quorum(LEADER, &five), Some(at(10)));
-        // Answers may come out of order.
+        // Responses may arrive out of order.
         promises.taken(NodeId(2), 7, at(20));
         assert_eq!(promises.of_quorum(LEADER, &three), Some(at(30)));
         assert_eq!(promises.of_quorum(LEADER, &[voters([1])]), Some(at(100)));
         assert_eq!(promises.of_quorum(LEADER, &[]), None);
-        // A leader that is no voter needs a majority of the others.
+        // A leader that is not a voter needs a majority of the voters without counting itself.
         assert_eq!(
             promises.of_quorum(LEADER, &[voters([2, 3, 4])]),
             Some(at(10))

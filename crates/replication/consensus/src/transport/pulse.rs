@@ -1,8 +1,9 @@
-//! When a node's leaders send their heartbeats: all groups at the same moment.
+//! The ticker that triggers heartbeats for all groups on a node at the same time.
 //!
-//! openraft would give each group a clock of its own. Then a node wakes up, and wakes its peers, once
-//! for each group and interval; an idle cluster spent more than half of its time on that. Groups that
-//! beat together share the message to each peer (see [`heartbeat`](super::heartbeat)).
+//! openraft would run a separate timer for each group, waking the node and its peers once per group
+//! and interval. Those wakeups would account for more than half of the CPU time of an idle cluster.
+//! With a shared ticker, the heartbeats to each peer can be batched into one message (see
+//! [`heartbeat`](super::heartbeat)).
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -16,10 +17,10 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use super::contacts::{Contacts, may_send};
 use super::registry::{Registry, RunningGroup};
 
-/// Runs until no group is left.
+/// Triggers heartbeats every `period` until no groups are registered.
 pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
     let mut beats = interval(period);
-    // After a pause, one heartbeat is as good as all that were missed.
+    // After a stall, a single heartbeat is enough. There is no need to catch up on missed ticks.
     beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         beats.tick().await;
@@ -39,8 +40,8 @@ fn beat(group: &Arc<RunningGroup>, contacts: &Contacts) {
     if leads_and_may_send(group, contacts) {
         let trigger = group.raft.trigger();
         let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
-        // A core whose queue is full is busy with entries, which are as good. One that has ended is
-        // about to be removed.
+        // Failures can be ignored. If the core's queue is full, it is replicating entries, which
+        // also act as heartbeats. If the core has stopped, the group is about to be unregistered.
         let _ = heartbeat.now_or_never();
     }
 }

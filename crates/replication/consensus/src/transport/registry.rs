@@ -18,7 +18,7 @@ use crate::raft_types::TypeConfig;
 use crate::snapshot::SnapshotStore;
 use crate::state_machine::StateMachine;
 
-/// The groups that run on this node, for what peers send.
+/// The groups running on this node, used to dispatch incoming RPCs.
 #[derive(Default)]
 pub(crate) struct Registry {
     running: Mutex<Running>,
@@ -31,30 +31,32 @@ pub(crate) struct Registry {
 #[derive(Default)]
 struct Running {
     groups: BTreeMap<GroupId, Arc<RunningGroup>>,
-    /// Whether the pulse runs, which sends the groups' heartbeats. It ends when there are no
-    /// groups.
+    /// Whether the heartbeat ticker task is running. The task exits when no groups are registered.
     has_pulse: bool,
 }
 
-/// A group that answers peers.
+/// The state needed to handle peer RPCs for one group.
 pub(crate) struct RunningGroup {
     pub(crate) id: GroupId,
     pub(crate) raft: Raft<TypeConfig, StateMachine>,
     pub(crate) store: Arc<dyn SnapshotStore>,
     pub(crate) apply_on: ApplyOn,
-    /// Until then, a leader to which this node promised a lease before it restarted may still count
-    /// on it.
+    /// The earliest time at which this node may vote. Until then, a leader may still rely on a
+    /// lease that this node granted before it restarted.
     pub(crate) votes_from: Instant,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
-    /// The term in which this node leads, if it does, and since when the pulse knows.
+    /// If this node is the leader, its term and the time at which the heartbeat ticker first
+    /// observed that term.
     pub(crate) led: Mutex<Option<(u64, Instant)>>,
-    /// Snapshots that began to come, so that a new one ends the one before.
+    /// The number of incoming snapshot transfers started so far. A transfer uses this to detect
+    /// that it has been superseded.
     pub(crate) incoming: AtomicU64,
 }
 
 impl RunningGroup {
-    /// Since when this node leads in `term`; `None`: it does not lead.
+    /// Returns the time at which this node was first seen as the leader of `term`. Pass `None` if
+    /// this node is not the leader.
     pub(super) fn led_since(&self, term: Option<u64>, now: Instant) -> Option<Instant> {
         let mut led = self.led.lock();
         *led = term.map(|term| match *led {
@@ -64,7 +66,7 @@ impl RunningGroup {
         led.map(|(_, since)| since)
     }
 
-    /// Begins to receive a snapshot, which is the newest from now on.
+    /// Registers a new incoming snapshot, superseding any earlier one, and returns its number.
     pub(crate) fn begin_snapshot(&self) -> u64 {
         self.incoming.fetch_add(1, Ordering::Relaxed) + 1
     }
@@ -74,15 +76,17 @@ impl RunningGroup {
     }
 }
 
-/// Ends with the group.
+/// A guard that removes a group from the registry when dropped.
 pub(crate) struct Registration {
     registry: Arc<Registry>,
     group: Arc<RunningGroup>,
 }
 
 impl Registry {
-    /// From now on peers reach the group and hear its heartbeats, until the registration is dropped.
-    /// Replaces an earlier run of it. All groups have the same heartbeat interval.
+    /// Registers a group, replacing any earlier registration with the same ID. The group receives
+    /// RPCs and sends heartbeats until the returned guard is dropped.
+    ///
+    /// All groups must use the same heartbeat interval.
     pub(crate) fn register(
         self: &Arc<Self>,
         group: RunningGroup,
@@ -105,10 +109,12 @@ impl Registry {
         let running = self.running.lock();
         let group_id = GroupId(group);
         let found = running.groups.get(&group_id).map(Arc::clone);
-        found.ok_or_else(|| Status::unavailable(format!("group {group} does not run here")))
+        found.ok_or_else(|| {
+            Status::unavailable(format!("group {group} is not running on this node"))
+        })
     }
 
-    /// Fails while the group must not take entries or snapshots.
+    /// Returns an error if replication to `group` is paused.
     pub(super) fn check_replicates(&self, group: GroupId) -> Result<(), Status> {
         match group != GroupId::META && self.are_shards_paused.load(Ordering::Relaxed) {
             true => Err(Status::unavailable("the node's disk is full")),
@@ -116,7 +122,8 @@ impl Registry {
         }
     }
 
-    /// For the pulse: every group, or `None` if there is none and it shall end.
+    /// Returns all registered groups for the heartbeat ticker. Returns `None` if there are none, in
+    /// which case the ticker must exit.
     pub(super) fn pulse_groups(&self) -> Option<Vec<Arc<RunningGroup>>> {
         let mut running = self.running.lock();
         running.has_pulse = !running.groups.is_empty();

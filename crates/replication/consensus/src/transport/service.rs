@@ -22,7 +22,7 @@ use super::{inbound_append, inbound_snapshot, messages};
 use crate::core_state::core_state;
 use crate::raft_types::TypeConfig;
 
-/// Answers what peers ask of the groups that run on this node.
+/// The gRPC service that handles Raft RPCs for the groups running on this node.
 pub struct RaftService {
     registry: Arc<Registry>,
 }
@@ -44,30 +44,34 @@ impl RaftService {
             promise(&group, messages::to_heartbeat(heartbeat)?).await
         };
         wire::HeartbeatResult {
-            // One message has far fewer heartbeats.
+            // A batch never contains anywhere near `u32::MAX` heartbeats.
             position: u32::try_from(position).unwrap_or(u32::MAX),
             result: result.await.ok().as_ref().map(messages::append_result),
         }
     }
 
-    /// The group, if this node may vote in it already.
+    /// Returns the group that `request` addresses, or an error if this node may not vote in it yet.
     fn voter(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
         let group = self.registry.get(request.group)?;
-        // A leader that hands over has given up its lease.
+        // There is no need to wait during a leadership transfer, because the old leader has given
+        // up its lease.
         if !request.leadership_transfer && Instant::now() < group.votes_from {
-            return Err(Status::unavailable("restarted a moment ago"));
+            return Err(Status::unavailable(
+                "this node restarted recently and cannot vote yet",
+            ));
         }
         Ok(group)
     }
 }
 
-/// An answer that takes longer waits for the disk.
+/// If a heartbeat response takes longer than this, we assume that it is waiting for a disk sync.
 const PROMPT: Duration = Duration::from_millis(5);
 
-/// Answers a heartbeat: the leader may count on this node for a lease.
+/// Handles a heartbeat. A successful response extends the leader's lease.
 ///
-/// openraft answers when all is synced that came before. The promise needs no disk, and a leader that
-/// had to wait for it could neither read from its own state nor take entries on a slow one.
+/// openraft only responds after all earlier writes have been synced, but granting a lease requires
+/// no disk I/O. This function therefore responds early if the disk is slow. Otherwise the leader's
+/// lease would expire, and it could neither serve local reads nor accept proposals.
 async fn promise(
     group: &RunningGroup,
     heartbeat: AppendEntriesRequest<TypeConfig>,
@@ -77,7 +81,8 @@ async fn promise(
     if let Ok(answer) = tokio::time::timeout(PROMPT, answer.as_mut()).await {
         return answer;
     }
-    // The core takes one after the other, so it has seen the heartbeat when it says this.
+    // The core processes messages in order, so it has handled the heartbeat by the time this query
+    // returns.
     let vote = core_state(&group.raft, |state| *state.vote_ref()).await;
     let is_promised = vote.map_err(stopped)? == leader;
     match answer.as_mut().now_or_never() {
@@ -87,7 +92,7 @@ async fn promise(
     }
 }
 
-/// One append that waits for its own answer.
+/// Submits a single AppendEntries request to the core and waits for the response.
 async fn append(
     group: &RunningGroup,
     request: AppendEntriesRequest<TypeConfig>,
@@ -95,16 +100,20 @@ async fn append(
     let previous = request.prev_log_id;
     let response = group.raft.append_entries(request).await.map_err(stopped)?;
     if response.is_conflict() && previous.is_none() {
-        return Err(Status::internal("nothing conflicts with the log's begin"));
+        return Err(Status::internal(
+            "unexpected conflict at the start of the log",
+        ));
     }
     Ok(response.into_stream_result(previous, previous))
 }
 
-/// Time for this node to sync the log of the leader that hands over.
+/// Maximum time for this node to sync the old leader's entries during a leadership transfer.
 const TAKE_OVER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Obeys a leader that wants this node, or another, to lead. That leader has given up already, so it
-/// is better to wait for the disk, for which openraft has little patience, than to let the order go.
+/// Handles a leadership transfer request, whose target may be this node or another one.
+///
+/// openraft only waits briefly for the log to be synced. The old leader has already stopped
+/// serving, so it is better to keep retrying than to abandon the transfer.
 async fn take_over(
     group: &RunningGroup,
     request: TransferLeaderRequest<TypeConfig>,
@@ -112,7 +121,7 @@ async fn take_over(
     let until = Instant::now() + TAKE_OVER_TIMEOUT;
     let successor = NodeId(*request.to_node_id());
     let _take_over = group.ballots.campaign.transfer_to(successor);
-    // Every round waits for the log.
+    // This is not a busy loop, because each attempt waits for the log.
     loop {
         let taken = group.raft.handle_transfer_leader(request.clone()).await;
         match taken.map_err(stopped)? {
@@ -123,8 +132,8 @@ async fn take_over(
     }
 }
 
-/// Whether the sender of a pre-vote must wait for this node's campaign. A sender with a longer log need
-/// not: this node may be waiting for entries that never arrive.
+/// Returns `true` if the sender of a pre-vote must wait for this node's campaign. A sender with a
+/// longer log is never vetoed, because this node may be waiting for entries that will never arrive.
 fn vetoes(group: &RunningGroup, request: &VoteRequest<TypeConfig>) -> bool {
     let (ballots, rival) = (&group.ballots, NodeId(request.vote.leader_id.voted_for));
     let own_index = group.raft.metrics().borrow_watched().last_log_index;
@@ -192,13 +201,13 @@ impl Raft for RaftService {
         let group = self.voter(&request)?;
         let request = messages::to_vote_request(&request)?;
         if vetoes(&group, &request) {
-            return Err(Status::new(VETO, "this node is being elected"));
+            return Err(Status::new(VETO, "this node's own election is in progress"));
         }
         if !group
             .ballots
             .may_promise(NodeId(request.vote.leader_id.voted_for))
         {
-            return Err(Status::unavailable("is for another candidate"));
+            return Err(Status::unavailable("this node supports another candidate"));
         }
         let response = group.raft.pre_vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_response(&response)))

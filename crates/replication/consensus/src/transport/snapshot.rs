@@ -1,4 +1,4 @@
-//! A snapshot on its way to a peer.
+//! Sends snapshots to peers.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -23,12 +23,12 @@ use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
 use crate::snapshot::{Chunks, SnapshotData, SnapshotError};
 
-/// Until the peer has taken one more chunk.
+/// Maximum time to wait for the peer to accept the next chunk.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
-/// Until the peer, which has all chunks, has installed them.
+/// Maximum time to wait for the peer to install the snapshot after it has received the last chunk.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// What every chunk passes on its way.
+/// Applies rate limiting and accounting to each outgoing chunk.
 pub(super) struct Meter<'a> {
     pub(super) pace: &'a SnapshotPace,
     pub(super) sent_bytes: &'a Counter,
@@ -43,7 +43,7 @@ impl Meter<'_> {
     }
 }
 
-/// Sends the snapshot and waits until it is installed. Answers the peer's vote.
+/// Sends a snapshot and waits until the peer has installed it. Returns the peer's vote.
 pub(super) async fn send(
     connection: &Connection,
     group: GroupId,
@@ -67,11 +67,13 @@ pub(super) async fn send(
         Either::Right((Err(FeedError::Unreadable(error)), _)) => return Err(unreadable(&error)),
         Either::Right((Err(FeedError::Stalled), _)) => {
             connection.failed(generation);
-            return Err(network_error("the peer takes no more chunks"));
+            return Err(network_error(
+                "timed out sending a snapshot chunk to the peer",
+            ));
         }
         Either::Right((Ok(()), response)) => tokio::time::timeout(INSTALL_TIMEOUT, response)
             .await
-            .map_err(|_| network_error("the peer does not say that the snapshot is installed"))?,
+            .map_err(|_| network_error("timed out waiting for the peer to install the snapshot"))?,
     };
     let response = response.map_err(|status| {
         let error = CallError::from(status);
@@ -89,7 +91,8 @@ enum FeedError {
     Stalled,
 }
 
-/// Hands over all parts. Ends early if the call has ended, which then says why.
+/// Sends the opening message and all chunks into the request stream. Returns early if the RPC has
+/// already finished, in which case its response contains the reason.
 async fn feed(
     parts: mpsc::Sender<wire::InstallSnapshotRequest>,
     opening: Part,

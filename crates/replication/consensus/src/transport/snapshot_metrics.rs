@@ -1,6 +1,6 @@
 use squorum_types::measure::Counter;
 
-/// Counts the snapshots of all groups of a node.
+/// Snapshot metrics, aggregated over all groups on a node.
 #[derive(Debug, Default)]
 pub(crate) struct SnapshotMetrics {
     pub(super) sent: Counter,
@@ -10,17 +10,17 @@ pub(crate) struct SnapshotMetrics {
     pub(super) installed_bytes: Counter,
 }
 
-/// Snapshots so far, of all groups of a node.
+/// Cumulative snapshot counts for all groups on a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotCounts {
-    /// Snapshots that a peer has said it installed.
+    /// Number of sent snapshots whose installation the peer has confirmed.
     pub sent: u64,
-    /// Bytes of all snapshots that were begun.
+    /// Total number of snapshot bytes sent, including those of incomplete transfers.
     pub sent_bytes: u64,
-    /// Snapshots that were begun and not brought to their end.
+    /// Number of outgoing transfers that were started but not completed.
     pub failed: u64,
     pub installed: u64,
-    /// Bytes of the snapshots that were installed.
+    /// Total size of the snapshots installed on this node, in bytes.
     pub installed_bytes: u64,
 }
 
@@ -35,7 +35,8 @@ impl SnapshotMetrics {
         }
     }
 
-    /// Counts a snapshot that is about to be sent as failed, unless it is brought to its end.
+    /// Starts tracking an outgoing snapshot. The transfer is counted as failed unless `done` is
+    /// called on the returned guard.
     pub(super) fn begin(&self) -> SendingSnapshot<'_> {
         SendingSnapshot {
             metrics: self,
@@ -44,7 +45,8 @@ impl SnapshotMetrics {
     }
 }
 
-/// A snapshot that is being sent. Whoever cancels it just drops it.
+/// A guard for an outgoing snapshot. Dropping it without calling `done`, as happens on
+/// cancellation, records a failure.
 #[derive(Debug)]
 pub(super) struct SendingSnapshot<'a> {
     metrics: &'a SnapshotMetrics,

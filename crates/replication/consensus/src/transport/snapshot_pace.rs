@@ -1,8 +1,8 @@
-//! How fast a node sends snapshots.
+//! Rate limiting for outgoing snapshots.
 //!
-//! A peer that was away needs a snapshot of every group, and the node that sends them needs its cores,
-//! its disk and its network for clients: so they go one after the other, and no faster than allowed.
-//! What the peer does with one, writing, sorting and ingesting it, keeps the same pace.
+//! A peer that has been offline may need a snapshot of every group, while the sender still needs
+//! its CPU, disk and network to serve clients. Snapshots are therefore sent one at a time and at a
+//! limited rate. This also limits the rate at which the peer writes, sorts and ingests the data.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +14,11 @@ use tokio::time::Instant;
 pub(super) struct SnapshotPace {
     turns: Arc<Semaphore>,
     bytes_per_second: u64,
-    /// When the pace allows the next bytes, after all that were let through so far.
+    /// The earliest time at which the rate limit allows more bytes to be sent.
     free_at: Mutex<Option<Instant>>,
 }
 
-/// The right to send one snapshot, until it is dropped.
+/// A permit to send one snapshot. It is released when dropped.
 pub(super) type Turn = OwnedSemaphorePermit;
 
 impl SnapshotPace {
@@ -30,18 +30,18 @@ impl SnapshotPace {
         }
     }
 
-    /// The right to send a snapshot, if nobody has it.
+    /// Acquires the permit, or returns `None` if another snapshot is being sent.
     pub(super) fn try_turn(&self) -> Option<Turn> {
         Arc::clone(&self.turns).try_acquire_owned().ok()
     }
 
-    /// Waits until no other snapshot is being sent.
+    /// Acquires the permit, waiting until no other snapshot is being sent.
     pub(super) async fn turn(&self) -> Turn {
         let turn = Arc::clone(&self.turns).acquire_owned().await;
         turn.expect("the semaphore is never closed")
     }
 
-    /// Waits until `bytes` more may go.
+    /// Waits until the rate limit allows another `bytes` bytes to be sent.
     pub(super) async fn pass(&self, bytes: u64) {
         let at = {
             let (now, mut free_at) = (Instant::now(), self.free_at.lock());
@@ -64,9 +64,9 @@ mod tests {
         for _ in 0..5 {
             pace.pass(500).await;
         }
-        // The fifth began when the four before it were paid for.
+        // The fifth chunk only waits for the time budget of the first four.
         assert_eq!(began.elapsed(), Duration::from_secs(2));
-        // Time that nobody used is not saved up.
+        // Idle time does not accumulate as credit.
         tokio::time::advance(Duration::from_secs(60)).await;
         let began = Instant::now();
         for _ in 0..3 {
@@ -78,7 +78,7 @@ mod tests {
     #[tokio::test]
     async fn snapshots_take_turns() {
         let pace = SnapshotPace::new(1000);
-        let turn = pace.try_turn().expect("nobody sends");
+        let turn = pace.try_turn().expect("the permit should be available");
         assert!(pace.try_turn().is_none());
         let mut second = std::pin::pin!(pace.turn());
         assert!(futures::poll!(&mut second).is_pending());

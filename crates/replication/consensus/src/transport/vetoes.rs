@@ -1,8 +1,8 @@
 //! Collects the vetoes of a pre-vote round.
 //!
-//! openraft starts an election as soon as a majority has granted the pre-vote. A veto by a
-//! [candidate](crate::campaign) may arrive later than that, so grants are held back until the other
-//! peers have responded.
+//! openraft starts an election as soon as a majority has granted the pre-vote. A veto from a
+//! [candidate](crate::campaign) may arrive after that point, so grants are withheld from openraft
+//! until the other peers have responded.
 
 use std::collections::BTreeSet;
 
@@ -16,12 +16,12 @@ pub(super) struct Vetoes(watch::Sender<Round>);
 #[derive(Debug, Default)]
 struct Round {
     number: u64,
-    /// The peers whose responses grants wait for.
+    /// The peers that must respond before any grant is passed to openraft.
     awaited: BTreeSet<NodeId>,
     is_vetoed: bool,
 }
 
-/// The pre-vote request to one peer. The peer counts as having responded when this is dropped.
+/// A pending pre-vote request to one peer. Dropping it marks the peer as having responded.
 pub(super) struct PreVote<'a> {
     round: &'a watch::Sender<Round>,
     number: u64,
@@ -29,7 +29,8 @@ pub(super) struct PreVote<'a> {
 }
 
 impl Vetoes {
-    /// Must be called before the first request is sent, because one request can end before the next begins.
+    /// Starts a new round. This must be called before the first request is sent, because one
+    /// request may finish before the next one starts.
     pub(super) fn begin_round(&self, awaited: BTreeSet<NodeId>) {
         self.0.send_modify(|round| {
             *round = Round {
@@ -54,7 +55,8 @@ impl PreVote<'_> {
         self.round.send_modify(|round| round.is_vetoed = true);
     }
 
-    /// Waits for the other requests, at most until `deadline`. Returns whether any peer sent a veto.
+    /// Waits until the other peers have responded or `deadline` has passed. Returns `true` if any
+    /// peer sent a veto.
     pub(super) async fn wait_for_veto(self, deadline: Instant) -> bool {
         let mut round = self.round.subscribe();
         drop(self);

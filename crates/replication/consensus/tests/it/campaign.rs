@@ -5,7 +5,8 @@ use squorum_types::Random;
 
 use crate::harness::{Node, check, checkpoint, found, propose_all, ready};
 
-/// Seeds: `SQUORUM_SEEDS`, else 300 with `SQUORUM_LONG`, else 8.
+/// Returns the number of seeds to test. This is `SQUORUM_SEEDS` if set, 300 if `SQUORUM_LONG` is
+/// set, and 8 otherwise.
 fn seeds() -> u64 {
     let number = |name: &str| {
         std::env::var(name)
@@ -20,8 +21,8 @@ fn seeds() -> u64 {
     number("SQUORUM_SEEDS").unwrap_or(default)
 }
 
-/// Proposals, flushes and checkpoints in any order, with crashes that take any part of what was
-/// not flushed: nothing acknowledged is ever lost, doubled or reordered.
+/// Runs random sequences of proposals, flushes, checkpoints and crashes. Each crash discards an
+/// arbitrary amount of unflushed state. No acknowledged entry may be lost, duplicated or reordered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn crashes_between_flushes_and_checkpoints_lose_nothing() {
     for seed in 0..seeds() {
@@ -38,7 +39,7 @@ async fn crashes_between_flushes_and_checkpoints_lose_nothing() {
                 0 => node.store.flush().unwrap(),
                 1 => checkpoint(&node, &group).await,
                 2 => {
-                    // The flush happened, but the crash comes before the group hears of it.
+                    // Crash after the flush but before the checkpoint is completed.
                     let _forgotten = group.begin_checkpoint();
                     node.store.flush().unwrap();
                     group = crash(&mut node, group, random.below(u64::MAX)).await;

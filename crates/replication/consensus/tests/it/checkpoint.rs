@@ -11,14 +11,14 @@ async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
 
     let mark = group.begin_checkpoint();
     assert_eq!(mark.index(), group.applied_index());
-    // These are flushed too, but the mark does not know.
+    // These entries are flushed too, but the mark does not cover them.
     summary = check(summary, &propose_all(&group, 300..400, 16).await);
     node.store.flush().unwrap();
     let index = mark.index();
     assert_eq!(node.purged_index(), None);
     group.finish_checkpoint(mark.clone()).await.unwrap();
     until("the purge", || node.purged_index() == index).await;
-    // Once more changes nothing, and an older mark takes nothing back.
+    // Completing the same checkpoint again has no effect.
     group.finish_checkpoint(mark).await.unwrap();
 
     checkpoint(&node, &group).await;
@@ -32,7 +32,8 @@ async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
     let group = node.start().await;
     ready(&group).await;
     assert_eq!(node.ledger().summary(), summary);
-    // What an opened store holds is on disk: a mark that covers it needs no other flush.
+    // Everything in a freshly opened store is on disk, so a mark that covers it needs no further
+    // flush.
     checkpoint(&node, &group).await;
     check(summary, &propose_all(&group, 450..500, 16).await);
     group.shutdown().await;
@@ -55,12 +56,14 @@ async fn kept_bytes_stay_behind_a_checkpoint() {
     until("the purge", || node.purged_index().is_some()).await;
     let kept = |node: &Node| group.last_log_index().unwrap() - node.purged_index().unwrap();
     assert!((20..=30).contains(&kept(&node)), "{} kept", kept(&node));
-    // Nothing more becomes free: the same entries are wanted.
+    // A second checkpoint purges nothing, because the same entries are still within the retention
+    // limit.
     checkpoint(&node, &group).await;
     assert!((20..=30).contains(&kept(&node)), "{} kept", kept(&node));
     group.shutdown().await;
 
-    // After a restart nobody knows how long the old entries are: they stay until enough came.
+    // The sizes of old entries are unknown after a restart, so they are retained until enough new
+    // entries have been appended.
     let node = node.crash(1);
     let mut options = node.options();
     options.log_bytes_kept = 200_000;

@@ -1,4 +1,4 @@
-//! Three members of one group in one process.
+//! A three-member Raft group that runs in a single process.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ struct Run {
 }
 
 impl Cluster {
-    /// Started and founded.
+    /// Starts and bootstraps a cluster with the default options.
     pub(crate) async fn new() -> Cluster {
         Cluster::with(|_| {}).await
     }
@@ -50,13 +50,13 @@ impl Cluster {
         let cluster = Cluster::unfounded(tweak).await;
         for id in IDS {
             match cluster.group(id).initialize(IDS.map(NodeId)).await {
-                // Another member was faster, and leads already.
+                // Another member may already have bootstrapped the group and been elected.
                 Ok(()) | Err(InitializeError::AlreadyInitialized) => {}
                 Err(error) => panic!("{error}"),
             }
         }
-        // A leader is ready once it has a quorum, which may not include the third member.
-        until("all members to know the same ready leader", || {
+        // A leader is ready as soon as it has a quorum, so wait for the third member as well.
+        until("all members to agree on a ready leader", || {
             let all = cluster.leaderships();
             let ready = all.iter().find(|(_, known)| known.ready_to_serve);
             ready.is_some_and(|(id, _)| {
@@ -122,7 +122,8 @@ impl Cluster {
         });
     }
 
-    /// As by SIGKILL: nobody hears any more of the node, and its unflushed state is lost in part.
+    /// Simulates SIGKILL. The node's connections are closed, and part of its unflushed state is
+    /// lost.
     pub(crate) async fn kill(&mut self, id: u64) {
         self.links.kill(id);
         let member = self.members.get_mut(&id).unwrap();
@@ -152,12 +153,13 @@ impl Cluster {
         running.map(|(id, _)| *id)
     }
 
-    /// The running member that is ready to serve in the highest term, once there is one.
+    /// Waits until a running member is ready to serve. If there are several, returns the one with
+    /// the highest term.
     pub(crate) async fn leader(&self) -> u64 {
         self.leader_but(None).await
     }
 
-    /// The same, without one member.
+    /// Like `leader`, but ignores the member `excluded`.
     pub(crate) async fn leader_but(&self, but: Option<u64>) -> u64 {
         let started = Instant::now();
         loop {
@@ -179,7 +181,8 @@ impl Cluster {
         all.collect()
     }
 
-    /// Proposes at whoever leads until it is applied. May apply it more than once.
+    /// Proposes `entry` to the current leader, retrying until it is applied. The entry may be
+    /// applied more than once.
     pub(crate) async fn propose(&self, entry: &Bytes, but: Option<u64>) -> Outcome {
         loop {
             let leader = self.leader_but(but).await;
@@ -192,7 +195,8 @@ impl Cluster {
         }
     }
 
-    /// Waits until all running members have applied what the leader has now.
+    /// Waits until all running members have applied every entry that is currently in the leader's
+    /// log.
     pub(crate) async fn catch_up(&self) {
         let leader = self.leader().await;
         let index = self.group(leader).last_log_index();
@@ -202,8 +206,8 @@ impl Cluster {
         }
     }
 
-    /// Waits until all running members have applied the same entries, of which no more may come.
-    /// Answers their summary.
+    /// Waits until all running members have applied the same entries, and returns the ledger
+    /// summary. No entries may be proposed concurrently.
     pub(crate) async fn converge(&self) -> (u64, u64) {
         self.catch_up().await;
         let summaries: Vec<_> = self
@@ -235,11 +239,11 @@ impl Cluster {
     }
 }
 
-/// The longest election timeout, and the lease, of a [`patient`] group.
+/// The maximum election timeout, and the lease duration, of a group configured with [`patient`].
 pub(crate) const PATIENT_LEASE: Duration = Duration::from_secs(2);
 
-/// Timeouts that no moment ends in which a busy machine runs nobody: a leader must not be deposed
-/// because it is slow.
+/// Configures timeouts long enough that a scheduling stall on a busy test machine does not depose
+/// the leader.
 pub(crate) fn patient(options: &mut GroupOptions) {
     options.timings = Timings {
         heartbeat_interval_ms: 250,
@@ -248,13 +252,14 @@ pub(crate) fn patient(options: &mut GroupOptions) {
     };
 }
 
-/// No threads, as in simulations. All members share one worker then, which makes them slow.
+/// Configures the group to run without extra threads, as in simulations. All members then share one
+/// worker thread, so they need long timeouts.
 pub(crate) fn inline(options: &mut GroupOptions) {
     options.apply_on = ApplyOn::Caller;
     patient(options);
 }
 
-/// Watches that no two members serve from their own state at the same time.
+/// A background check that no two members serve local reads at the same time.
 pub(crate) struct LeaseWatch {
     task: Option<JoinHandle<()>>,
     stop: Arc<AtomicBool>,
@@ -278,12 +283,16 @@ impl LeaseWatch {
             while !stopped.load(Ordering::Relaxed) {
                 for first in &groups {
                     for second in &groups {
-                        // The first serves before and after, so also while the second does.
+                        // Check the first member both before and after the second, to prove that
+                        // their leases overlap.
                         let both = first.node() != second.node()
                             && first.can_serve_locally()
                             && second.can_serve_locally()
                             && first.can_serve_locally();
-                        assert!(!both, "{first:?} and {second:?} serve in {GROUP:?}");
+                        assert!(
+                            !both,
+                            "{first:?} and {second:?} both serve local reads in {GROUP:?}"
+                        );
                     }
                 }
                 std::thread::sleep(Duration::from_micros(200));

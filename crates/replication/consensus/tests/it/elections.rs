@@ -35,7 +35,7 @@ async fn replicate(cluster: &Cluster) {
         assert_eq!(group.replication().len(), if id == leader { 3 } else { 0 });
     }
     let leader = cluster.group(leader);
-    until("all to be heard", || heard(leader) == 2).await;
+    until("both followers to respond", || heard(leader) == 2).await;
 }
 
 fn heard(leader: &Group<Outcome>) -> usize {
@@ -49,7 +49,8 @@ fn heard(leader: &Group<Outcome>) -> usize {
     well.count()
 }
 
-/// Its heartbeats arrive, only the answers wait. No other leader could do better.
+/// While the disks are stalled, heartbeats are still delivered and only the responses are delayed.
+/// Electing another leader would not help.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn disks_that_hang_depose_no_leader() {
     let cluster = Cluster::with(patient).await;
@@ -73,7 +74,7 @@ async fn disks_that_hang_depose_no_leader() {
     cluster.shutdown().await;
 }
 
-/// A vote of theirs takes longer than an election timeout.
+/// A sync time at which saving a vote takes longer than the election timeout.
 const SLOW_SYNC: Duration = Duration::from_millis(400);
 
 fn before_slow_disks(options: &mut GroupOptions) {
@@ -103,7 +104,7 @@ async fn slow_disks(slow: impl Fn(u64) -> bool) {
     println!("next writes after {:?}", killed.elapsed());
     let new = cluster.leader().await;
     let elected = cluster.group(new).leadership().term;
-    // Both may have stood in the same term, more than once.
+    // The two remaining members may have split the vote several times.
     assert!(elected <= term + 4, "term {elected} after {term}");
     let acknowledged = load.end().await;
     cluster.converge().await;

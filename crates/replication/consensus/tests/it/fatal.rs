@@ -10,7 +10,8 @@ use crate::harness::{
     GROUP, NODE, Node, PATIENCE, Proposed, alone, entry, found, propose_all, until,
 };
 
-/// After a failure: told once, nothing acknowledged, nothing accepted.
+/// Asserts that the failure was reported exactly once, and that the group no longer serves reads or
+/// accepts proposals.
 async fn assert_failed<O: Send + std::fmt::Debug + 'static>(node: &Node, group: &Group<O>) {
     until("the failure", || !node.failures.lock().is_empty()).await;
     assert!(!group.can_serve_locally());
@@ -85,7 +86,7 @@ async fn a_forgotten_sync_ends_the_group() {
     assert_failed(&node, &group).await;
 }
 
-/// A state whose invariant breaks.
+/// A state machine that panics when it applies an entry.
 struct Broken;
 
 impl ReplicatedState<MemoryStore> for Broken {
@@ -98,7 +99,7 @@ impl ReplicatedState<MemoryStore> for Broken {
         _wants_outcome: bool,
         _txn: &mut Overlay<'_, MemoryStore>,
     ) -> Result<(), StoreError> {
-        panic!("an invariant is broken (this is the test's own panic)");
+        panic!("simulated invariant violation (this panic is expected)");
     }
 
     fn committed(&mut self, _index: u64) {}

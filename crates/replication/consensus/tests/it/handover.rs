@@ -20,13 +20,16 @@ async fn the_leadership_goes_where_it_is_sent() {
         let group = cluster.group(old).clone();
         let transfer = tokio::spawn(async move { group.transfer_leadership(NodeId(to)).await });
         let group = cluster.group(old);
-        until("the old leader to serve no more", || {
+        until("the old leader to stop serving", || {
             !group.leadership().ready_to_serve && !group.can_serve_locally()
         })
         .await;
         assert_eq!(transfer.await.unwrap(), Ok(()));
         let new = cluster.leader().await;
-        println!("handed over from {old} to {new} in {:?}", begun.elapsed());
+        println!(
+            "transferred leadership from {old} to {new} in {:?}",
+            begun.elapsed()
+        );
         assert_eq!(new, to);
     }
     let acknowledged = load.end().await;
@@ -38,7 +41,7 @@ async fn the_leadership_goes_where_it_is_sent() {
     cluster.shutdown().await;
 }
 
-/// The successor syncs its vote for longer than the third member waits for a leader.
+/// The transfer target takes longer to sync its vote than the election timeout of the third member.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_to_a_slow_disk_takes_one_election() {
     let cluster = Cluster::with(|options| {
@@ -54,7 +57,7 @@ async fn a_transfer_to_a_slow_disk_takes_one_election() {
     let old = cluster.leader().await;
     let term = cluster.group(old).leadership().term;
     let to = IDS.into_iter().find(|id| *id != old).unwrap();
-    // A vote takes two syncs.
+    // Saving a vote takes two syncs.
     cluster.log(to).slow_down(Duration::from_millis(750));
     let transferred = cluster.group(old).transfer_leadership(NodeId(to)).await;
     assert!(
@@ -76,7 +79,7 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
         .filter(|id| *id != leader)
         .collect::<Vec<_>>()[..]
     else {
-        panic!("three members")
+        panic!("expected three members")
     };
     let transfer = async |from: u64, to: u64| {
         let group = cluster.group(from);
@@ -93,12 +96,12 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
     assert_eq!(rejected, Err(TransferError::NotAVoter(NodeId(leader))));
     let rejected = transfer(leader, 77).await;
     assert_eq!(rejected, Err(TransferError::NotAVoter(NodeId(77))));
-    // Nothing of this took it its leadership.
+    // The rejected transfers must not have affected the leader.
     assert_eq!(cluster.leader().await, leader);
 
     cluster.kill(other).await;
     let group = cluster.group(leader).clone();
-    until("the silence to be noticed", || {
+    until("the leader to detect the unresponsive member", || {
         let progress = group.replication();
         let other = progress.iter().find(|p| p.node == NodeId(other)).unwrap();
         other.heard_ago.is_none_or(|ago| ago > PATIENT_LEASE)
@@ -110,8 +113,8 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
     cluster.shutdown().await;
 }
 
-/// The order to take over is lost: whatever happens then, the leader does not serve in the term
-/// in which it gave up its lease.
+/// If the transfer request is lost, the old leader must still not serve in the term in which it
+/// gave up its lease.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_handover_that_fails_leaves_nobody_serving_twice() {
     let cluster = Cluster::new().await;
@@ -120,7 +123,7 @@ async fn a_handover_that_fails_leaves_nobody_serving_twice() {
         let leader = cluster.leader().await;
         let to = IDS.into_iter().find(|id| *id != leader).unwrap();
         let group = cluster.group(leader).clone();
-        until("the followers to be heard", || {
+        until("the followers to respond", || {
             let heard = group.replication();
             heard.iter().filter(|p| p.heard_ago.is_some()).count() == 2
         })

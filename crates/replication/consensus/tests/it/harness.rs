@@ -18,10 +18,10 @@ use tempfile::TempDir;
 pub(crate) const GROUP: GroupId = GroupId(3);
 pub(crate) const NODE: NodeId = NodeId(42);
 
-/// Far beyond what anything here takes; only a test that fails waits for so long.
+/// Timeout for all waits in these tests. It is generous, so only a failing test should reach it.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A node's disk and memory: what survives its groups.
+/// The log and state store of a test node, which outlive the groups that run on it.
 pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) directory: TempDir,
@@ -50,8 +50,8 @@ impl Node {
         }
     }
 
-    /// What a new process finds after this one was killed: the log, and of the store what was
-    /// flushed and some of the rest.
+    /// Simulates a crash and restart. The new node has the complete log, the flushed state, and a
+    /// random part of the unflushed state.
     pub(crate) fn crash(self, seed: u64) -> Node {
         let store = self.store.crash(seed);
         self.log.close().unwrap();
@@ -104,7 +104,7 @@ impl Node {
         Group::start(options, log, store, ledger, transport, self.on_fatal()).await
     }
 
-    /// A founded group over a log whose appends a test can hold.
+    /// Starts and bootstraps a group on a [`HeldLog`], so that the test can delay its appends.
     pub(crate) async fn start_held(&self, options: GroupOptions) -> (Group<Outcome>, Arc<HeldLog>) {
         let held = Arc::new(HeldLog::new(self.log.clone()));
         let group = self
@@ -124,12 +124,12 @@ impl Node {
     }
 }
 
-/// The transport of a node that has no peers.
+/// Creates a transport for a node that has no peers.
 pub(crate) fn alone(id: NodeId) -> Arc<RaftTransport> {
     RaftTransport::new(Peers::new(id, 1, Arc::new(TcpDialer)), 64 << 20)
 }
 
-/// Flushes and hands over a checkpoint, as the node's checkpointer does.
+/// Takes a checkpoint in the same way as the node's checkpointer.
 pub(crate) async fn checkpoint(node: &Node, group: &Group<Outcome>) {
     let mark = group.begin_checkpoint();
     node.store.flush().unwrap();
@@ -158,7 +158,7 @@ pub(crate) async fn until(what: &str, condition: impl Fn() -> bool) {
     };
     tokio::time::timeout(PATIENCE, wait)
         .await
-        .unwrap_or_else(|_| panic!("waited for {what}"));
+        .unwrap_or_else(|_| panic!("timed out waiting for {what}"));
 }
 
 pub(crate) fn entry(number: u64) -> Bytes {
@@ -167,7 +167,8 @@ pub(crate) fn entry(number: u64) -> Bytes {
     body.into()
 }
 
-/// Proposes entries `numbers` from many callers; answers each with its outcome.
+/// Proposes one entry for each of `numbers`, using `callers` concurrent tasks. Returns each entry
+/// with its outcome, in log order.
 pub(crate) async fn propose_all(
     group: &Group<Outcome>,
     numbers: std::ops::Range<u64>,
@@ -194,8 +195,8 @@ pub(crate) async fn propose_all(
     outcomes
 }
 
-/// Checks that the outcomes are those of a ledger that got exactly these entries, in the order of
-/// their indexes, after what gave `before`. Answers the summary after them.
+/// Asserts that `outcomes` are the result of applying exactly these entries, in index order, to a
+/// ledger whose summary is `before`. Returns the resulting summary.
 pub(crate) fn check(before: (u64, u64), outcomes: &[(Outcome, Bytes)]) -> (u64, u64) {
     outcomes
         .iter()

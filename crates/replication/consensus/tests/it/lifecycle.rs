@@ -36,8 +36,8 @@ async fn every_proposal_is_applied_once_and_survives_a_crash() {
         node = node.crash(seed);
         let started = Instant::now();
         let group = node.start().await;
-        // A leader is ready only when everything acknowledged is applied again, whatever the store
-        // lost.
+        // The leader only becomes ready after it has reapplied every acknowledged entry that the
+        // store lost.
         ready(&group).await;
         println!("ready after {:?}", started.elapsed());
         assert_eq!(summary, node.ledger().summary());
@@ -53,7 +53,7 @@ async fn calls_of_one_caller_keep_their_order() {
     let node = Node::new();
     let group = node.start().await;
     found(&group).await;
-    // No future is polled before all were made, and then the last one first.
+    // Create all futures before polling any of them, then poll them in reverse order.
     let mut proposals: Vec<_> = (0..500)
         .map(|number| group.propose(entry(number)))
         .collect();
@@ -135,7 +135,7 @@ async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
     log.release();
     assert!(join_all(proposals).await.iter().all(Proposed::is_ok));
 
-    // A caller that has gone does not make room: its entry is still under way.
+    // Dropping a future does not release its permit, because the entry is still pending.
     let applied = group.applied_index();
     log.hold();
     drop(
@@ -183,7 +183,7 @@ async fn a_state_that_the_log_does_not_explain_is_refused() {
     );
 }
 
-/// Starts the group with a ledger of which one can see what it was told.
+/// Starts the group and returns a counter that holds the last index passed to `committed`.
 async fn start_told(node: &Node) -> (Group<Outcome>, Arc<AtomicU64>) {
     let ledger = node.ledger();
     let told = ledger.told();
@@ -205,7 +205,8 @@ async fn effects_are_published_before_a_proposer_hears() {
     }
 }
 
-/// What was applied before the start is an effect too: nobody else would ever publish it.
+/// The state that exists at startup must be published as well, because no later entry would publish
+/// it.
 #[tokio::test]
 async fn rows_that_a_group_starts_with_are_published() {
     let node = Node::new();

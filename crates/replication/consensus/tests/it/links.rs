@@ -1,8 +1,9 @@
-//! The network between the nodes of a test: every link can be cut, each direction for itself, and
-//! slowed down.
+//! A simulated network between test nodes. Each direction of a link can be cut or delayed
+//! independently.
 //!
-//! A cut link loses nothing and breaks no connection, as with TCP: bytes wait until it is healed.
-//! New connections need both directions. A node that is killed breaks all its connections.
+//! As with TCP, cutting a link neither loses data nor closes connections. The data is buffered
+//! until the link is healed. Opening a connection requires both directions to work. Killing a node
+//! closes all of its connections.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,7 +23,7 @@ use tokio::task::AbortHandle;
 pub(crate) struct Link {
     pub(crate) is_cut: bool,
     pub(crate) delay: Duration,
-    /// A connection breaks after so many bytes in this direction.
+    /// If set, a connection is closed after this many bytes have been sent in this direction.
     pub(crate) bytes_max: Option<u64>,
 }
 
@@ -53,7 +54,7 @@ impl Links {
         self.set(from, to, |link| link.is_cut = true);
     }
 
-    /// Cuts a node off from the others, both ways.
+    /// Cuts the links between `node` and `others` in both directions.
     pub(crate) fn isolate(&self, node: u64, others: impl IntoIterator<Item = u64>) {
         for other in others {
             if other != node {
@@ -69,7 +70,7 @@ impl Links {
         }
     }
 
-    /// Connections that broke because of their length.
+    /// Returns the number of connections that were closed for exceeding `bytes_max`.
     pub(crate) fn broken(&self) -> u64 {
         self.state.lock().broken
     }
@@ -79,7 +80,8 @@ impl Links {
         state.links.entry((from, to)).or_default().subscribe()
     }
 
-    /// What arrives at a node, until it is killed.
+    /// Returns a stream of the incoming connections of `node`. The stream ends when the node is
+    /// killed.
     pub(crate) fn listen(
         &self,
         node: u64,
@@ -134,7 +136,8 @@ async fn relay_both(links: Arc<Links>, ends: (DuplexStream, DuplexStream), nodes
     }
 }
 
-/// True if the connection broke because of its length.
+/// Copies data in one direction. Returns `true` if the connection was closed for exceeding
+/// `bytes_max`.
 async fn relay(
     mut from: ReadHalf<DuplexStream>,
     mut to: WriteHalf<DuplexStream>,
@@ -163,7 +166,7 @@ async fn relay(
     }
 }
 
-/// Dials for one node. An address is a node's number.
+/// The dialer of one test node. Addresses are node IDs in decimal.
 pub(crate) struct LinkDialer {
     pub(crate) links: Arc<Links>,
     pub(crate) from: u64,

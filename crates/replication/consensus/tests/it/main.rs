@@ -1,4 +1,4 @@
-//! Groups of one and of three voters over real logs and in-memory stores.
+//! Integration tests for groups with one or three voters, using real logs and in-memory stores.
 #![allow(clippy::unwrap_used)]
 
 mod campaign;

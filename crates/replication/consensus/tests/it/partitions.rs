@@ -1,4 +1,5 @@
-//! Links that are cut: nothing acknowledged is lost, and no two members serve at a time.
+//! Network partition tests. They check that no acknowledged entry is lost and that no two members
+//! serve local reads at the same time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use tokio::task::JoinSet;
 use crate::cluster::{Cluster, IDS, LeaseWatch, PATIENT_LEASE, patient};
 use crate::harness::{GROUP, Node, PATIENCE, entry, until};
 
-/// Callers at every member, who propose for as long as the test lasts.
+/// A background workload that continuously proposes entries on every member.
 pub(crate) struct Load {
     callers: JoinSet<Vec<(u64, u64)>>,
     stop: Arc<AtomicBool>,
@@ -41,14 +42,14 @@ impl Load {
         }
     }
 
-    /// Waits for further acknowledgements.
+    /// Waits until more proposals have been acknowledged.
     pub(crate) async fn progress(&self) {
         let before = self.acknowledged.load(Ordering::Relaxed);
         let acknowledged = || self.acknowledged.load(Ordering::Relaxed);
         until("acknowledgements", || acknowledged() > before + 20).await;
     }
 
-    /// What was acknowledged: index and number of each entry.
+    /// Stops the workload and returns the log index and entry number of each acknowledged proposal.
     pub(crate) async fn end(self) -> Vec<(u64, u64)> {
         self.stop.store(true, Ordering::Relaxed);
         self.callers
@@ -89,7 +90,7 @@ async fn call(
     outcomes
 }
 
-/// Checks that a member has every acknowledged entry at the index that was answered.
+/// Asserts that `node` has every acknowledged entry at the index that was returned to its proposer.
 pub(crate) fn assert_kept(node: &Node, acknowledged: &[(u64, u64)]) {
     let range = squorum_consensus::group_key_range(GROUP);
     let view = node.store.clone();
@@ -102,7 +103,10 @@ pub(crate) fn assert_kept(node: &Node, acknowledged: &[(u64, u64)]) {
         }
     }
     for acknowledged in acknowledged {
-        assert!(rows.contains(acknowledged), "{acknowledged:?} is lost");
+        assert!(
+            rows.contains(acknowledged),
+            "acknowledged entry {acknowledged:?} was lost"
+        );
     }
 }
 
@@ -128,11 +132,15 @@ async fn an_isolated_leader_stops_serving_before_another_begins() {
         let cut = Instant::now();
         let lost = cluster.group(old).propose(entry(1));
         let new = cluster.leader_but(Some(old)).await;
-        println!("{new} leads {:?} after {old} was isolated", cut.elapsed());
+        println!(
+            "{new} became the leader {:?} after {old} was isolated",
+            cut.elapsed()
+        );
         assert!(!cluster.group(old).can_serve_locally());
         load.progress().await;
         cluster.links.heal();
-        // Its entry is in no quorum's log: it may have been replaced, or may never have been one.
+        // The entry never reached a quorum. It was either overwritten or rejected before it was
+        // appended.
         let lost = tokio::time::timeout(PATIENCE, lost).await.unwrap();
         assert!(lost.is_err(), "{lost:?}");
         cluster.catch_up().await;
@@ -140,8 +148,8 @@ async fn an_isolated_leader_stops_serving_before_another_begins() {
     finish(cluster, leases, load).await;
 }
 
-/// A leader that can send but not hear must not block elections; one that can hear but not send
-/// is replaced; and afterwards all is as before.
+/// A leader that can send but not receive must not block elections, and a leader that can receive
+/// but not send must be replaced. In both cases, the group must recover once the partition heals.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_way_cuts_of_the_leader() {
     let cluster = Cluster::new().await;
@@ -157,7 +165,7 @@ async fn one_way_cuts_of_the_leader() {
         let cut = Instant::now();
         let new = cluster.leader_but(Some(old)).await;
         println!(
-            "{new} leads {:?} after {old}'s cut, hears: {hears}",
+            "{new} became the leader {:?} after {old} was cut off (can receive: {hears})",
             cut.elapsed()
         );
         load.progress().await;
@@ -167,13 +175,13 @@ async fn one_way_cuts_of_the_leader() {
     finish(cluster, leases, load).await;
 }
 
-/// A lease begins when something was sent that arrived, not with what was sent later while the answer was
-/// on its way.
+/// A lease starts at the send time of the acknowledged message. Messages sent while the response
+/// was in flight must not extend it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_answer_makes_no_lease_longer() {
     let cluster = Cluster::with(patient).await;
     let leader = cluster.leader().await;
-    // What is held from now on is the entry, and nothing of the election.
+    // Let the election's writes finish, so that only the next entry is held.
     cluster.catch_up().await;
     let others: Vec<u64> = IDS.into_iter().filter(|id| *id != leader).collect();
     for other in &others {
@@ -188,7 +196,8 @@ async fn a_late_answer_makes_no_lease_longer() {
     tokio::time::sleep(PATIENT_LEASE / 3).await;
     cluster.log(others[0]).release();
     committed.await.unwrap();
-    // The leader has told the other of the commit by now, to no avail.
+    // By now the leader has sent the commit notification to the second follower, but the link is
+    // cut.
     tokio::time::sleep(PATIENT_LEASE / 10).await;
     cluster.log(others[1]).release();
     tokio::time::sleep(PATIENT_LEASE.saturating_sub(cut.elapsed())).await;
@@ -197,7 +206,8 @@ async fn a_late_answer_makes_no_lease_longer() {
     cluster.shutdown().await;
 }
 
-/// A follower that is cut off, in whatever way, deposes nobody when it comes back.
+/// A partitioned follower must not depose the leader when it reconnects, regardless of which
+/// directions were cut.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cuts_of_a_follower_do_not_cost_the_leader_its_place() {
     let cluster = Cluster::new().await;
@@ -215,11 +225,14 @@ async fn cuts_of_a_follower_do_not_cost_the_leader_its_place() {
             }
         }
         load.progress().await;
-        // Long enough for elections, if it could win or disturb one.
+        // Wait long enough for the follower's election timeout to expire.
         tokio::time::sleep(Duration::from_millis(600)).await;
         let reached = cluster.group(follower).leadership().term;
         let current = cluster.group(cluster.leader().await).leadership().term;
-        assert!(reached <= current, "it campaigned, in term {reached}");
+        assert!(
+            reached <= current,
+            "the follower started an election in term {reached}"
+        );
         cluster.links.heal();
         load.progress().await;
         cluster.catch_up().await;

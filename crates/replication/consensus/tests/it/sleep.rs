@@ -8,7 +8,7 @@ use squorum_types::{Clock, Timestamp};
 use crate::cluster::{Cluster, patient};
 use crate::harness::until;
 
-/// For how long the machines of all members have slept.
+/// The simulated suspend time, shared by all members.
 static SLEPT_MS: AtomicU64 = AtomicU64::new(0);
 
 struct SteadyClock {
@@ -31,7 +31,8 @@ fn sleepy(options: &mut GroupOptions) {
     options.sleep = Some(SleepWatch::new(Arc::new(SteadyClock { began })));
 }
 
-/// Another may lead by then, and all that tells how old the lease is stood still.
+/// Another leader may have been elected during the suspend, while the clock that measures the lease
+/// was stopped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_wakes_up_serves_nothing_before_it_is_heard() {
     let cluster = Cluster::with(sleepy).await;

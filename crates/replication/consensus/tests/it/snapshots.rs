@@ -16,7 +16,8 @@ fn follower_of(leader: u64) -> u64 {
     IDS.into_iter().find(|id| *id != leader).unwrap()
 }
 
-/// Takes a follower away, fills the log with `entries` of 10 kB and purges it everywhere.
+/// Kills a follower, appends `entries` entries of 10 kB each, and purges the log on the other
+/// members. Returns the IDs of the leader and the follower.
 async fn leave_behind(cluster: &mut Cluster, entries: u64) -> (u64, u64) {
     let leader = cluster.leader().await;
     let follower = follower_of(leader);
@@ -63,7 +64,7 @@ async fn comes_back_by_snapshot(tweak: fn(&mut GroupOptions)) {
     assert!(installed.installed >= 1);
     assert!(installed.installed_bytes > 3_000_000);
 
-    // What was installed survives a restart.
+    // The installed snapshot survives a restart.
     cluster.kill(follower).await;
     cluster.start(follower).await;
     assert_eq!(cluster.converge().await, summary);
@@ -80,7 +81,7 @@ async fn the_same_without_threads() {
     comes_back_by_snapshot(inline).await;
 }
 
-/// The leader dies before the follower has made its tables of what it was sent.
+/// The leader is killed before the follower has finished building table files from the snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_takes_in_a_snapshot_votes_meanwhile() {
     let mut cluster = Cluster::with(patient).await;
@@ -102,7 +103,7 @@ async fn who_takes_in_a_snapshot_votes_meanwhile() {
     cluster.shutdown().await;
 }
 
-/// A follower that does not come back does not make the leader's log grow.
+/// A follower that stays offline must not make the leader's log grow.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_is_bounded_although_a_follower_is_away() {
     let mut cluster = Cluster::with(|options| options.log_bytes_kept = 300_000).await;
@@ -123,13 +124,13 @@ async fn the_log_is_bounded_although_a_follower_is_away() {
     cluster.shutdown().await;
 }
 
-/// Or the next snapshot would follow, and so on.
+/// If the entries were purged, the follower would need one snapshot after another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_after_a_snapshot_stay_until_its_follower_has_it() {
     let mut cluster = Cluster::with(|options| options.log_bytes_kept = 300_000).await;
     let (_, follower) = leave_behind(&mut cluster, 300).await;
     let leader = cluster.leader().await;
-    // The snapshot has 3 MB and takes some ten seconds.
+    // With this delay, the 3 MB snapshot takes about ten seconds to send.
     cluster.links.set(leader, follower, |link| {
         link.delay = Duration::from_millis(50);
     });
@@ -143,7 +144,7 @@ async fn entries_after_a_snapshot_stay_until_its_follower_has_it() {
         cluster.propose(&body.into(), Some(follower)).await;
     }
     cluster.checkpoint(leader).await;
-    // Long enough for a purge.
+    // Wait long enough for a purge to happen if one were allowed.
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(cluster.members[&leader].node.purged_index() <= begun);
     assert_eq!(cluster.transport(follower).snapshots().installed, 0);
@@ -157,7 +158,7 @@ async fn entries_after_a_snapshot_stay_until_its_follower_has_it() {
 async fn a_snapshot_that_is_interrupted_is_sent_again() {
     let mut cluster = Cluster::new().await;
     let (leader, follower) = leave_behind(&mut cluster, 800).await;
-    // The snapshot has 8 MB.
+    // The snapshot is 8 MB, so each connection is closed halfway through.
     cluster
         .links
         .set(leader, follower, |link| link.bytes_max = Some(4_000_000));
@@ -191,7 +192,8 @@ async fn offer(cluster: &Cluster, to: u64, parts: Vec<Part>) -> Result<(), tonic
     answer.map(drop)
 }
 
-/// A leader far in the future, so that only the chunks can be at fault.
+/// Returns an opening message with a very high term, so that the snapshot can only be rejected
+/// because of its chunks.
 fn opening() -> Part {
     let vote = wire::Vote {
         term: 1_000,
@@ -204,7 +206,7 @@ fn opening() -> Part {
     })
 }
 
-/// A chunk as the format says: checksum, version, kind, body.
+/// Encodes a chunk, which consists of a checksum, version, kind and body.
 fn chunk(kind: u8, body: &[u8]) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_u8(1);
@@ -255,7 +257,8 @@ async fn a_damaged_snapshot_is_refused_and_changes_nothing() {
     cluster.shutdown().await;
 }
 
-/// openraft forgets the leases that it promised; this node does not.
+/// openraft does not persist the leases that it grants, so a restarted node must wait before it
+/// votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
     let mut cluster = Cluster::with(patient).await;
@@ -269,7 +272,7 @@ async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
         .find(|id| ![leader, follower].contains(id))
         .unwrap();
     cluster.kill(follower).await;
-    // The leader cannot reach it any more, so it renews nothing.
+    // Cut the link so that the leader cannot renew its lease with the restarted follower.
     cluster.links.cut(leader, follower);
     cluster.start(follower).await;
     let connection = cluster
@@ -294,7 +297,7 @@ async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
         call(&connection, PATIENCE, client.pre_vote(request)).await
     };
     let rejection = ask().await.unwrap_err().to_string();
-    assert!(rejection.contains("restarted a moment ago"), "{rejection}");
+    assert!(rejection.contains("restarted recently"), "{rejection}");
     tokio::time::sleep(PATIENT_LEASE).await;
     assert!(ask().await.unwrap().granted);
     cluster.links.heal();

@@ -1,4 +1,4 @@
-//! Damage to bytes that were synced, on a copy of the disk.
+//! Corruption of synced data, injected into a copy of the simulated disk.
 
 use std::path::{Path, PathBuf};
 
@@ -8,8 +8,8 @@ use crate::sim::SimDisk;
 use crate::{Log, OpenError, Options};
 
 impl Drive {
-    /// Damages a copy of the disk: the log must refuse to open, or have lost nothing that was
-    /// marked.
+    /// Corrupts a copy of the disk. The log must then either fail to open or still contain every
+    /// record that the marker covers.
     pub(super) fn damage(&mut self) -> Result<(), String> {
         let disk = self.disk.fork();
         let Some(what) = self.strike(&disk) else {
@@ -27,7 +27,8 @@ impl Drive {
                 self.comes_back_the_same(&disk, &observed)
                     .map_err(context)?;
                 if k < self.oracle.acknowledged() {
-                    // Within the marker's interval: taken for a torn tail, by design.
+                    // Damage after the last marked record cannot be distinguished from a torn
+                    // write, so this loss is expected.
                     self.tally.lost_acts += 1;
                 }
                 Ok(())
@@ -43,15 +44,18 @@ impl Drive {
         }
     }
 
-    /// What was recovered once is recovered again: nothing that was cut comes back.
+    /// Checks that repeated recovery yields the same state, so truncated records never reappear.
     fn comes_back_the_same(&mut self, disk: &SimDisk, expected: &Model) -> Result<(), String> {
         for _ in 0..2 {
             disk.power_cut();
             let opened = Log::open_stepped(disk.boot(), DIRECTORY, self.options.clone());
-            let (log, _stepper) = opened.map_err(|error| format!("the second time: {error}"))?;
+            let (log, _stepper) =
+                opened.map_err(|error| format!("second recovery failed: {error}"))?;
             let observed = Model::observe(&log, 10_000)?;
             if observed != *expected {
-                return Err(format!("first {expected:#?}\nthen {observed:#?}"));
+                return Err(format!(
+                    "first recovery: {expected:#?}\nlater recovery: {observed:#?}"
+                ));
             }
         }
         Ok(())
@@ -63,17 +67,18 @@ impl Drive {
             ..self.options.clone()
         };
         let opened = Log::open_stepped(disk.boot(), DIRECTORY, options);
-        let (log, stepper) = opened.map_err(|error| format!("accepting loss: {error}"))?;
+        let (log, stepper) =
+            opened.map_err(|error| format!("recovery with accept_loss failed: {error}"))?;
         self.tally.losses_accepted += 1;
         let observed = Model::observe(&log, 10_000)?;
         if marker_is_whole && !self.oracle.votes_are_kept(&observed) {
-            return Err(format!("a vote went back: {observed:#?}"));
+            return Err(format!("a vote was rolled back: {observed:#?}"));
         }
         drop((log, stepper));
         self.comes_back_the_same(disk, &observed)
     }
 
-    /// Damages what was synced; tells what it did.
+    /// Corrupts a randomly chosen file and returns a description of the damage.
     fn strike(&mut self, disk: &SimDisk) -> Option<String> {
         let files: Vec<(PathBuf, u64)> = disk.files();
         let kind = self.random.below(10);

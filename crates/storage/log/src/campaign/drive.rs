@@ -1,4 +1,4 @@
-//! One seed: open, use, lose, several times.
+//! Runs a single seed, which opens, uses and crashes the log several times.
 
 use super::model::{Act, Model};
 use super::oracle::Oracle;
@@ -15,19 +15,20 @@ pub(super) struct Drive {
     pub(super) disk: SimDisk,
     pub(super) options: Options,
     pub(super) oracle: Oracle,
-    /// Acts that a crash has lost, which their submitter may repeat word for word.
+    /// Actions that were lost in the last crash and may be resubmitted unchanged.
     to_repeat: Vec<Act>,
-    /// Committed ids that ride along with the next batch.
+    /// Committed log IDs that will be written with the next batch.
     committed: std::collections::BTreeMap<GroupId, crate::LogId>,
-    /// Something waits in the log's queue.
+    /// Whether any operation has been submitted since the last step.
     has_submitted: bool,
-    /// A step may leave something in the queue. Then no committed id rides along: the model would
-    /// have to know with which batch.
+    /// Whether batches are so small that a step may leave operations in the queue. Committed IDs
+    /// are not tested in this mode, because the model cannot predict which batch would include
+    /// them.
     has_small_batches: bool,
-    /// The disk is full now and then. Only with small batches, for the same reason: what waits for room
-    /// is not what was submitted last.
+    /// Whether the disk occasionally fills up. This requires `has_small_batches`, because a batch
+    /// that is waiting for space does not include the latest submissions either.
     has_small_disk: bool,
-    /// Synced bytes are damaged, too.
+    /// Whether to corrupt synced data as well.
     damages: bool,
     pub(super) tally: Tally,
 }
@@ -96,7 +97,7 @@ impl Drive {
         self.disk.fault_after(after, fault);
     }
 
-    /// Lets the disk have room for a little, or for nothing, or for everything.
+    /// Randomly sets the disk's free space to unlimited, zero or a small amount.
     fn change_room(&mut self) {
         let bytes = match self.random.below(3) {
             0 => u64::MAX,
@@ -106,7 +107,8 @@ impl Drive {
         self.disk.set_capacity(bytes);
     }
 
-    /// Opens the log, perhaps under a fault, and judges what came back.
+    /// Opens the log, possibly with an injected fault, and checks the recovered state against the
+    /// oracle.
     fn open(&mut self) -> Result<Option<(Log, Stepper)>, String> {
         if self.has_small_disk {
             self.change_room();
@@ -132,7 +134,7 @@ impl Drive {
                 self.tally.lost_acts += self.to_repeat.len() as u64;
                 Ok(Some(opened))
             }
-            // Only a log that is not there yet, or one with damage, needs room to be opened.
+            // Opening only requires free space if the log is new or damaged.
             Err(OpenError::Io { source, .. })
                 if faulty
                     || (self.tally.opens == 0 || self.damages)
@@ -141,7 +143,7 @@ impl Drive {
                 self.tally.opens_failed_by_faults += 1;
                 Ok(None)
             }
-            Err(error) => Err(format!("an undamaged log was refused: {error}")),
+            Err(error) => Err(format!("could not open an undamaged log: {error}")),
         }
     }
 
@@ -158,7 +160,7 @@ impl Drive {
         }
     }
 
-    /// Uses the log until a fault or the end of the round.
+    /// Submits random operations until a fault occurs or the round is over.
     fn work(&mut self, log: Log, mut stepper: Stepper) -> Result<(), String> {
         self.repeat(&log)?;
         if self.random.percent(70) {
@@ -192,7 +194,7 @@ impl Drive {
             }
         }
         self.tally.freed_segments += u64::from(log.health().segments < segments);
-        // An orderly end, or none.
+        // Sometimes shut down cleanly.
         if self.random.percent(30) {
             self.disk.set_capacity(u64::MAX);
             self.step(&mut stepper);
@@ -231,11 +233,11 @@ impl Drive {
             let entries = entries.into_iter().map(|(_, entry)| entry).collect();
             result = log.append(group, entries, self.oracle.completion(false));
         }
-        result.map_err(|error| format!("refused: {error}"))
+        result.map_err(|error| format!("the log rejected an operation: {error}"))
     }
 
-    /// What a crash has lost is submitted once more, word for word, as a leader would send it: the
-    /// same bytes at the same place would be the best chance of stale ones.
+    /// Resubmits the operations lost in a crash, as a Raft leader would. Writing identical bytes at
+    /// the same offsets is the most likely way to make stale records look valid.
     fn repeat(&mut self, log: &Log) -> Result<(), String> {
         let lost = std::mem::take(&mut self.to_repeat);
         if lost.is_empty() || self.random.percent(40) {
@@ -255,7 +257,7 @@ impl Drive {
     }
 
     fn step(&mut self, stepper: &mut Stepper) {
-        // In the model, too, they stand at the end of the batch.
+        // The log writes committed IDs at the end of the batch, so the model does the same.
         let ride_along = std::mem::take(&mut self.committed);
         if !std::mem::take(&mut self.has_submitted) && !self.has_small_batches {
             self.committed = ride_along;
@@ -267,7 +269,7 @@ impl Drive {
         }
         if !stepper.step() && stepper.lacks_room() {
             self.tally.waits_for_room += 1;
-            // A fault strikes once.
+            // An injected fault only fires once, so the retry can succeed.
             if !self.has_small_disk {
                 stepper.step();
             }
@@ -282,7 +284,8 @@ impl Drive {
         }
     }
 
-    /// The log as submitted: from memory, from disk, or both.
+    /// Checks that reads return exactly the submitted state, whether they are served from memory or
+    /// from disk.
     fn check_reads(&mut self, log: &Log) -> Result<(), String> {
         self.disk.clear_faults();
         let observed = Model::observe(log, 1 + self.random.below(8_000) as usize)?;
@@ -291,7 +294,7 @@ impl Drive {
             expected.apply(&Act::Committed(*group, *id));
         }
         if observed != expected.clone().tidy() {
-            return Err(format!("reads {observed:#?}\nsubmitted {expected:#?}"));
+            return Err(format!("read {observed:#?}\nsubmitted {expected:#?}"));
         }
         if self.random.percent(50) {
             self.fault(300);
@@ -304,12 +307,12 @@ impl Drive {
         let vote = bytes::Bytes::from_static(b"too late");
         match log.save_vote(GroupId(0), vote, Box::new(|_| {})) {
             Err(LogError::Poisoned { .. }) => {}
-            other => return Err(format!("a poisoned log answered {other:?}")),
+            other => return Err(format!("a poisoned log returned {other:?}")),
         }
         stepper.step();
         stepper.sync_marker();
         if self.oracle.acknowledged() != acknowledged {
-            return Err("a poisoned log acknowledged something".to_owned());
+            return Err("a poisoned log acknowledged an operation".to_owned());
         }
         Ok(())
     }

@@ -1,11 +1,12 @@
-//! The campaign: random operations on the simulated disk, random faults, and an oracle.
+//! Randomized crash tests that run the log on the simulated disk and check it against a model.
 //!
-//! Every seed opens, uses and loses one log several times. After each loss the log must come back
-//! as some prefix of what was submitted that holds everything acknowledged; a disk with damaged
-//! synced bytes must be refused, or have lost nothing that the marker knew.
+//! Each seed opens, uses and crashes one log several times. After each crash, the recovered log
+//! must be a prefix of the submitted operations that includes every acknowledged operation. If
+//! synced data was corrupted, the log must either fail to open or still contain every record that
+//! the marker covers.
 //!
-//! `SQUORUM_SEEDS` sets the number of seeds, `SQUORUM_LONG=1` makes it twenty times as large,
-//! `SQUORUM_SEED` replays one.
+//! Set `SQUORUM_SEEDS` to choose the number of seeds, `SQUORUM_LONG=1` to run twenty times as many
+//! as the default, or `SQUORUM_SEED` to replay a single seed.
 
 #![allow(clippy::unwrap_used)]
 
@@ -24,10 +25,10 @@ use tally::Tally;
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable)
         .ok()
-        .map(|value| value.parse().expect("a number"))
+        .map(|value| value.parse().expect("the variable should be a number"))
 }
 
-/// Runs one seed. A violation, or a panic, is an error.
+/// Runs one seed. Invariant violations and panics are returned as errors.
 fn run(seed: u64, damages: bool) -> Result<Tally, String> {
     let drive = || Drive::new(seed, damages).run();
     catch_unwind(AssertUnwindSafe(drive)).unwrap_or_else(|panic| {
@@ -37,7 +38,8 @@ fn run(seed: u64, damages: bool) -> Result<Tally, String> {
     })
 }
 
-/// Runs as many seeds as the environment says, otherwise `default`, until one fails.
+/// Runs the seeds selected by the environment, or `default` seeds if none are selected. Panics at
+/// the first failure.
 fn run_seeds(default: u64, damages: bool) -> Tally {
     let default = if number("SQUORUM_LONG") == Some(1) {
         20 * default
@@ -65,7 +67,7 @@ fn nothing_synced_is_lost_unnoticed() {
     }
 }
 
-/// The oracle is stricter here: an undamaged log is never refused.
+/// Without corruption, the check is stricter, because the log must always open successfully.
 #[test]
 fn nothing_is_lost_on_an_undamaged_disk() {
     run_seeds(100, false);

@@ -1,4 +1,4 @@
-//! A naive reference of the log: every group a map of entries.
+//! A simple reference model of the log that stores each group's entries in a map.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::{Entry, GroupId, Log, LogId};
 
-/// One record's worth of change.
+/// A change that corresponds to a single log record.
 #[derive(Clone, Debug)]
 pub(super) enum Act {
     Append(GroupId, Entry),
@@ -85,13 +85,13 @@ impl Model {
         self.0.entry(group).or_default()
     }
 
-    /// Removes the groups about which nothing is known.
+    /// Removes groups that have no state.
     pub(super) fn tidy(mut self) -> Model {
         self.0.retain(|_, group| *group != ModelGroup::default());
         self
     }
 
-    /// Everything that a log says, read in pieces of `max_bytes`.
+    /// Builds a model from the full contents of `log`, reading at most `max_bytes` at a time.
     pub(super) fn observe(log: &Log, max_bytes: usize) -> Result<Model, String> {
         let mut model = Model::default();
         for group in log.groups() {
@@ -100,10 +100,12 @@ impl Model {
             let mut next = 0;
             loop {
                 let read = log.read(group, next..u64::MAX, max_bytes);
-                let read = read.map_err(|error| format!("reading {group:?} at {next}: {error}"))?;
+                let read = read.map_err(|error| {
+                    format!("could not read {group:?} at index {next}: {error}")
+                })?;
                 let Some(last) = read.last() else { break };
                 if next > 0 && read[0].id.index != next {
-                    return Err(format!("a hole in {group:?} at {next}"));
+                    return Err(format!("{group:?} has a gap at index {next}"));
                 }
                 next = last.id.index + 1;
                 entries.extend(read.into_iter().map(|entry| (entry.id.index, entry)));

@@ -1,7 +1,8 @@
-//! What may be true of the log after a crash.
+//! Determines which log states are valid after a crash.
 //!
-//! `base` was certain when the log was last opened; `acts` were submitted since, in order. The log
-//! must come back as `base` and some first `k` of the acts.
+//! `base` is the state that was recovered when the log was last opened, and `actions` lists the
+//! actions submitted since then. The recovered log must equal `base` with the first `k` actions
+//! applied, for some `k`.
 
 use std::sync::Arc;
 
@@ -12,9 +13,9 @@ use crate::{Completion, LogError};
 
 #[derive(Debug, Default)]
 struct Acknowledged {
-    /// Acts known to be durable.
+    /// The number of actions that are known to be durable.
     acts: usize,
-    /// Acts that the marker must know.
+    /// The number of actions that the marker must cover.
     marked: usize,
     failed: bool,
     violation: Option<String>,
@@ -24,7 +25,7 @@ struct Acknowledged {
 pub(super) struct Oracle {
     base: Model,
     pub(super) acts: Vec<Act>,
-    /// After all acts.
+    /// The state of the model after all submitted actions.
     pub(super) now: Model,
     acknowledged: Arc<Mutex<Acknowledged>>,
 }
@@ -44,7 +45,7 @@ impl Oracle {
         self.acts.push(act);
     }
 
-    /// The completion of all acts submitted so far.
+    /// Returns a completion that acknowledges all actions submitted so far.
     pub(super) fn completion(&self, is_vote: bool) -> Completion {
         let acts = self.acts.len();
         let acknowledged = Arc::clone(&self.acknowledged);
@@ -72,7 +73,7 @@ impl Oracle {
         self.acknowledged.lock().acts
     }
 
-    /// The marker was written: it knows all that is acknowledged.
+    /// Records that the marker has been written and now covers every acknowledged action.
     pub(super) fn marked(&self) {
         let mut known = self.acknowledged.lock();
         known.marked = known.acts;
@@ -86,8 +87,8 @@ impl Oracle {
             .map_or(Ok(()), Err)
     }
 
-    /// How many acts have survived, at least the acknowledged ones, or if synced bytes were damaged
-    /// the marked ones.
+    /// Returns the number of actions that survived the crash. Fails if an acknowledged action was
+    /// lost. If `damaged` is set, only the actions covered by the marker have to survive.
     pub(super) fn survivors(&self, observed: &Model, damaged: bool) -> Result<usize, String> {
         let known = self.acknowledged.lock();
         let least = if damaged { known.marked } else { known.acts };
@@ -106,18 +107,19 @@ impl Oracle {
         }
         Err(match nearest {
             Some(k) => format!(
-                "{k} of {} acts survived, {least} were synced",
+                "only {k} of {} actions survived, but {least} were synced",
                 self.acts.len()
             ),
             None => format!(
-                "came back as no prefix ({least} of {} acts synced): {observed:#?}\nsubmitted: {:#?}",
+                "the recovered log is not a prefix ({least} of {} actions synced): \
+                 {observed:#?}\nsubmitted: {:#?}",
                 self.acts.len(),
                 self.now
             ),
         })
     }
 
-    /// True if every vote is one that its group had at or after the marked act.
+    /// Returns `true` if no group's vote is older than the vote it had at the last marked action.
     pub(super) fn votes_are_kept(&self, observed: &Model) -> bool {
         let least = self.acknowledged.lock().marked;
         let mut models = vec![self.base.clone()];
@@ -135,7 +137,8 @@ impl Oracle {
         })
     }
 
-    /// The log came back with the first `k` acts. Returns the others.
+    /// Resets the oracle after the log recovered the first `k` actions. Returns the actions that
+    /// were lost.
     pub(super) fn recovered(&mut self, k: usize) -> Vec<Act> {
         let lost = self.acts.split_off(k);
         for act in self.acts.drain(..) {

@@ -1,6 +1,6 @@
-//! What a campaign did.
+//! Statistics for the randomized crash tests.
 
-/// What happened, so that a campaign can prove that it tested something.
+/// Event counters, used to verify that a test run actually exercised every scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tally {
     pub(super) acts: u64,
@@ -71,7 +71,7 @@ impl Tally {
     pub(super) fn assert_everything_happened(&self) {
         assert!(
             self.fields().iter().all(|count| *count > 0),
-            "never happened: {self:#?}"
+            "some scenarios never occurred: {self:#?}"
         );
     }
 }

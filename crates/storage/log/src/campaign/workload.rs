@@ -1,4 +1,4 @@
-//! Random operations that a Raft group could submit.
+//! Generates random operations that a Raft group could legally submit.
 
 use bytes::Bytes;
 use squorum_types::Random;
@@ -8,7 +8,7 @@ use crate::{Entry, GroupId, LogId};
 
 const GROUPS: u64 = 5;
 
-/// The acts of one operation: several only for an append.
+/// Returns the actions of one random operation. Only an append can consist of more than one action.
 pub(super) fn operation(random: &mut Random, now: &Model, payload_max: u64) -> Vec<Act> {
     let group = GroupId(random.below(GROUPS) as u32);
     match random.below(100) {

@@ -1,9 +1,12 @@
-//! The payload of a head record: what is known of every group where a segment begins, so that no
-//! older segment is needed for it.
+//! The payload of a head record, which is the first record of every segment.
 //!
-//! `count: u32`, then for each group, in order: `group: u32`, `flags: u8` (1 vote, 2 committed,
-//! 4 purged, 8 last), `first: u64`, and for each set flag the vote (`u16` length, bytes) or an id
-//! (`term: u64`, `index: u64`).
+//! The head record stores the state of every group at the start of the segment, so recovery does
+//! not need older segments to reconstruct it.
+//!
+//! The payload starts with `count: u32`. Each group follows in order of its ID, with the fields
+//! `group: u32`, `flags: u8` and `first: u64`. The flags indicate which optional fields come next:
+//! 1 for the vote, 2 for the committed ID, 4 for the purged ID and 8 for the last ID. A vote is
+//! encoded as a `u16` length followed by its bytes, and an ID as `term: u64` and `index: u64`.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +16,7 @@ use squorum_types::GroupId;
 use super::{Malformed, put_id, put_short, take_id, take_short};
 use crate::group::GroupRecord;
 
-/// Most bytes that one group takes, in a head and in a marker.
+/// Maximum encoded size of one group in a head record or in the marker.
 pub(crate) const GROUP_BYTES_MAX: usize = 4 + 1 + 8 + 2 + crate::Options::VOTE_BYTES_MAX + 3 * 16;
 
 const VOTE: u8 = 1;
@@ -23,7 +26,9 @@ const LAST: u8 = 8;
 
 pub(crate) fn encode(groups: &BTreeMap<GroupId, GroupRecord>) -> Vec<u8> {
     let mut buffer = Vec::with_capacity(4 + groups.len() * GROUP_BYTES_MAX);
-    buffer.put_u32_le(u32::try_from(groups.len()).expect("groups are at most GROUPS_MAX"));
+    buffer.put_u32_le(
+        u32::try_from(groups.len()).expect("the number of groups is limited to GROUPS_MAX"),
+    );
     for (group, record) in groups {
         let flag = |set: bool, flag: u8| if set { flag } else { 0 };
         buffer.put_u32_le(group.0);
@@ -108,11 +113,12 @@ mod tests {
              00000000"
         );
         assert_eq!(
-            decode(Bytes::from(bytes.clone())).expect("well formed"),
+            decode(Bytes::from(bytes.clone())).expect("a valid head should decode"),
             groups
         );
         for length in 0..bytes.len() {
-            decode(Bytes::copy_from_slice(&bytes[..length])).expect_err("cut short");
+            decode(Bytes::copy_from_slice(&bytes[..length]))
+                .expect_err("a truncated head should be rejected");
         }
     }
 }

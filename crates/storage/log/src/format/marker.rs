@@ -1,17 +1,21 @@
-//! One slot of the marker file.
+//! The format of one slot in the marker file.
 //!
-//! | at | size | field |
+//! | offset | size | field |
 //! |---|---|---|
 //! | 0 | 8 | magic |
 //! | 8 | 1 | version |
 //! | 9 | 3 | 0 |
 //! | 12 | 4 | length of the body |
 //! | 16 | | body |
-//! | | 4 | crc32c of everything before |
+//! | | 4 | crc32c of all preceding bytes |
 //!
-//! Body: `counter: u64` (the newer slot has the greater), `sequence: u64` and `checksum: u32` of
-//! the last synced record, `segment: u64` (the newest number in use), `count: u32`, then for each
-//! group `group: u32` and its vote (`u16` length, bytes).
+//! The body has the following fields:
+//!
+//! - `counter: u64`, which is higher in the more recent of the two slots.
+//! - `sequence: u64` and `checksum: u32`, which identify the last synced record.
+//! - `segment: u64`, the highest segment number in use.
+//! - `count: u32`, followed by that many votes. Each vote consists of `group: u32`, a `u16` length
+//!   and the bytes of the vote.
 
 use std::collections::BTreeMap;
 
@@ -20,17 +24,17 @@ use squorum_types::GroupId;
 
 use super::{Malformed, field, put_short, take_short};
 
-/// Distance of the two slots; a slot never grows beyond it.
+/// Size reserved for each of the two slots. An encoded marker never exceeds it.
 pub(crate) const SLOT_BYTES: usize = 256 << 10;
 const PREFIX_BYTES: usize = 16;
 const VERSION: u8 = 1;
 const MAGIC: &[u8; 8] = b"SQUOMARK";
 
-// Every group's vote fits into a slot.
+// Check that the votes of the maximum number of groups fit into one slot.
 const _: () =
     assert!(crate::Options::GROUPS_MAX * (6 + crate::Options::VOTE_BYTES_MAX) + 64 < SLOT_BYTES);
 
-/// What the log is known to hold for certain.
+/// The last record that is known to be synced, and the votes of all groups as of that record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Marker {
     pub(crate) counter: u64,
@@ -53,7 +57,9 @@ impl Marker {
         body.put_u64_le(self.sequence);
         body.put_u32_le(self.checksum);
         body.put_u64_le(self.segment);
-        body.put_u32_le(u32::try_from(self.votes.len()).expect("groups are at most GROUPS_MAX"));
+        body.put_u32_le(
+            u32::try_from(self.votes.len()).expect("the number of groups is limited to GROUPS_MAX"),
+        );
         for (group, vote) in &self.votes {
             body.put_u32_le(group.0);
             put_short(&mut body, vote);
@@ -61,11 +67,14 @@ impl Marker {
         let mut slot = Vec::with_capacity(PREFIX_BYTES + body.len() + 4);
         slot.put_slice(MAGIC);
         slot.put_slice(&[VERSION, 0, 0, 0]);
-        slot.put_u32_le(u32::try_from(body.len()).expect("a slot is far below 4 GiB"));
+        slot.put_u32_le(u32::try_from(body.len()).expect("a slot is much smaller than 4 GiB"));
         slot.put_slice(&body);
         let checksum = crc32c::crc32c(&slot);
         slot.put_u32_le(checksum);
-        assert!(slot.len() <= SLOT_BYTES, "a marker outgrew its slot");
+        assert!(
+            slot.len() <= SLOT_BYTES,
+            "the marker does not fit into its slot"
+        );
         slot
     }
 

@@ -1,13 +1,15 @@
-//! The bytes on disk. Every format carries a version and has a golden test; integers are little
-//! endian; lengths in bytes.
+//! The on-disk formats of the log.
+//!
+//! Every format is versioned and covered by a golden test. Integers are little-endian, and lengths
+//! are in bytes.
 //!
 //! | file | content |
 //! |---|---|
-//! | `<number>.log` | a segment: [`segment_header`], then records ([`record`]), the first of them a [`head`] |
+//! | `<number>.log` | a [`segment_header`] followed by [`record`]s, the first of which is a [`head`] |
 //! | `marker` | two [`marker`] slots |
-//! | `spare-<number>` | a freed segment, to be overwritten |
-//! | `lost-<number>.log` | kept by `Options::accept_loss`, never read again |
-//! | `LOCK` | locked by the process that has the directory open |
+//! | `spare-<number>` | a freed segment that is waiting to be reused |
+//! | `lost-<number>.log` | a segment set aside by `Options::accept_loss`, which is never read again |
+//! | `LOCK` | the lock file of the process that has the directory open |
 
 use bytes::{Buf, BufMut, Bytes};
 
@@ -18,8 +20,8 @@ pub(crate) mod segment_header;
 
 use crate::entry::LogId;
 
-/// A format error says only that the bytes are not what they should be: whether that is a torn
-/// write or damage, only recovery can tell.
+/// Error returned when bytes do not match the expected format. Only recovery has enough context to
+/// decide whether the cause is a torn write or corruption.
 #[derive(Debug)]
 pub(crate) struct Malformed;
 
@@ -41,7 +43,7 @@ pub(crate) fn take_id(bytes: &mut Bytes) -> Result<LogId, Malformed> {
 }
 
 pub(crate) fn put_short(buffer: &mut Vec<u8>, bytes: &[u8]) {
-    let length = u16::try_from(bytes.len()).expect("votes are checked against VOTE_BYTES_MAX");
+    let length = u16::try_from(bytes.len()).expect("votes are limited to VOTE_BYTES_MAX bytes");
     buffer.put_u16_le(length);
     buffer.put_slice(bytes);
 }
@@ -54,7 +56,7 @@ pub(crate) fn take_short(bytes: &mut Bytes) -> Result<Bytes, Malformed> {
     Ok(bytes.split_to(length))
 }
 
-/// Reads a little-endian integer at a constant place of an array whose length is known.
+/// Reads a little-endian integer at a fixed offset in a byte array of known length.
 macro_rules! field {
     ($type:ty, $bytes:expr, $at:expr) => {{
         const SIZE: usize = size_of::<$type>();
@@ -65,7 +67,7 @@ macro_rules! field {
 }
 pub(crate) use field;
 
-/// Prints bytes for golden tests: 16 a line.
+/// Formats bytes as hexadecimal for golden tests, with 16 bytes per line.
 #[cfg(test)]
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes

@@ -1,23 +1,24 @@
-//! A record: 48 bytes of header, then the payload.
+//! The format of a log record, which consists of a 48-byte header followed by the payload.
 //!
-//! | at | size | field |
+//! | offset | size | field |
 //! |---|---|---|
-//! | 0 | 4 | checksum: crc32c of everything after it, payload included |
-//! | 4 | 4 | checksum of the record before (of the segment header for a segment's first) |
+//! | 0 | 4 | crc32c of the rest of the record, including the payload |
+//! | 4 | 4 | checksum of the previous record, or of the segment header for the first record |
 //! | 8 | 4 | payload length |
 //! | 12 | 1 | version |
 //! | 13 | 1 | kind |
 //! | 14 | 1 | flags |
 //! | 15 | 1 | 0 |
-//! | 16 | 8 | sequence |
+//! | 16 | 8 | sequence number |
 //! | 24 | 4 | group |
 //! | 28 | 4 | 0 |
 //! | 32 | 8 | term |
 //! | 40 | 8 | index |
 //!
-//! The checksums form a chain, and sequences rise by one from record to record. So a stale record
-//! of a recycled segment never continues the chain; and because the record before is named, a
-//! single record can be verified without reading what stands before it.
+//! The checksums form a chain, and the sequence number increases by one with each record. A stale
+//! record in a recycled segment can therefore never be mistaken for the next record. Because each
+//! record stores the checksum of its predecessor, it can also be verified without reading any
+//! earlier records.
 
 use bytes::BufMut;
 
@@ -26,15 +27,15 @@ use crate::entry::LogId;
 
 pub(crate) const HEADER_BYTES: usize = 48;
 pub(crate) const VERSION: u8 = 1;
-/// Flag of a truncation that keeps nothing: its term and index mean nothing.
+/// Flag for a truncation record that removes all entries. The record's term and index are ignored.
 pub(crate) const FLAG_NOTHING_KEPT: u8 = 1;
 
-/// What a record says. Numbers from 7 to 15 are reserved for notes that the node keeps in its log
-/// (snapshot intents).
+/// The type of a record. Values 7 to 15 are reserved for node-level records, such as snapshot
+/// intents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Kind {
-    /// State of all groups, at the head of a segment.
+    /// The state of all groups, written as the first record of a segment.
     Head = 1,
     Append = 2,
     Vote = 3,
@@ -57,7 +58,7 @@ impl Kind {
     }
 }
 
-/// The header of a record, as read or about to be written.
+/// The decoded header of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) checksum: u32,
@@ -86,10 +87,12 @@ impl Header {
         }
     }
 
-    /// Appends the record to `buffer`; `previous` and `sequence` must be set. Returns its checksum.
+    /// Appends the encoded record to `buffer` and returns its checksum. The caller must set
+    /// `previous` and `sequence` first.
     pub(crate) fn encode(&self, payload: &[u8], buffer: &mut Vec<u8>) -> u32 {
         let start = buffer.len();
-        let length = u32::try_from(payload.len()).expect("payloads are below SEGMENT_BYTES_MAX");
+        let length =
+            u32::try_from(payload.len()).expect("payloads are smaller than SEGMENT_BYTES_MAX");
         buffer.reserve(HEADER_BYTES + payload.len());
         buffer.put_u32_le(0);
         buffer.put_u32_le(self.previous);
@@ -106,7 +109,7 @@ impl Header {
         checksum
     }
 
-    /// Reads the fields, whatever they are.
+    /// Decodes a header without validating its fields.
     pub(crate) fn decode(bytes: &[u8; HEADER_BYTES]) -> Header {
         Header {
             checksum: field!(u32, bytes, 0),
@@ -124,20 +127,20 @@ impl Header {
         }
     }
 
-    /// The kind, if this program knows the record's version and kind.
+    /// Returns the kind of the record, or `None` if its version or kind is not supported.
     pub(crate) fn kind(&self) -> Option<Kind> {
         (self.version == VERSION)
             .then(|| Kind::from_number(self.kind_number))
             .flatten()
     }
 
-    /// Bytes of the whole record.
+    /// Returns the size of the record in bytes, including the header.
     pub(crate) fn record_bytes(&self) -> u64 {
         HEADER_BYTES as u64 + u64::from(self.length)
     }
 }
 
-/// Checks a whole record against its own checksum.
+/// Verifies the checksum of a complete record.
 pub(crate) fn verify(record: &[u8]) -> Result<(), Malformed> {
     let Some((checksum, rest)) = record.split_first_chunk::<4>() else {
         return Err(Malformed);
@@ -169,13 +172,15 @@ mod tests {
              03000000000000000201000000000000\n\
              68656c6c6f"
         );
-        verify(&bytes).expect("the checksum is right");
-        let raw = bytes.first_chunk().expect("a header");
+        verify(&bytes).expect("the checksum should match");
+        let raw = bytes
+            .first_chunk()
+            .expect("the record should start with a header");
         assert_eq!(Header::decode(raw), header);
         for bit in 0..bytes.len() * 8 {
             let mut damaged = bytes.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
-            verify(&damaged).expect_err("a flipped bit is noticed");
+            verify(&damaged).expect_err("a flipped bit should be detected");
         }
     }
 }

@@ -1,21 +1,23 @@
-//! The first 64 bytes of a segment.
+//! The format of the 64-byte header at the start of each segment.
 //!
-//! | at | size | field |
+//! | offset | size | field |
 //! |---|---|---|
 //! | 0 | 8 | magic |
 //! | 8 | 1 | version |
 //! | 9 | 7 | 0 |
-//! | 16 | 8 | number: names the file too, rises from segment to segment, never used twice |
-//! | 24 | 8 | sequence of the first record |
-//! | 32 | 8 | sequence of the last record of the segment before |
-//! | 40 | 4 | checksum of that record |
+//! | 16 | 8 | segment number, which is also used in the file name |
+//! | 24 | 8 | sequence number of the first record |
+//! | 32 | 8 | sequence number of the last record in the previous segment |
+//! | 40 | 4 | checksum of the last record in the previous segment |
 //! | 44 | 16 | 0 |
-//! | 60 | 4 | crc32c of the 60 bytes before |
+//! | 60 | 4 | crc32c of the preceding 60 bytes |
 //!
-//! The header's checksum seeds the chain of the segment's records. As numbers are never used twice,
-//! no byte written under another number can continue it, not even the same records once more.
-//! A segment is begun only after the one before is synced, so a valid header proves how far the one
-//! before must reach.
+//! The header's checksum seeds the checksum chain of the segment's records. Segment numbers always
+//! increase and are never reused, so data written under a different number cannot continue the
+//! chain, even if it contains the same entries.
+//!
+//! A segment is only started after the previous one has been synced. A valid header therefore
+//! proves that the previous segment must extend to the record that the header identifies.
 
 use bytes::BufMut;
 
@@ -33,16 +35,17 @@ pub(crate) struct SegmentHeader {
     pub(crate) previous_checksum: u32,
 }
 
-/// What the first bytes of a file turned out to be.
+/// The result of decoding a segment header.
 pub(crate) enum Decoded {
-    /// The header and the seed of the chain.
+    /// A valid header and the seed for the segment's checksum chain.
     Valid(SegmentHeader, u32),
     Unsupported(u8),
     Invalid,
 }
 
 impl SegmentHeader {
-    /// Appends the header to `buffer`. Returns the seed of the segment's chain.
+    /// Appends the encoded header to `buffer` and returns the seed for the segment's checksum
+    /// chain.
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) -> u32 {
         let start = buffer.len();
         buffer.put_slice(MAGIC);

@@ -1,12 +1,15 @@
-//! The file system as the log sees it: small enough to be simulated in full (see
-//! [`sim`](crate::sim)), large enough to be honest about durability.
+//! The file system abstraction used by the log.
 //!
-//! Contract, for the real one and the twin:
+//! The interface is small enough to be simulated completely (see [`sim`](crate::sim)), but it makes
+//! every durability guarantee explicit. Both the real and the simulated implementation follow this
+//! contract:
 //!
-//! 1. Written data is durable after `sync_data` of its file returned `Ok`, never before.
-//! 2. A created, renamed or removed name is durable after `sync_dir` of its directory.
-//! 3. A failed `sync_data` may have dropped what it should have written; syncing again says nothing.
-//! 4. A sector of 512 bytes is written whole or not at all.
+//! 1. Written data is only guaranteed to be durable after `sync_data` has returned `Ok` for the
+//!    file.
+//! 2. Creating, renaming or removing a file is only durable after `sync_dir` on its directory.
+//! 3. A failed `sync_data` may discard the unsynced data. A later successful sync does not mean
+//!    that this data was written.
+//! 4. Writes to a single 512-byte sector are atomic.
 
 use std::fmt::Debug;
 use std::io;
@@ -17,72 +20,75 @@ mod real;
 
 pub use real::RealFileSystem;
 
-/// Room in a file system.
+/// The free space and total capacity of a file system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Space {
     pub free_bytes: u64,
     pub total_bytes: u64,
 }
 
-/// An open file, readable and writable at any offset from any thread.
+/// An open file that supports positional reads and writes from any thread.
 pub trait File: Debug + Send + Sync {
-    /// Length in bytes.
+    /// Returns the length of the file in bytes.
     fn len(&self) -> io::Result<u64>;
 
-    /// True if the file has no bytes.
+    /// Returns `true` if the file is empty.
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
 
-    /// Fills `buffer` from `offset`, or fails with `UnexpectedEof`.
+    /// Fills `buffer` with the bytes at `offset`. Fails with `UnexpectedEof` if the file is too
+    /// short.
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
 
     /// Writes all of `bytes` at `offset`.
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
 
-    /// Makes the file at least `length_bytes` long, zeros beyond what it had, and the whole of it
-    /// durable, so that a later sync of data within that length needs to change no metadata.
+    /// Extends the file with zeros to at least `length_bytes` and syncs it. Later writes within
+    /// that length can then be synced without updating any file system metadata.
     fn preallocate(&self, length_bytes: u64) -> io::Result<()>;
 
-    /// Keeps space for so many bytes from everybody else, without changing the file's length or
-    /// making anything durable. A later [`preallocate`](Self::preallocate) within it finds its space.
+    /// Reserves `bytes` bytes of disk space for the file, without changing its length or syncing
+    /// it. A later call to [`preallocate`](Self::preallocate) can use the reserved space.
     fn reserve(&self, bytes: u64) -> io::Result<()>;
 
-    /// Cuts the file to `length_bytes`.
+    /// Truncates the file to `length_bytes`.
     fn set_len(&self, length_bytes: u64) -> io::Result<()>;
 
-    /// Makes data and length durable (`fdatasync`).
+    /// Flushes the file's data and length to disk, like `fdatasync`.
     fn sync_data(&self) -> io::Result<()>;
 }
 
-/// Held while a directory is locked; dropping it unlocks.
+/// A guard for a directory lock. The lock is released when the guard is dropped.
 pub trait DirectoryLock: Debug + Send + Sync {}
 
-/// Files and directories.
+/// The file and directory operations that the log needs.
 pub trait FileSystem: Debug + Send + Sync {
-    /// Creates a directory and its parents, durably; an existing one is fine.
+    /// Creates a directory and any missing parents, and syncs them. Succeeds if the directory
+    /// already exists.
     fn create_dir(&self, path: &Path) -> io::Result<()>;
 
-    /// Names of the files in a directory, sorted.
+    /// Returns the names of the files in `directory`, in sorted order.
     fn list(&self, directory: &Path) -> io::Result<Vec<String>>;
 
-    /// Creates an empty file, or empties an existing one.
+    /// Creates an empty file, truncating it if it already exists.
     fn create(&self, path: &Path) -> io::Result<Arc<dyn File>>;
 
     /// Opens an existing file.
     fn open(&self, path: &Path) -> io::Result<Arc<dyn File>>;
 
-    /// Renames atomically, replacing the target.
+    /// Atomically renames a file, replacing `to` if it exists.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 
     fn remove(&self, path: &Path) -> io::Result<()>;
 
-    /// Makes the directory's names durable.
+    /// Flushes the entries of `directory` to disk.
     fn sync_dir(&self, directory: &Path) -> io::Result<()>;
 
-    /// Room for this process below `directory`.
+    /// Returns the space available to this process on the file system that contains `directory`.
     fn space(&self, directory: &Path) -> io::Result<Space>;
 
-    /// Locks a file for this process, creating it; `WouldBlock` if another one has it.
+    /// Takes an exclusive lock on a file, creating the file if necessary. Fails with `WouldBlock`
+    /// if another process holds the lock.
     fn lock(&self, path: &Path) -> io::Result<Box<dyn DirectoryLock>>;
 }

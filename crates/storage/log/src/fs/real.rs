@@ -1,4 +1,4 @@
-//! The file system of the machine.
+//! The [`FileSystem`] implementation for the operating system's file system.
 
 use std::fs;
 use std::io;
@@ -14,10 +14,11 @@ use rustix::io::{Errno, retry_on_intr};
 
 use super::{DirectoryLock, File, FileSystem, Space};
 
-/// Linux caches a file in units as large as its writes, and each later sync walks a whole unit.
+/// The buffer used to zero-fill files. It is kept small because Linux sizes page cache folios to
+/// match each write, and every later sync has to scan a whole folio.
 static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
 
-/// The file system of the machine.
+/// A [`FileSystem`] that is backed by the operating system.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RealFileSystem;
 
@@ -25,7 +26,9 @@ pub struct RealFileSystem;
 struct RealFile(fs::File);
 
 #[derive(Debug)]
-struct RealLock(#[expect(dead_code, reason = "held for its lock")] fs::File);
+struct RealLock(
+    #[expect(dead_code, reason = "the lock is held for as long as the file is open")] fs::File,
+);
 
 impl DirectoryLock for RealLock {}
 
@@ -44,16 +47,18 @@ impl File for RealFile {
 
     fn preallocate(&self, length_bytes: u64) -> io::Result<()> {
         let length = self.0.metadata()?.len();
-        // Signals may interrupt `fallocate` any number of times.
+        // `fallocate` can be interrupted by signals repeatedly, so retry on `EINTR`.
         match retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, length_bytes)) {
-            // File systems without `fallocate` get their space by the zeros alone. On a full disk XFS
-            // rejects the call even if the file already has the space, so the zeros decide there too.
+            // If `fallocate` is not supported, writing zeros below allocates the space. On a full
+            // disk, XFS fails the call even if the file already has the space, so ignore `ENOSPC`
+            // too and let the writes report it.
             Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSPC) => {}
             Err(error) => return Err(error.into()),
         }
-        // Reserved space is not enough. ext4 marks it unwritten and takes the mark off in its
-        // journal, after the data; when the journal is aborted just then, `fdatasync` says yes to
-        // data that a restart reads as zeros (14 of 150 tries; 0 of 150 on written space).
+        // Allocating the space is not enough. ext4 marks such extents as unwritten and clears the
+        // flag through its journal after writing the data. If the journal is aborted at that point,
+        // `fdatasync` succeeds but the data reads as zeros after a restart. This happened in 14 of
+        // 150 trials, compared with 0 of 150 for zero-filled files.
         for offset in (length..length_bytes).step_by(ZEROS.len()) {
             let chunk = (length_bytes - offset).min(ZEROS.len() as u64);
             self.0.write_all_at(&ZEROS[..chunk as usize], offset)?;
@@ -81,8 +86,8 @@ fn options() -> fs::OpenOptions {
     options
 }
 
-/// Makes btrfs overwrite the directory's future files in place. Otherwise writing to a preallocated
-/// segment would need free space.
+/// Disables copy-on-write for new files in `directory`. Without this, btrfs would need free space
+/// to overwrite a preallocated segment.
 fn disable_copy_on_write(directory: &Path) -> io::Result<()> {
     let directory = fs::File::open(directory)?;
     let flags = ioctl_getflags(&directory)?;
@@ -101,7 +106,7 @@ impl FileSystem for RealFileSystem {
             self.create_dir(parent)?;
         }
         fs::create_dir(path)?;
-        // Most file systems do not have this attribute.
+        // Ignore errors, because most file systems do not support this attribute.
         let _ = disable_copy_on_write(path);
         let parent = match path.parent() {
             Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -145,7 +150,8 @@ impl FileSystem for RealFileSystem {
 
     fn space(&self, directory: &Path) -> io::Result<Space> {
         let stat = statvfs(directory)?;
-        // Some FUSE and network file systems report no blocks at all, which does not mean full.
+        // Some FUSE and network file systems report zero blocks, which does not mean that they are
+        // full.
         if stat.f_blocks == 0 {
             return Err(io::ErrorKind::Unsupported.into());
         }

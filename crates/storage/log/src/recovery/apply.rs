@@ -1,4 +1,4 @@
-//! What a record changes, and whether all live entries were found.
+//! Applies records during recovery and checks that every live entry was found.
 
 use bytes::Bytes;
 use squorum_types::GroupId;
@@ -34,7 +34,7 @@ impl Replay {
             }
             Kind::Append => {
                 if !record.follows(header.id.index) {
-                    return Err("an entry that does not follow the one before");
+                    return Err("an entry is not consecutive with the previous one");
                 }
                 record.append(header.id);
                 self.place(group, header.id.index, offset);
@@ -44,7 +44,10 @@ impl Replay {
     }
 
     fn place(&mut self, group: GroupId, index: u64, offset: u64) {
-        let segment = self.segments.last_mut().expect("a segment is being read");
+        let segment = self
+            .segments
+            .last_mut()
+            .expect("records are only applied while reading a segment");
         segment.append(group, index);
         if self.sampler.takes(group, segment.number, offset) {
             let position = Position {
@@ -67,7 +70,7 @@ impl Replay {
         self.sampler.truncate(group);
     }
 
-    /// Rule 3: the segments hold all live entries of the group.
+    /// Checks that the segments contain every live entry of `group` (recovery rule 3).
     pub(super) fn check_coverage(
         &self,
         group: GroupId,
@@ -94,7 +97,7 @@ impl Replay {
         })
     }
 
-    /// Empties the groups of which entries are missing.
+    /// Discards all entries of any group that is missing some of its live entries.
     pub(super) fn drop_uncovered(&mut self) {
         let all = self.groups.iter();
         let holed = all.filter(|(group, record)| self.check_coverage(**group, record).is_err());

@@ -1,4 +1,4 @@
-//! What files are there, and which of them begin with a segment header.
+//! Scans the log directory and reads the header of each segment.
 
 use std::sync::Arc;
 
@@ -18,11 +18,12 @@ pub(super) struct FoundSegment {
 #[derive(Debug)]
 pub(super) struct Found {
     pub(super) names: Vec<String>,
-    /// Segments with a header of their own number, oldest first.
+    /// Segments whose header is valid and matches their file name, oldest first.
     pub(super) segments: Vec<FoundSegment>,
-    /// Files named as segments that have no such header: begun and never synced, or damaged.
+    /// Numbers of the segment files that lack a valid header, because they were never synced or are
+    /// corrupt.
     pub(super) headless: Vec<u64>,
-    /// The greatest number that any file has.
+    /// The highest number used in any file name.
     pub(super) number_max: u64,
 }
 
@@ -59,13 +60,15 @@ pub(super) fn find(directory: &Directory) -> Result<Found, OpenError> {
 fn open_segment(directory: &Directory, number: u64) -> Result<Option<FoundSegment>, OpenError> {
     let name = segment_name(number);
     let file = directory.open(&name)?;
-    let file_bytes = file.len().map_err(directory.failure("measuring", &name))?;
+    let file_bytes = file
+        .len()
+        .map_err(directory.failure("get the size of", &name))?;
     if file_bytes < HEADER_BYTES as u64 {
         return Ok(None);
     }
     let mut raw = [0; HEADER_BYTES];
     file.read_exact_at(&mut raw, 0)
-        .map_err(directory.failure("reading", &name))?;
+        .map_err(directory.failure("read", &name))?;
     match SegmentHeader::decode(&raw) {
         Decoded::Valid(header, seed) if header.number == number => Ok(Some(FoundSegment {
             header,
@@ -73,7 +76,7 @@ fn open_segment(directory: &Directory, number: u64) -> Result<Option<FoundSegmen
             file,
             file_bytes,
         })),
-        // A spare renamed to this number and not yet overwritten still has its old header.
+        // A recycled segment keeps its old header until it is first overwritten.
         Decoded::Valid(..) | Decoded::Invalid => Ok(None),
         Decoded::Unsupported(version) => Err(OpenError::Unsupported {
             what: "a log segment",

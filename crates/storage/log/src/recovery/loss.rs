@@ -1,4 +1,4 @@
-//! `Options::accept_loss`: what is left of a log that has lost synced data.
+//! Salvages a log that has lost synced data. See `Options::accept_loss`.
 
 use super::find::Found;
 use super::replay::Replay;
@@ -6,15 +6,15 @@ use crate::error::OpenError;
 use crate::format::marker::Marker;
 use crate::options::Options;
 
-/// Keeps the longest intact history from the oldest readable segment on. Votes never go back: the
-/// marker's votes count where it is ahead.
+/// Recovers the longest intact history that starts at the oldest readable segment. If the marker is
+/// ahead of that history, its votes are used, so that no vote is ever rolled back.
 pub(super) fn accept(
     found: &Found,
     marker: &Marker,
     options: &Options,
     error: &OpenError,
 ) -> Result<Replay, OpenError> {
-    tracing::error!(%error, "going on with what is left of a log that has lost synced data");
+    tracing::error!(%error, "the write-ahead log has lost synced data; continuing with the records that remain");
     let mut replay = Replay::new(options);
     replay.has_loss = true;
     let mut segments = found.segments.iter();
@@ -24,7 +24,7 @@ pub(super) fn accept(
                 replay.lost.push(segment.header.number);
                 break;
             }
-            // Nothing could be read yet: the history begins later.
+            // The earlier segments contained nothing usable, so the history starts at this segment.
             set_aside(&mut replay);
         }
         replay.read(segment, None)?;
@@ -45,7 +45,7 @@ pub(super) fn accept(
     Ok(replay)
 }
 
-/// Keeps the segments read so far, of which nothing could be used, as lost ones.
+/// Marks all segments read so far as lost, because none of them were usable.
 fn set_aside(replay: &mut Replay) {
     let unreadable = replay.segments.drain(..);
     replay.lost.extend(unreadable.map(|segment| segment.number));

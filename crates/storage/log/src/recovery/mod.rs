@@ -1,20 +1,26 @@
-//! Opening a log: find out what is there, prove that nothing synced is missing, go on.
+//! Crash recovery, which reads an existing log and verifies that no synced data is missing.
 //!
-//! 1. Segments are read in the order of their numbers. A record counts if it continues sequence
-//!    and checksum of the one before; a segment counts if its header continues the one before, or
-//!    else everything starts afresh at its head.
-//! 2. The log must reach the marker's record, with its checksum and its votes
-//!    ([`OpenError::BehindMarker`], [`OpenError::Corrupt`]). What breaks beyond it is a torn tail
-//!    and cut.
-//! 3. All live entries of all groups must have been found. So damage is tolerated exactly where
-//!    nothing live is.
-//! 4. What lies beyond the marker may be in the page cache only, left by a process that ended on a
-//!    failed sync: it is written once more, in place, and synced.
-//! 5. The writer begins a new segment, whose header says where the log was cut. No later crash can
-//!    bring the cut bytes back, and their numbers are not used again.
-//! 6. Nothing is removed before the new segment and the marker are synced. On a full disk the marker
-//!    goes first, then what nobody needs, then the new segment is begun, if need be by the first record
-//!    that is submitted: until then a start changes nothing, and the next one finds the same.
+//! Recovery follows these rules:
+//!
+//! 1. Segments are read in numerical order. A record is valid if it continues the sequence number
+//!    and checksum chain of the previous record. If a segment's header does not continue the
+//!    previous segment, replay restarts from that segment's head record.
+//! 2. The log must extend to the record that the marker identifies, and must match the marker's
+//!    checksum and votes. Otherwise recovery fails with [`OpenError::BehindMarker`] or
+//!    [`OpenError::Corrupt`]. An invalid record after the marker is treated as a torn write, and
+//!    the log is truncated there.
+//! 3. Every live entry of every group must be found. Corruption is therefore only tolerated in
+//!    regions that contain no live entries.
+//! 4. Records after the marker are rewritten in place and synced. If the previous process exited
+//!    after a failed sync, they may exist only in the page cache.
+//! 5. The writer starts a new segment, whose header records where the log was truncated. The
+//!    truncated records cannot reappear after a later crash, because segment numbers are never
+//!    reused.
+//! 6. Normally, no file is removed until the new segment and the marker have been synced. If the
+//!    disk is full, recovery writes the marker first, then removes unneeded files, and then starts
+//!    the segment. If there is still no space, the segment is started when the first record is
+//!    submitted. Until then the log's contents are unchanged, so another restart recovers the same
+//!    state.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
@@ -40,7 +46,7 @@ mod replay;
 use find::Found;
 use replay::Replay;
 
-/// The log as it was found, for the readers' side.
+/// The result of recovery, consisting of the writer and the initial state for readers.
 #[derive(Debug)]
 pub(crate) struct Recovered {
     pub(crate) writer: Writer,
@@ -91,7 +97,7 @@ fn open_marker(
     }
 }
 
-/// Makes what was found durable and begins a new segment after it.
+/// Syncs the recovered records and starts a new segment after them.
 fn start(
     directory: Directory,
     options: Options,
@@ -108,7 +114,7 @@ fn start(
 
     if replay.groups.len() > options.groups_max() {
         return Err(OpenError::Options(
-            "segment_bytes is too small for the groups of this log",
+            "segment_bytes is too small for the number of groups in this log",
         ));
     }
     NextFile::remove_stale(&directory, &found.names)?;
@@ -125,7 +131,8 @@ fn start(
         next_file: None,
         reserve: None,
         next_number: number_max + 1,
-        // A gap in the sequence tells later recoveries that loss was accepted here.
+        // Leave a gap in the sequence numbers, so that later recoveries can see that data loss was
+        // accepted at this point.
         sequence: replay.sequence.max(marker.newest().sequence) + u64::from(replay.has_loss),
         checksum: replay.checksum,
         position: replay.end_offset,
@@ -156,16 +163,19 @@ fn start(
     Ok(recovered(writer, replay.positions))
 }
 
-/// The last record that was found.
+/// The last valid record that recovery found.
 struct LastRecord {
     sequence: u64,
     checksum: u32,
-    /// The log had later records, which are lost. The loss leaves a gap, which no marker can claim.
+    /// Whether later records were lost. The loss leaves a gap in the sequence numbers, so the
+    /// marker cannot be written until the new segment exists.
     has_loss: bool,
 }
 
-/// Begins a new segment after what was found. If there is no room for it even after everything
-/// unneeded is given up, the first record that is submitted begins it, and waits until it can.
+/// Starts a new segment after the recovered records.
+///
+/// If the disk is still full after all unneeded files have been removed, the segment is not started
+/// yet. The first submitted record then starts it, waiting for free space if necessary.
 fn begin_after(
     last: &LastRecord,
     writer: &mut Writer,
@@ -174,12 +184,12 @@ fn begin_after(
     let begin = |writer: &mut Writer| writer.begin_segment(last.sequence, last.checksum, 0);
     match begin(writer) {
         Err(Blocked::NoRoom(failure)) if !last.has_loss => {
-            tracing::warn!(%failure, "the disk is full: the log gives up what it does not need");
+            tracing::warn!(%failure, "the disk is full; removing unneeded log files");
             writer.write_marker()?;
             clearing.clear(writer)?;
             match begin(writer) {
                 Err(Blocked::NoRoom(failure)) => {
-                    tracing::warn!(%failure, "the disk is full: the log writes nothing until it has room");
+                    tracing::warn!(%failure, "the disk is full; the log cannot be written until space is freed");
                     writer.close_segment();
                     return Ok(());
                 }
@@ -192,20 +202,20 @@ fn begin_after(
     writer.write_marker()
 }
 
-/// Gives back the space of what recovery has found not to be needed.
+/// Reclaims the disk space that recovery found to be unneeded.
 struct Clearing<'a> {
     found: &'a Found,
     lost: &'a [u64],
     leftovers: &'a [u64],
-    /// The segment before the new one, and where its records end.
+    /// The number of the last recovered segment, which is truncated to `end_offset`.
     shortened: Option<u64>,
     end_offset: u64,
     is_done: bool,
 }
 
 impl Clearing<'_> {
-    /// Removes leftovers only once. The writer may have more segments to free when this is called
-    /// again.
+    /// Removes leftover files on the first call. Every call also frees unused segments, because
+    /// more of them may have become free.
     fn clear(&mut self, writer: &mut Writer) -> Result<(), IoFailure> {
         if !std::mem::replace(&mut self.is_done, true) {
             remove_leftovers(writer, self.found, self.lost, self.leftovers)?;
@@ -217,7 +227,7 @@ impl Clearing<'_> {
     }
 }
 
-/// What the readers need, without the segments that were freed meanwhile.
+/// Builds the initial state for readers, leaving out any segments that were freed during recovery.
 fn recovered(mut writer: Writer, mut positions: BTreeMap<GroupId, Positions>) -> Recovered {
     let mut files: BTreeMap<u64, Arc<dyn File>> = BTreeMap::new();
     files.extend(
@@ -241,7 +251,8 @@ fn recovered(mut writer: Writer, mut positions: BTreeMap<GroupId, Positions>) ->
     }
 }
 
-/// Rule 4. Only the last segment can hold records that no sync has confirmed.
+/// Rewrites and syncs the records after the marker (recovery rule 4). Only the last segment can
+/// contain unsynced records.
 fn rewrite_beyond_marker(directory: &Directory, replay: &Replay) -> Result<(), IoFailure> {
     const CHUNK_BYTES: u64 = 1 << 20;
     let Some(segment) = replay.segments.last() else {
@@ -253,15 +264,15 @@ fn rewrite_beyond_marker(directory: &Directory, replay: &Replay) -> Result<(), I
         let mut bytes = vec![0; (replay.end_offset - offset).min(CHUNK_BYTES) as usize];
         let file = &segment.file;
         file.read_exact_at(&mut bytes, offset)
-            .map_err(directory.failure("reading", &name))?;
+            .map_err(directory.failure("read", &name))?;
         file.write_all_at(&bytes, offset)
-            .map_err(directory.failure("writing", &name))?;
+            .map_err(directory.failure("write", &name))?;
         offset += bytes.len() as u64;
     }
     segment
         .file
         .sync_data()
-        .map_err(directory.failure("syncing", &name))
+        .map_err(directory.failure("sync", &name))
 }
 
 fn open_spares(
@@ -275,7 +286,9 @@ fn open_spares(
             continue;
         }
         let file = directory.open(name)?;
-        let file_bytes = file.len().map_err(directory.failure("measuring", name))?;
+        let file_bytes = file
+            .len()
+            .map_err(directory.failure("get the size of", name))?;
         if file_bytes >= options.segment_bytes && spares.len() < options.spare_segments {
             spares.push(Spare {
                 name: name.clone(),
@@ -289,8 +302,8 @@ fn open_spares(
     Ok(spares)
 }
 
-/// Removes files that were begun and never synced, and segments that recovery has proved to be
-/// freed. After accepted loss only the latter: what cannot be read is kept.
+/// Removes segment files that were never synced, and segments that recovery has shown to be unused.
+/// If any segments were lost, unreadable files are kept.
 fn remove_leftovers(
     writer: &mut Writer,
     found: &Found,
@@ -305,7 +318,8 @@ fn remove_leftovers(
         writer.directory.remove(&segment_name(number))?;
     }
     if found.names.iter().any(|name| name == TEMPORARY_NAME) {
-        // A marker made just now has taken the name over.
+        // List the directory again, because creating a new marker has already renamed the temporary
+        // file.
         let names = writer.directory.list()?;
         if names.iter().any(|name| name == TEMPORARY_NAME) {
             writer.directory.remove(TEMPORARY_NAME)?;
@@ -314,8 +328,8 @@ fn remove_leftovers(
     writer.directory.sync()
 }
 
-/// Gives back the space that the segment before the new one will never use: its torn tail, if it
-/// has one, and what was preallocated. Otherwise every restart would cost a segment.
+/// Truncates the last recovered segment to release its torn tail and unused preallocated space.
+/// Without this, every restart would waste up to a full segment.
 fn shorten(writer: &mut Writer, number: Option<u64>, end: u64) -> Result<(), IoFailure> {
     const BLOCK_BYTES: u64 = 4096;
     let used = end.next_multiple_of(BLOCK_BYTES);
@@ -326,14 +340,14 @@ fn shorten(writer: &mut Writer, number: Option<u64>, end: u64) -> Result<(), IoF
     if let Some(segment) = segment.filter(|segment| segment.file_bytes > used) {
         let failure = writer
             .directory
-            .failure("shortening", &segment_name(segment.number));
+            .failure("truncate", &segment_name(segment.number));
         segment.file.set_len(used).map_err(failure)?;
         segment.file_bytes = used;
     }
     Ok(())
 }
 
-/// The votes of all groups.
+/// Returns the vote of each group that has one.
 fn votes(groups: &BTreeMap<GroupId, GroupRecord>) -> BTreeMap<GroupId, bytes::Bytes> {
     groups
         .iter()
@@ -341,7 +355,7 @@ fn votes(groups: &BTreeMap<GroupId, GroupRecord>) -> BTreeMap<GroupId, bytes::By
         .collect()
 }
 
-/// True if the groups have the votes that the marker knows.
+/// Returns `true` if the groups' votes match the votes in the marker.
 fn votes_agree(groups: &BTreeMap<GroupId, GroupRecord>, marker: &Marker) -> bool {
     votes(groups) == marker.votes
 }

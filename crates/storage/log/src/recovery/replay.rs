@@ -1,4 +1,4 @@
-//! Reads segments and rebuilds what the writer knew.
+//! Replays segments to rebuild the writer's state.
 
 use std::collections::BTreeMap;
 
@@ -18,31 +18,32 @@ use crate::segment::{Cursor, Segment};
 
 const CHUNK_BYTES: usize = 1 << 20;
 
-/// What reading the segments has led to.
+/// The state that has been reconstructed from the segments read so far.
 #[derive(Debug)]
 pub(super) struct Replay {
     pub(super) groups: BTreeMap<GroupId, GroupRecord>,
     pub(super) segments: Vec<Segment>,
     pub(super) positions: BTreeMap<GroupId, Positions>,
     pub(super) sampler: Sampler,
-    /// Sequence of the last record; its checksum follows.
+    /// The sequence number of the last valid record. `checksum` belongs to the same record.
     pub(super) sequence: u64,
     pub(super) checksum: u32,
-    /// Where the last segment's records end.
+    /// The offset just past the last valid record in the last segment.
     pub(super) end_offset: u64,
-    /// Where the records end in the last segment that the marker knows.
+    /// The offset just past the last record in the last segment that the marker covers.
     pub(super) marker_offset: u64,
-    /// Segments from before a gap, of which nothing is needed if all live entries were found.
+    /// Segments that precede a gap in the log. They can be removed if all live entries were found
+    /// elsewhere.
     pub(super) leftovers: Vec<u64>,
-    /// Segments beyond the end, set aside.
+    /// Segments that could not be recovered and will be renamed to `lost-*`.
     pub(super) lost: Vec<u64>,
-    /// Loss was accepted.
+    /// Whether data loss was accepted during this recovery.
     pub(super) has_loss: bool,
-    /// The groups' state is known: from the beginning of the log, or from a head.
+    /// Whether a head record has been read, which establishes the state of all groups.
     pub(super) based: bool,
 }
 
-/// Reads all segments and proves that nothing synced is missing.
+/// Replays all segments and verifies that no synced data is missing.
 pub(super) fn complete(
     found: &Found,
     marker: &Marker,
@@ -65,7 +66,7 @@ pub(super) fn complete(
     }
     if !replay.based && marker.sequence > 0 {
         return Err(OpenError::Corrupt {
-            detail: "no segment has a usable head".to_owned(),
+            detail: "no segment has a valid head record".to_owned(),
         });
     }
     for (group, record) in &replay.groups {
@@ -92,13 +93,14 @@ impl Replay {
         }
     }
 
-    /// True if the segment continues what was read so far.
+    /// Returns `true` if `segment` directly follows the last record read.
     pub(super) fn continues(&self, segment: &FoundSegment) -> bool {
         let header = &segment.header;
         (header.previous_sequence, header.previous_checksum) == (self.sequence, self.checksum)
     }
 
-    /// Forgets what was read so far: the next segment's head is the new beginning.
+    /// Discards the replayed state, so that replay restarts from the head record of the next
+    /// segment.
     fn restart(&mut self) {
         self.leftovers
             .extend(self.segments.drain(..).map(|segment| segment.number));
@@ -107,7 +109,7 @@ impl Replay {
         self.based = false;
     }
 
-    /// Reads a segment up to the first record that does not continue the log.
+    /// Replays a segment, stopping at the first record that does not continue the checksum chain.
     pub(super) fn read(
         &mut self,
         found: &FoundSegment,
@@ -146,7 +148,7 @@ impl Replay {
                 return Err(corrupt(
                     number,
                     cursor.offset(),
-                    "a head in the wrong place",
+                    "missing or misplaced head record",
                 ));
             }
             if at_head {
@@ -172,7 +174,7 @@ impl Replay {
         Ok(())
     }
 
-    /// The record at the cursor, if it continues the chain.
+    /// Returns the record at the cursor, or `None` if it does not continue the checksum chain.
     fn next(
         &self,
         cursor: &mut Cursor<'_>,
@@ -180,7 +182,7 @@ impl Replay {
         number: u64,
     ) -> Result<Option<(Header, Bytes)>, OpenError> {
         let io = |source| OpenError::Io {
-            action: "reading",
+            action: "read",
             path: crate::directory::segment_name(number),
             source,
         };
@@ -195,7 +197,7 @@ impl Replay {
         if record::verify(bytes).is_err() || header.version == 0 {
             return Ok(None);
         }
-        // Only votes and heads are looked into: entries are not copied.
+        // Recovery only needs the payloads of votes and head records, so avoid copying entries.
         let payload = match header.kind() {
             Some(Kind::Vote | Kind::Head) => Bytes::copy_from_slice(&bytes[record::HEADER_BYTES..]),
             _ => Bytes::new(),
@@ -204,9 +206,9 @@ impl Replay {
     }
 
     fn read_head(&mut self, payload: Bytes, link: Link) -> Result<(), &'static str> {
-        let groups = head::decode(payload).map_err(|_| "a malformed head")?;
+        let groups = head::decode(payload).map_err(|_| "malformed head record")?;
         if link == Link::Whole && groups != self.groups {
-            return Err("a head that disagrees with the records before it");
+            return Err("the head record does not match the preceding records");
         }
         if link == Link::AfterLoss {
             for (group, record) in &groups {
@@ -222,7 +224,8 @@ impl Replay {
         Ok(())
     }
 
-    /// Compares with the marker when its record has just been read.
+    /// Tracks progress towards the marker's record. On reaching that record, verifies its checksum
+    /// and the votes.
     fn compare(&mut self, marker: &Marker, number: u64) -> Result<(), OpenError> {
         if self.sequence > marker.sequence {
             return Ok(());
@@ -235,27 +238,28 @@ impl Replay {
             return Err(corrupt(
                 number,
                 self.end_offset,
-                "a record that is not the marker's",
+                "the record does not match the marker file",
             ));
         }
         if self.based && !votes_agree(&self.groups, marker) {
             return Err(corrupt(
                 number,
                 self.end_offset,
-                "votes that are not the marker's",
+                "the votes do not match the marker file",
             ));
         }
         Ok(())
     }
 }
 
-/// How a segment goes on from the one before.
+/// The relationship between a segment and its predecessor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Link {
-    /// The segment does not continue the one before: its head is a new beginning.
+    /// The segment does not continue its predecessor, so replay restarts from its head record.
     None,
     Whole,
-    /// With a gap in the sequence: loss was accepted there, and the head says what was left.
+    /// The segment follows a gap in the sequence numbers, where data loss was accepted. Its head
+    /// record describes the entries that survived.
     AfterLoss,
 }
 
@@ -266,6 +270,6 @@ struct Chain {
 
 fn corrupt(segment: u64, offset: u64, detail: &str) -> OpenError {
     OpenError::Corrupt {
-        detail: format!("segment {segment} has, before byte {offset}, {detail}"),
+        detail: format!("segment {segment}, near byte {offset}: {detail}"),
     }
 }

@@ -1,4 +1,4 @@
-//! The simulated hardware: inodes, names, faults.
+//! The simulated disk, including its inodes, directory entries and fault injection.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -12,15 +12,15 @@ use super::file_system::SimFileSystem;
 use super::inode::Inode;
 use crate::fs::Space;
 
-/// What goes wrong.
+/// A fault that can be injected into a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The power goes while the operation runs.
+    /// Power is lost during the operation.
     PowerCut,
-    /// The operation fails with an input/output error.
+    /// The operation fails with an I/O error.
     Io,
-    /// The operation finds no space, if it needs any; a sync finds that the space promised earlier
-    /// does not exist.
+    /// The operation fails because the disk is full. For a sync, this simulates a failure of
+    /// delayed allocation.
     NoSpace,
 }
 
@@ -48,7 +48,7 @@ pub(super) struct State {
     capacity_bytes: u64,
 }
 
-/// A simulated disk. Clones are the same disk.
+/// A simulated disk. Clones refer to the same disk.
 #[derive(Clone, Debug)]
 pub struct SimDisk {
     pub(super) state: Arc<Mutex<State>>,
@@ -76,7 +76,8 @@ impl SimDisk {
         }
     }
 
-    /// The file system for a new process; ends the one before as by [`kill`](Self::kill).
+    /// Starts a new simulated process and returns its file system. Any previous process is
+    /// terminated as if by [`kill`](Self::kill).
     pub fn boot(&self) -> Arc<SimFileSystem> {
         let mut state = self.state.lock();
         state.boot += 1;
@@ -86,37 +87,41 @@ impl SimDisk {
         Arc::new(SimFileSystem::new(self.clone(), state.boot))
     }
 
-    /// Ends the process, leaves the page cache.
+    /// Terminates the current process. The page cache is preserved.
     pub fn kill(&self) {
         let mut state = self.state.lock();
         state.powered = false;
         state.faults.clear();
     }
 
-    /// Takes the power: only what is durable is left, and of the rest what chance kept.
+    /// Simulates a power failure. Synced data survives, along with a random subset of the unsynced
+    /// changes.
     pub fn power_cut(&self) {
         self.state.lock().power_cut();
     }
 
-    /// True between [`boot`](Self::boot) and a power cut or kill.
+    /// Returns `true` if the disk has been [booted](Self::boot) and has not lost power or been
+    /// killed since.
     pub fn is_powered(&self) -> bool {
         self.state.lock().powered
     }
 
-    /// Lets `fault` strike at the operation that follows `operations` more. One operation is one
-    /// call of [`FileSystem`](crate::FileSystem) or [`File`](crate::File), reads included.
+    /// Injects `fault` after another `operations` operations have completed. Each call to a
+    /// [`FileSystem`](crate::FileSystem) or [`File`](crate::File) method is one operation,
+    /// including reads.
     pub fn fault_after(&self, operations: u64, fault: Fault) {
         let mut state = self.state.lock();
         let at = state.operations + operations;
         state.faults.insert(at, fault);
     }
 
-    /// Lets all files together take so many bytes; whatever needs more finds no space.
+    /// Limits the total size of all files to `bytes`. An operation that needs more space fails with
+    /// `StorageFull`.
     pub fn set_capacity(&self, bytes: u64) {
         self.state.lock().capacity_bytes = bytes;
     }
 
-    /// Bytes that all files together take, those that are only reserved among them.
+    /// Returns the total size of all files in bytes, including reserved space.
     pub fn used_bytes(&self) -> u64 {
         self.state.lock().used_bytes()
     }
@@ -125,7 +130,7 @@ impl SimDisk {
         self.state.lock().space()
     }
 
-    /// True if nothing more has room.
+    /// Returns `true` if the disk has no free space.
     pub fn is_full(&self) -> bool {
         self.state.lock().free_bytes() == 0
     }
@@ -134,12 +139,12 @@ impl SimDisk {
         self.state.lock().faults.clear();
     }
 
-    /// Operations so far.
+    /// Returns the number of operations performed so far.
     pub fn operations(&self) -> u64 {
         self.state.lock().operations
     }
 
-    /// The files by name, with their lengths as the page cache shows them.
+    /// Returns the path and length of each file, including unsynced changes.
     pub fn files(&self) -> Vec<(PathBuf, u64)> {
         let state = self.state.lock();
         let length = |inode: &u64| state.inodes[inode].cache.len() as u64;
@@ -150,7 +155,8 @@ impl SimDisk {
             .collect()
     }
 
-    /// The bytes of a file as the page cache shows them; empty if there is no such file.
+    /// Returns the contents of a file, including unsynced changes. Returns an empty vector if the
+    /// file does not exist.
     pub fn content(&self, path: &Path) -> Vec<u8> {
         let state = self.state.lock();
         state
@@ -160,7 +166,7 @@ impl SimDisk {
             .unwrap_or_default()
     }
 
-    /// Flips one bit of a file, on the medium and in the cache.
+    /// Flips one bit of a file, both on disk and in the page cache.
     pub fn flip_bit(&self, path: &Path, bit: u64) {
         self.damage(path, |bytes| {
             if let Some(byte) = bytes.get_mut((bit / 8) as usize) {
@@ -169,7 +175,7 @@ impl SimDisk {
         });
     }
 
-    /// Overwrites a file with zeros from `offset` on, on the medium and in the cache.
+    /// Overwrites a file with zeros from `offset` to its end, both on disk and in the page cache.
     pub fn zero_from(&self, path: &Path, offset: u64) {
         self.damage(path, |bytes| {
             if let Some(rest) = bytes.get_mut(offset as usize..) {
@@ -178,14 +184,14 @@ impl SimDisk {
         });
     }
 
-    /// Loses a file, durably.
+    /// Removes a file permanently, as if the file system had lost it.
     pub fn lose_file(&self, path: &Path) {
         let mut state = self.state.lock();
         state.names.remove(path);
         state.durable_names.remove(path);
     }
 
-    /// A copy of the disk in its present state, which goes its own way.
+    /// Returns an independent copy of the disk in its current state.
     pub fn fork(&self) -> SimDisk {
         SimDisk {
             state: Arc::new(Mutex::new(self.state.lock().clone())),
@@ -203,10 +209,10 @@ impl SimDisk {
 }
 
 impl State {
-    /// Counts an operation of process `boot`; tells the fault that strikes it.
+    /// Counts an operation by the process `boot` and returns the fault to inject into it, if any.
     pub(super) fn begin(&mut self, boot: u64) -> io::Result<Option<Fault>> {
         if !self.powered || boot != self.boot {
-            return Err(io::Error::other("the power is off"));
+            return Err(io::Error::other("the simulated disk is powered off"));
         }
         let fault = self.faults.remove(&self.operations);
         self.operations += 1;
@@ -218,7 +224,8 @@ impl State {
         inodes.map(|inode| self.inodes[inode].taken_bytes()).sum()
     }
 
-    /// Never less than nothing: the disk may have become smaller.
+    /// Returns the free space in bytes. The result is zero if the capacity has been reduced below
+    /// the space in use.
     pub(super) fn free_bytes(&self) -> u64 {
         match self.capacity_bytes {
             u64::MAX => u64::MAX,
@@ -233,7 +240,8 @@ impl State {
         }
     }
 
-    /// Whether a file may take so many bytes in all.
+    /// Returns `true` if there is enough free space for the file to grow to a total of `bytes`
+    /// bytes.
     pub(super) fn has_room(&self, inode: u64, bytes: u64) -> bool {
         let taken = self.inodes.get(&inode).map_or(0, Inode::taken_bytes);
         bytes <= taken || bytes - taken <= self.free_bytes()
@@ -255,10 +263,12 @@ impl State {
         self.forget_nameless();
     }
 
-    /// Drops the files that no name leads to and no process can have open.
+    /// Drops inodes that have no directory entry. This must only be called when no process has
+    /// files open.
     fn forget_nameless(&mut self) {
         let names = self.names.values().chain(self.durable_names.values());
-        // A power cut may bring a name back whose removal was not synced.
+        // Also keep files whose creation is unsynced, because a power cut may persist the creation
+        // but not the removal.
         let created = self
             .unsynced_names
             .iter()
@@ -321,7 +331,8 @@ impl NameChange {
         }
     }
 
-    /// Applies a change of names, which may find nothing to change if an earlier one was lost.
+    /// Applies this change to the directory entries in `names`. It may have no effect if an earlier
+    /// change was lost.
     fn apply(&self, names: &mut BTreeMap<PathBuf, u64>) {
         match self {
             NameChange::Create { path, inode } => {

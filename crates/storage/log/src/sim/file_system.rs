@@ -1,4 +1,4 @@
-//! [`FileSystem`] and [`File`] over the simulated disk.
+//! Implementations of [`FileSystem`] and [`File`] for the simulated disk.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,8 @@ use super::disk::{Fault, SimDisk, State};
 use super::inode::Inode;
 use crate::fs::{DirectoryLock, File, FileSystem, Space};
 
-/// What one process sees of a [`SimDisk`], from [`SimDisk::boot`] to the next cut or kill.
+/// One process's view of a [`SimDisk`]. It is valid from [`SimDisk::boot`] until the next power cut
+/// or kill.
 #[derive(Debug)]
 pub struct SimFileSystem {
     disk: SimDisk,
@@ -42,7 +43,7 @@ impl Drop for SimLock {
 
 fn fail(fault: Fault) -> io::Error {
     match fault {
-        Fault::PowerCut => io::Error::other("the power was cut"),
+        Fault::PowerCut => io::Error::other("simulated power failure"),
         Fault::Io => io::Error::from_raw_os_error(5),
         Fault::NoSpace => io::Error::from(io::ErrorKind::StorageFull),
     }
@@ -57,7 +58,8 @@ impl SimFileSystem {
         SimFileSystem { disk, boot }
     }
 
-    /// Runs a change of names. It has happened even if the power goes, as far as the cache knows.
+    /// Runs a directory operation. If a power cut is injected, the operation is applied to the page
+    /// cache first, so it may or may not survive.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> io::Result<T>) -> io::Result<T> {
         let mut state = self.disk.state.lock();
         match state.begin(self.boot)? {
@@ -212,7 +214,7 @@ impl File for SimFile {
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.with(|state, file, fault| {
-            // An error may come after part of the bytes.
+            // A failed write may still have written some of the bytes.
             let has_room = state.has_room(file, offset + bytes.len() as u64);
             let written = match fault {
                 Some(Fault::Io | Fault::NoSpace) => state.random.below(bytes.len() as u64 + 1),
@@ -230,8 +232,8 @@ impl File for SimFile {
                 return Err(fail(Fault::NoSpace));
             }
             let inode = inode(state, file)?;
-            // Durable only by the next sync, which is less than the contract promises: recovery must
-            // not rest on it.
+            // The new length only becomes durable at the next sync. This is deliberately weaker
+            // than the contract, to check that recovery does not depend on it.
             if fault.is_none() && (inode.cache.len() as u64) < length_bytes {
                 inode.set_len(length_bytes);
             }

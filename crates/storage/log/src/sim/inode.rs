@@ -1,4 +1,5 @@
-//! A file of the simulated disk: what is durable, what the page cache shows, and what lies between.
+//! A file on the simulated disk, consisting of its durable contents, its cached contents and its
+//! unsynced changes.
 
 use squorum_types::Random;
 
@@ -23,7 +24,7 @@ impl Inode {
         self.reserved_bytes = self.reserved_bytes.max(bytes);
     }
 
-    /// Bytes of the disk that the file takes.
+    /// Returns the disk space used by the file, including reserved space.
     pub(super) fn taken_bytes(&self) -> u64 {
         self.reserved_bytes.max(self.cache.len() as u64)
     }
@@ -50,7 +51,8 @@ impl Inode {
         }
     }
 
-    /// The sync failed: some sectors are durable, the others are forgotten, the cache shows all.
+    /// Simulates a failed sync. A random subset of the dirty sectors becomes durable. The rest are
+    /// never written, but remain visible in the page cache.
     pub(super) fn fail_sync(&mut self, random: &mut Random) {
         for change in std::mem::take(&mut self.unsynced) {
             match change {
@@ -68,7 +70,7 @@ impl Inode {
         self.cache.clone_from(&self.durable);
     }
 
-    /// Makes all sectors of a write durable, or none, or some.
+    /// Simulates a torn write by persisting all, none or a random subset of its sectors.
     fn tear(&mut self, offset: u64, bytes: &[u8], random: &mut Random) {
         let percent_kept = match random.below(4) {
             0 => 0,
@@ -87,8 +89,8 @@ impl Inode {
         }
     }
 
-    /// Damages the medium itself, after all writes have reached it: a later write-back would undo
-    /// the damage.
+    /// Corrupts the file both on disk and in the page cache. Pending writes are synced first,
+    /// because a later write-back would otherwise undo the corruption.
     pub(super) fn damage(&mut self, damage: impl Fn(&mut [u8])) {
         self.sync();
         damage(&mut self.durable);

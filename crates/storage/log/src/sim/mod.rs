@@ -1,19 +1,21 @@
-//! The simulated twin of the file system: deterministic by seed, with a page cache that a power cut
-//! takes away.
+//! A deterministic simulated file system whose page cache is lost on power failure.
 //!
-//! A [`SimDisk`] is the hardware. [`SimDisk::boot`] gives a process its file system; a
-//! [`power_cut`](SimDisk::power_cut) or [`kill`](SimDisk::kill) ends that process (all its handles
-//! fail from then on), and the next `boot` sees what is left:
+//! A [`SimDisk`] represents the hardware, and [`SimDisk::boot`] starts a process on it. Calling
+//! [`power_cut`](SimDisk::power_cut) or [`kill`](SimDisk::kill) terminates that process, after
+//! which all of its handles return errors. The state that the next `boot` finds is determined by
+//! these rules:
 //!
-//! 1. Everything synced is kept. Of each write that is not, sectors of 512 bytes are kept or lost
-//!    one by one: all, none or any subset.
-//! 2. Names that were created, renamed or removed without `sync_dir` are kept or lost one by one.
-//! 3. A kill loses nothing: the page cache survives the process.
-//! 4. A `sync_data` that fails may have written any subset of the sectors, and forgets the rest:
-//!    they stay readable in the cache, the next sync succeeds without them, a power cut takes them.
+//! 1. Synced data always survives. Each 512-byte sector of an unsynced write independently survives
+//!    or is lost in a power cut.
+//! 2. Each file creation, rename or removal that was not followed by `sync_dir` independently
+//!    survives or is lost in a power cut.
+//! 3. Killing the process loses nothing, because the page cache outlives it.
+//! 4. A failed `sync_data` persists an arbitrary subset of the dirty sectors and marks the rest as
+//!    clean. Those sectors remain readable from the cache, but the next sync succeeds without
+//!    writing them, and they are lost in a power cut.
 //!
-//! [`Fault`]s strike at the n-th operation from now; [`flip_bit`](SimDisk::flip_bit) and
-//! [`zero_from`](SimDisk::zero_from) damage what is durable.
+//! A [`Fault`] can be scheduled for any future operation. Use [`flip_bit`](SimDisk::flip_bit) and
+//! [`zero_from`](SimDisk::zero_from) to corrupt durable data.
 
 mod disk;
 mod file_system;

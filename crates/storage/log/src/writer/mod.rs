@@ -1,13 +1,18 @@
-//! The writer: turns a batch of operations into one write and one sync.
+//! The writer, which persists a batch of operations with one write and one sync.
 //!
-//! No clock here, and no thread but that of [`next_file`]; [`Stepper`](crate::Stepper) drives it.
+//! The writer is driven by a [`Stepper`](crate::Stepper). It never reads the clock, and it starts
+//! no threads except for the one in [`next_file`].
 //!
-//! 1. A segment is synced through its last record before the next one is begun.
-//! 2. The marker is written after the records it claims are synced, and before `step` returns if
-//!    the batch holds a vote.
-//! 3. A segment is freed after the purge that frees it, and a marker beyond it, are synced.
-//! 4. After a failure nothing may be called any more: the caller poisons the log. Only where a new
-//!    segment finds no room nothing has happened, and the caller may try again ([`Blocked`]).
+//! Invariants:
+//!
+//! 1. A segment is fully synced before the next segment is started.
+//! 2. The marker is only written after the records that it covers have been synced. If a batch
+//!    contains a vote, the marker is written before `step` returns.
+//! 3. A segment is only freed after the purge that made it obsolete has been synced and is covered
+//!    by the marker.
+//! 4. After a failure, the caller must poison the log and stop using the writer. The exception is a
+//!    lack of disk space for a new segment, which has no side effects and can be retried (see
+//!    [`Blocked`]).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -34,7 +39,8 @@ mod segments;
 pub(crate) use next_file::NextFile;
 pub(crate) use segments::Spare;
 
-/// What readers must learn of a step, in order.
+/// A change made by the writer that must be applied to the readers' state. Events must be applied
+/// in order.
 #[derive(Debug)]
 pub(crate) enum Event {
     Opened { segment: u64, file: Arc<dyn File> },
@@ -43,11 +49,11 @@ pub(crate) enum Event {
     Freed { segment: u64 },
 }
 
-/// Why a step has not ended.
+/// The reason why the writer could not finish a batch.
 #[derive(Debug)]
 pub(crate) enum Blocked {
-    /// A new segment has no room. All that was written is synced, and the step goes on from there when
-    /// it is called again.
+    /// There is not enough disk space for a new segment. Everything written so far has been synced,
+    /// and the next call to `step` resumes from that point.
     NoRoom(IoFailure),
     Failed(IoFailure),
 }
@@ -65,7 +71,7 @@ impl From<Blocked> for IoFailure {
     }
 }
 
-/// Figures for [`Health`](crate::Health).
+/// Writer statistics that are reported in [`Health`](crate::Health).
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct WriterMetrics {
     pub(crate) flushes: u64,
@@ -81,19 +87,19 @@ pub(crate) struct Writer {
     pub(super) options: Options,
     pub(super) marker: MarkerFile,
     pub(super) groups: BTreeMap<GroupId, GroupRecord>,
-    /// Oldest first; the last one is being written.
+    /// The segments in use, oldest first. The last one is the active segment.
     pub(super) segments: VecDeque<Segment>,
     pub(super) spares: Vec<Spare>,
     pub(super) next_file: Option<NextFile>,
-    /// Space for one more segment when the disk is full.
+    /// A file that reserves space for one more segment in case the disk fills up.
     pub(super) reserve: Option<Spare>,
     pub(super) next_number: u64,
-    /// Sequence of the last record, in the buffer or written.
+    /// The sequence number of the last encoded record, which may still be in the buffer.
     pub(super) sequence: u64,
     pub(super) checksum: u32,
-    /// Where the buffer goes in the last segment.
+    /// The offset in the active segment at which the buffer will be written.
     pub(super) position: u64,
-    /// Where the last segment ends.
+    /// The usable size of the active segment, in bytes.
     pub(super) end: u64,
     pub(super) buffer: Vec<u8>,
     pub(super) sampler: Sampler,
@@ -105,7 +111,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Writes and syncs the batch. All of it is durable when this returns.
+    /// Writes and syncs `batch`. On success, every operation in the batch is durable.
     pub(crate) fn step(&mut self, batch: &mut Batch) -> Result<Vec<Event>, Blocked> {
         while let Some(operation) = batch.operations.get(batch.encoded) {
             self.encode(operation, &mut batch.encoded_entries)?;
@@ -134,16 +140,16 @@ impl Writer {
         &self.directory
     }
 
-    /// True if the marker lags behind the log.
+    /// Returns `true` if there are records that the marker does not cover yet.
     pub(crate) fn marker_is_behind(&self) -> bool {
         self.marker.newest().sequence < self.sequence
     }
 
-    /// Brings the marker up to what is synced.
+    /// Advances the marker to the last synced record.
     pub(crate) fn write_marker(&mut self) -> Result<(), IoFailure> {
         assert!(
             self.buffer.is_empty(),
-            "the marker claims what is not written"
+            "the buffer must be flushed before the marker is written"
         );
         let votes = self.groups.iter();
         let votes = votes.filter_map(|(group, record)| Some((*group, record.vote.clone()?)));
@@ -167,7 +173,8 @@ impl Writer {
         }
     }
 
-    /// `entries_done` are those of an append that are encoded already.
+    /// Encodes an operation into the buffer. For an append, `entries_done` tracks how many entries
+    /// have been encoded, so that the call can be resumed.
     fn encode(&mut self, operation: &Operation, entries_done: &mut usize) -> Result<(), Blocked> {
         match operation {
             Operation::Append { group, entries } => {
@@ -199,7 +206,7 @@ impl Writer {
         let segment = self
             .segments
             .back_mut()
-            .expect("the log has an open segment");
+            .expect("the log always has an active segment");
         segment.append(group, id.index);
         if self.sampler.takes(group, segment.number, offset) {
             let position = Position {
@@ -232,7 +239,8 @@ impl Writer {
         self.groups.entry(group).or_default()
     }
 
-    /// Adds a record to the buffer, in a new segment if it does not fit. Returns its offset.
+    /// Adds a record to the buffer and returns its offset in the segment. Starts a new segment
+    /// first if the record does not fit.
     pub(super) fn put(&mut self, mut header: Header, payload: &[u8]) -> Result<u64, Blocked> {
         let bytes = (record::HEADER_BYTES + payload.len()) as u64;
         if self.position + self.buffer.len() as u64 + bytes > self.end {
@@ -247,36 +255,42 @@ impl Writer {
         Ok(offset)
     }
 
-    /// Writes the buffer and syncs the segment.
+    /// Writes the buffer to the active segment and syncs it.
     pub(super) fn flush(&mut self) -> Result<(), IoFailure> {
         if self.buffer.is_empty() {
             return Ok(());
         }
         self.write_buffer()?;
-        let segment = self.segments.back().expect("the log has an open segment");
+        let segment = self
+            .segments
+            .back()
+            .expect("the log always has an active segment");
         let failure = self
             .directory
-            .failure("syncing", &segment_name(segment.number));
+            .failure("sync", &segment_name(segment.number));
         segment.file.sync_data().map_err(failure)?;
         self.flushes += 1;
         Ok(())
     }
 
     pub(super) fn write_buffer(&mut self) -> Result<(), IoFailure> {
-        let segment = self.segments.back().expect("the log has an open segment");
+        let segment = self
+            .segments
+            .back()
+            .expect("the log always has an active segment");
         segment
             .file
             .write_all_at(&self.buffer, self.position)
             .map_err(
                 self.directory
-                    .failure("writing", &segment_name(segment.number)),
+                    .failure("write", &segment_name(segment.number)),
             )?;
         let from = self.position;
         self.position += self.buffer.len() as u64;
         self.look_ahead(from);
         self.written_bytes += self.buffer.len() as u64;
         self.buffer.clear();
-        // An unusually large batch does not keep its memory.
+        // Release the excess memory after an unusually large batch.
         self.buffer.shrink_to(2 * self.options.batch_bytes);
         Ok(())
     }

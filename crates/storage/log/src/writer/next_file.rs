@@ -1,9 +1,11 @@
-//! The next segment's file, filled on a thread of its own: the writer would stand still for as long as
-//! the disk takes to write a whole segment. It grows in steps as the open segment fills, so that a sync of
-//! the log finds little in front of it.
+//! Preallocates the next segment file on a background thread.
 //!
-//! Recovery only removes the file. It gets a segment's name only when all of it is synced, and
-//! whatever fails here leaves the writer to make a file itself.
+//! Without this, the writer would stall for as long as it takes to zero-fill a whole segment. The
+//! file is extended in small steps as the active segment fills up, so that log syncs never have to
+//! wait behind a large write.
+//!
+//! The file is only renamed to a segment name after it has been fully synced, and recovery simply
+//! deletes it. If preallocation fails, the writer falls back to creating the file itself.
 
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{self, JoinHandle};
@@ -13,28 +15,31 @@ use crate::directory::{Directory, IoFailure};
 
 const NAME: &str = "next.tmp";
 const STEPS: u64 = 64;
-/// No file is made ahead where fewer segments have room.
+/// Background preallocation is skipped unless the disk has free space for at least this many
+/// segments.
 const FREE_SEGMENTS_MIN: u64 = 64;
 
-/// The file, while it is filled and until it is taken. Dropping it removes the file.
+/// A segment file that is being preallocated. The file is removed if this value is dropped before
+/// `finish` is called.
 #[derive(Debug)]
 pub(crate) struct NextFile {
     directory: Directory,
     bytes: u64,
-    /// Steps that the thread was told to make.
+    /// The number of growth steps that have been requested so far.
     steps: u64,
     filling: Option<Filling>,
 }
 
 #[derive(Debug)]
 struct Filling {
-    /// Lengths that the file shall have, [`STEPS`] at most. The thread ends with them.
+    /// Sends target file lengths to the thread, at most [`STEPS`] times. The thread exits when this
+    /// sender is dropped.
     lengths: Sender<u64>,
     thread: JoinHandle<Result<Spare, IoFailure>>,
 }
 
 impl NextFile {
-    /// Removes what a crash has left.
+    /// Removes the temporary file if a previous process left it behind.
     pub(crate) fn remove_stale(directory: &Directory, names: &[String]) -> Result<(), IoFailure> {
         match names.iter().any(|name| name == NAME) {
             true => directory.remove(NAME),
@@ -59,12 +64,12 @@ impl NextFile {
     fn grow_to(&mut self, steps: u64) {
         if let Some(filling) = self.filling.as_ref().filter(|_| steps > self.steps) {
             self.steps = steps;
-            // A thread that has ended tells why when it is joined.
+            // If the thread has already failed, its error is reported when it is joined.
             let _ = filling.lengths.send(self.bytes * steps / STEPS);
         }
     }
 
-    /// Waits until the file is whole. `None` if it could not be made.
+    /// Waits until the file has reached its full size. Returns `None` if preallocation failed.
     pub(super) fn finish(mut self) -> Option<Spare> {
         self.grow_to(STEPS);
         self.join()
@@ -75,7 +80,7 @@ impl NextFile {
         drop(lengths);
         let filled = thread.join().ok()?;
         let failed = |error: &IoFailure| {
-            tracing::debug!(%error, "the next segment was not made ahead");
+            tracing::debug!(%error, "could not preallocate the next log segment");
             let _ = self.directory.remove(NAME);
         };
         filled.inspect_err(failed).ok()
@@ -85,7 +90,7 @@ impl NextFile {
 impl Drop for NextFile {
     fn drop(&mut self) {
         if self.join().is_some() {
-            // If this fails, the next start removes it.
+            // If the removal fails, recovery removes the file at the next startup.
             let _ = self.directory.remove(NAME);
         }
     }
@@ -96,7 +101,7 @@ fn fill(directory: &Directory, lengths: &Receiver<u64>) -> Result<Spare, IoFailu
     for length in lengths {
         file_bytes = lengths.try_iter().last().unwrap_or(length);
         let filled = file.preallocate(file_bytes);
-        filled.map_err(directory.failure("preallocating", NAME))?;
+        filled.map_err(directory.failure("preallocate", NAME))?;
     }
     Ok(Spare {
         name: NAME.to_owned(),
@@ -106,8 +111,8 @@ fn fill(directory: &Directory, lengths: &Receiver<u64>) -> Result<Spare, IoFailu
 }
 
 impl Writer {
-    /// After a write `from` there: the next file begins at an eighth of the open segment, and is whole at
-    /// seven eighths.
+    /// Advances preallocation after a write that started at offset `from`. Preallocation starts
+    /// when the active segment is one eighth full and completes when it is seven eighths full.
     pub(super) fn look_ahead(&mut self, from: u64) {
         let eighth = self.end.div_ceil(8);
         let is_time = (from..self.position).contains(&eighth);

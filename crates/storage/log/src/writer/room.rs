@@ -1,31 +1,34 @@
-//! Room on the disk: how large a new segment is, and what is kept for times when there is none.
+//! Disk space management for the log.
 //!
-//! 1. A new segment takes a small share of what is free, so that a small or nearly full disk has many
-//!    small ones, which are freed sooner than a few large ones.
-//! 2. The log keeps a reserve, a file that holds nothing but space. When the disk is full it becomes
-//!    the next segment: what makes room, purges above all, goes through the log itself. The next start
-//!    on a full disk lives on it, too.
-//! 3. Freed segments are kept for reuse only where they are a small share of what is free.
+//! 1. A new segment uses only a small fraction of the free space. A small or nearly full disk
+//!    therefore gets many small segments, which can be freed sooner than a few large ones.
+//! 2. The log maintains a *reserve*, an empty file with space allocated to it, which becomes the
+//!    next segment when the disk is full. This is necessary because operations that free space,
+//!    such as purges, must themselves be written to the log. The reserve also allows a restart on a
+//!    full disk.
+//! 3. A freed segment is only kept for reuse if it is small relative to the free space.
 
 use super::Writer;
 use super::segments::Spare;
 use crate::directory::{IoFailure, spare_name};
 use crate::options::Options;
 
-/// One in so many bytes that are free goes to a new segment.
+/// A new segment uses at most `1 / SEGMENT_SHARE` of the free space.
 const SEGMENT_SHARE: u64 = 32;
-/// Smallest segment that is begun for want of room, unless a record needs more.
+/// Lower bound on the size of a segment that is shrunk because disk space is low.
 const SEGMENT_BYTES_SMALL: u64 = 1 << 20;
 const BLOCK_BYTES: u64 = 4096;
 
-/// One in so many bytes that are free may lie in a file that waits for reuse.
+/// A freed segment is only kept for reuse if its size is at most `1 / SPARE_SHARE` of the free
+/// space.
 const SPARE_SHARE: u64 = 16;
 
 const RESERVE_BYTES: u64 = 8 << 20;
-/// No segment has this number, so no spare has its name.
+/// The number used in the reserve's file name. Segment numbers start at 1, so it cannot collide
+/// with a spare.
 const RESERVE_NUMBER: u64 = 0;
 
-/// Size of a new segment's file in which `needed_bytes` must fit.
+/// Returns the file size for a new segment, which is at least `needed_bytes`.
 pub(super) fn segment_file_bytes(options: &Options, free_bytes: u64, needed_bytes: u64) -> u64 {
     let nominal = options.segment_bytes;
     let share = free_bytes / SEGMENT_SHARE / BLOCK_BYTES * BLOCK_BYTES;
@@ -33,18 +36,20 @@ pub(super) fn segment_file_bytes(options: &Options, free_bytes: u64, needed_byte
     share.clamp(least, nominal).max(needed_bytes)
 }
 
-/// Whether a file of this size may wait for reuse.
+/// Returns `true` if a file of `file_bytes` bytes is small enough to keep as a spare.
 pub(super) fn may_wait(file_bytes: u64, free_bytes: u64) -> bool {
     file_bytes <= free_bytes / SPARE_SHARE
 }
 
-/// Whether a file of this size is worth reusing where one of `wanted_bytes` would be made.
+/// Returns `true` if a file of `file_bytes` bytes is large enough to reuse in place of a new file
+/// of `wanted_bytes` bytes.
 pub(super) fn is_large(file_bytes: u64, wanted_bytes: u64) -> bool {
     file_bytes >= wanted_bytes / 2
 }
 
 impl Writer {
-    /// Makes the reserve, unless it exists or there is too little room. The log can do without it.
+    /// Creates the reserve if it does not exist and there is enough free space. Errors are not
+    /// fatal, because the log can operate without a reserve.
     pub(crate) fn keep_reserve(&mut self) {
         let bytes = RESERVE_BYTES.min(self.options.segment_bytes);
         if self.reserve.is_some() || bytes > self.directory.free_bytes() / 2 {
@@ -53,7 +58,7 @@ impl Writer {
         let name = spare_name(RESERVE_NUMBER);
         let made = self.directory.create(&name).and_then(|file| {
             let reserved = file.reserve(bytes);
-            reserved.map_err(self.directory.failure("reserving", &name))?;
+            reserved.map_err(self.directory.failure("reserve space for", &name))?;
             Ok(Spare {
                 name: name.clone(),
                 file,
@@ -63,20 +68,21 @@ impl Writer {
         match made {
             Ok(reserve) => self.reserve = Some(reserve),
             Err(error) => {
-                tracing::debug!(%error, "the log has no reserve");
-                // What is left of it takes nothing that matters, and the next start removes it.
+                tracing::debug!(%error, "could not reserve disk space for the log");
+                // Any leftover file is negligibly small, and recovery removes it at the next
+                // startup.
                 let _ = self.directory.remove(&name);
             }
         }
     }
 
-    /// The reserve for a segment in which `needed_bytes` must fit.
+    /// Takes the reserve if it is at least `needed_bytes` bytes long.
     pub(super) fn take_reserve(&mut self, needed_bytes: u64) -> Option<Spare> {
         self.reserve
             .take_if(|reserve| reserve.file_bytes >= needed_bytes)
     }
 
-    /// Gives up files for later segments that are too large a share of what is free.
+    /// Removes spare and preallocated files that are too large for the remaining free space.
     pub(super) fn trim_spares(&mut self) -> Result<(), IoFailure> {
         if self.next_file.is_some() && !self.has_room_ahead() {
             self.next_file = None;

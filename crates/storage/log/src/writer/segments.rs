@@ -1,4 +1,5 @@
-//! Life of a segment: begun in a spare or a new file, freed from the oldest on.
+//! Segment rotation and recycling. A segment is started in a spare file or a new file, and segments
+//! are freed oldest first.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use crate::format::segment_header::{self, SegmentHeader};
 use crate::fs::File;
 use crate::segment::Segment;
 
-/// A freed segment's file, to be overwritten.
+/// A file that is available for reuse as a new segment.
 #[derive(Debug)]
 pub(crate) struct Spare {
     pub(crate) name: String,
@@ -21,15 +22,18 @@ pub(crate) struct Spare {
 }
 
 impl Writer {
-    /// Syncs the open segment and begins the next, in which a record of `record_bytes` has room.
+    /// Syncs the active segment and starts a new one that can hold a record of `record_bytes`
+    /// bytes.
     pub(super) fn rotate(&mut self, record_bytes: u64) -> Result<(), Blocked> {
         self.flush()?;
         self.begin_segment(self.sequence, self.checksum, record_bytes)
     }
 
-    /// Begins a segment after the record with this sequence and checksum. Its header and head go
-    /// to the buffer. The file's name is durable before anything is written into it: a stale file
-    /// under the number of a written one could otherwise pass for it.
+    /// Starts a new segment after the record with the given sequence number and checksum, and adds
+    /// its header and head record to the buffer.
+    ///
+    /// The directory is synced before anything is written to the file. Otherwise, a stale file with
+    /// the same number could be mistaken for this segment after a crash.
     pub(crate) fn begin_segment(
         &mut self,
         previous_sequence: u64,
@@ -38,7 +42,7 @@ impl Writer {
     ) -> Result<(), Blocked> {
         assert!(
             self.buffer.is_empty(),
-            "a segment begins with an empty buffer"
+            "the buffer must be flushed before a new segment is started"
         );
         let head = head::encode(&self.groups);
         let own_bytes = segment_header::HEADER_BYTES + record::HEADER_BYTES + head.len();
@@ -65,12 +69,13 @@ impl Writer {
         Ok(())
     }
 
-    /// Nothing more goes into the open segment: the next record begins another.
+    /// Marks the active segment as full, so that the next record starts a new segment.
     pub(crate) fn close_segment(&mut self) {
         self.end = self.position;
     }
 
-    /// A file with this number and room for `needed_bytes`. Where there is none nothing has changed.
+    /// Obtains a file of at least `needed_bytes` bytes for segment `number`. If the disk is full,
+    /// this fails without modifying the log.
     fn segment_file(
         &mut self,
         number: u64,
@@ -79,7 +84,8 @@ impl Writer {
         let name = segment_name(number);
         let free_bytes = self.directory.free_bytes();
         let bytes = segment_file_bytes(&self.options, free_bytes, needed_bytes);
-        // A spare that a reader still holds open must not be overwritten under it.
+        // Skip spares that a reader still has open, because they must not be overwritten during the
+        // read.
         let idle = self.spares.iter().position(|spare| {
             let is_idle = Arc::strong_count(&spare.file) == 1;
             is_idle && spare.file_bytes >= needed_bytes && is_large(spare.file_bytes, bytes)
@@ -88,7 +94,8 @@ impl Writer {
         if let Some(spare) = spare.or_else(|| self.next_file.take()?.finish()) {
             match self.directory.rename(&spare.name, &name) {
                 Ok(()) => return Ok((spare.file, spare.file_bytes)),
-                // The directory cannot grow. Removing the spare frees space for that and for a new file.
+                // There is no space to extend the directory. Removing the spare frees enough space
+                // for both the directory entry and a new file.
                 Err(failure) if failure.is_no_space() => self.directory.remove(&spare.name)?,
                 Err(failure) => return Err(failure.into()),
             }
@@ -100,7 +107,7 @@ impl Writer {
         let Some(reserve) = self.take_reserve(needed_bytes) else {
             return Err(Blocked::NoRoom(failure));
         };
-        tracing::warn!(%failure, "the disk is full: the log goes on in its reserve");
+        tracing::warn!(%failure, "the disk is full; the write-ahead log is using its reserved space");
         let bytes = reserve.file_bytes;
         let file = self.allocate(&name, bytes, |directory| {
             directory.rename(&reserve.name, &name)?;
@@ -109,7 +116,8 @@ impl Writer {
         Ok((file, bytes))
     }
 
-    /// Fills a file that `make` puts under this name. If it fails, the file is gone.
+    /// Calls `make` to create the file `name`, then preallocates `bytes` bytes in it. The file is
+    /// removed on failure.
     fn allocate(
         &self,
         name: &str,
@@ -118,23 +126,23 @@ impl Writer {
     ) -> Result<Arc<dyn File>, Blocked> {
         let allocated = make(&self.directory).and_then(|file| {
             let filled = file.preallocate(bytes);
-            filled.map_err(self.directory.failure("preallocating", name))?;
+            filled.map_err(self.directory.failure("preallocate", name))?;
             Ok(file)
         });
         let failure = match allocated {
             Ok(file) => return Ok(file),
             Err(failure) => failure,
         };
-        // A part of the file may exist, and takes room that others need.
+        // Remove any partially allocated file so that it does not waste space.
         match self.directory.remove(name) {
             Err(error) if !error.is_not_found() => Err(Blocked::Failed(error)),
-            // Nobody knows of anything that was written into the file.
+            // It is safe to retry, because no records were written to the file.
             _ if failure.is_no_space() => Err(Blocked::NoRoom(failure)),
             _ => Err(Blocked::Failed(failure)),
         }
     }
 
-    /// Frees the oldest segments that hold no live entry.
+    /// Frees segments, oldest first, until it reaches one that contains a live entry.
     pub(crate) fn free_segments(&mut self) -> Result<(), IoFailure> {
         self.trim_spares()?;
         let mut freed = Vec::new();

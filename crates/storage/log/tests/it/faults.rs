@@ -1,5 +1,5 @@
-//! On the simulated disk: single faults, told as stories. The campaign inside the crate does the
-//! same at random.
+//! Tests of specific fault scenarios on the simulated disk. The crate's `campaign` module injects
+//! the same faults at random.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ fn submit(log: &Log, index: u64) {
     .unwrap();
 }
 
-/// A log of ten synced entries, its marker up to date, its process gone.
+/// Returns a powered-off disk that holds a log with ten synced entries and an up-to-date marker.
 fn ten_entries(seed: u64) -> SimDisk {
     let disk = SimDisk::new(seed);
     let (log, mut stepper) = open(&disk).unwrap();
@@ -62,7 +62,7 @@ fn lost_memory_is_refused_with_the_reason() {
     assert!(error.is_amnesia());
     assert!(matches!(error, OpenError::BehindMarker { found, marker, .. } if found < marker));
 
-    // The override keeps what is whole, and says so only once.
+    // `accept_loss` keeps the intact prefix, and the option is not needed again on the next open.
     let loss = Options {
         accept_loss: true,
         ..options()
@@ -74,7 +74,8 @@ fn lost_memory_is_refused_with_the_reason() {
     assert_eq!(read_all(&log, GROUP).len(), 4);
 }
 
-/// Not even the first record can be read: the marker still has the vote, and the damaged file stays.
+/// Even if the first record is unreadable, the vote is restored from the marker and the corrupt
+/// file is preserved.
 #[test]
 fn votes_outlive_the_whole_log() {
     let disk = SimDisk::new(8);
@@ -124,7 +125,8 @@ fn damage_after_opening_is_found_by_the_reader() {
     assert_eq!(log.read(GROUP, 0..2, usize::MAX).unwrap().len(), 2);
 }
 
-/// The first failure is the last: told once, before the completions; nothing is acknowledged after.
+/// A failure is reported exactly once, before any completion runs, and nothing is acknowledged
+/// afterwards.
 #[test]
 fn a_failed_sync_poisons_the_log() {
     for fault in [Fault::Io, Fault::NoSpace] {
@@ -141,7 +143,7 @@ fn a_failed_sync_poisons_the_log() {
         let log = Log::open(disk.boot(), DIRECTORY, options).unwrap();
         append(&log, GROUP, vec![entry(1, 0, "durable")]).unwrap();
         assert!(log.submitted() == 1 && log.has_synced(1));
-        // The next write succeeds, its sync does not.
+        // Let the next write succeed, but fail the sync that follows it.
         disk.fault_after(1, fault);
         let error = append(&log, GROUP, vec![entry(1, 1, "lost")]).unwrap_err();
         assert!(matches!(error, LogError::Poisoned { .. }), "{error}");
@@ -151,7 +153,7 @@ fn a_failed_sync_poisons_the_log() {
         assert!(log.health().failure.is_some());
         assert!(log.submitted() == 2 && !log.has_synced(2));
         let synced = log.sync_times().total();
-        assert_eq!(synced, 1, "what failed was no sync");
+        assert_eq!(synced, 1, "a failed sync must not be recorded");
         assert_eq!(log.state(GROUP).synced_index, Some(0));
         log.close().unwrap_err();
         assert_eq!(told.load(Ordering::SeqCst), 1);
@@ -162,7 +164,8 @@ fn a_failed_sync_poisons_the_log() {
     }
 }
 
-/// An idle group's vote moves from head to head and pins no segment.
+/// An idle group's vote is copied into each new head record, so it does not prevent old segments
+/// from being freed.
 #[test]
 fn an_idle_group_pins_nothing() {
     let disk = SimDisk::new(5);
@@ -193,7 +196,8 @@ fn an_idle_group_pins_nothing() {
     );
 }
 
-/// An entry that replaces a truncated one is not synced just because that one was.
+/// An entry that replaces a synced but truncated entry must not be reported as synced until it has
+/// been written.
 #[test]
 fn a_truncated_entry_does_not_lend_its_sync() {
     let disk = SimDisk::new(6);

@@ -1,4 +1,4 @@
-//! On a simulated disk that is full: what waits, what goes on, and what a start gives up.
+//! Tests of writing to and reopening a log on a full simulated disk.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ fn open(disk: &SimDisk) -> (Log, Stepper) {
     Log::open_stepped(disk.boot(), DIRECTORY, options).unwrap()
 }
 
-/// Appends entries of a kilobyte and counts those that are durable.
+/// Appends entries of 1 kB each and tracks the number of durable entries in `durable`.
 fn append(log: &Log, indexes: std::ops::Range<u64>, durable: &Arc<AtomicU64>) {
     for index in indexes {
         let durable = Arc::clone(durable);
@@ -34,7 +34,7 @@ fn append(log: &Log, indexes: std::ops::Range<u64>, durable: &Arc<AtomicU64>) {
     }
 }
 
-/// Steps as long as something is written.
+/// Steps the writer until it makes no more progress.
 fn write(stepper: &mut Stepper) {
     while stepper.step() {}
 }
@@ -48,7 +48,7 @@ fn the_log_waits_for_room_and_loses_nothing() {
     write(&mut stepper);
     assert!(log.health().no_room_for.is_some());
     assert!(log.health().failure.is_none());
-    // All of them are one batch, of which a part has room.
+    // The entries form a single batch that only partly fits, so none of them are acknowledged.
     assert_eq!(durable.load(Ordering::SeqCst), 0);
     assert_eq!(log.state(GROUP).synced_index, None);
 
@@ -60,7 +60,7 @@ fn the_log_waits_for_room_and_loses_nothing() {
     assert_eq!(read_all(&open(&disk).0, GROUP).len(), 100);
 }
 
-/// The purge that makes room needs room itself.
+/// A purge frees disk space, but the purge record itself must be written first.
 #[test]
 fn the_reserve_brings_the_purge_to_the_disk() {
     let (disk, durable) = (SimDisk::new(2), Arc::default());
@@ -69,7 +69,7 @@ fn the_reserve_brings_the_purge_to_the_disk() {
     write(&mut stepper);
     disk.set_capacity(disk.used_bytes());
     for round in 1..=20 {
-        // More than the rest of the segment holds.
+        // Append more than fits into the rest of the segment.
         let last = 15 * (round + 1);
         append(&log, last - 15..last, &durable);
         let upto = LogId {
@@ -84,8 +84,8 @@ fn the_reserve_brings_the_purge_to_the_disk() {
     assert!(log.health().segments <= 2);
 }
 
-/// As a program without any of this leaves it: segments that are full, the next one begun in vain at each
-/// start, and nothing free.
+/// Opens a log in the state left by a version without full-disk handling. Its segments are full,
+/// each failed restart has left an empty segment file, and there is no reserve or free space.
 #[test]
 fn a_log_on_a_full_disk_opens() {
     let (disk, durable) = (SimDisk::new(3), Arc::default());
@@ -110,10 +110,14 @@ fn a_log_on_a_full_disk_opens() {
     let files = disk.files();
     let is_left = |(path, _): &(std::path::PathBuf, u64)| path.to_string_lossy().contains("0009");
     let left: Vec<_> = files.into_iter().filter(is_left).collect();
-    assert_eq!(left.len(), 1, "only the new segment: {left:?}");
+    assert_eq!(
+        left.len(),
+        1,
+        "only the new segment should remain: {left:?}"
+    );
 }
 
-/// Each start takes a segment, until there is neither room nor reserve for the next.
+/// Each restart starts a new segment, until both the free space and the reserve are exhausted.
 #[test]
 fn a_log_opens_as_often_as_it_likes_on_a_disk_that_stays_full() {
     let (disk, durable) = (SimDisk::new(4), Arc::default());

@@ -1,5 +1,7 @@
-//! A log as the first version wrote it: the same operations must make the same bytes, and those
-//! bytes must open for ever. `SQUORUM_BLESS=1` writes them anew, for a new version only.
+//! Golden tests for version 1 of the on-disk format.
+//!
+//! The same operations must always produce the same bytes, and those bytes must remain readable.
+//! Set `SQUORUM_BLESS=1` to regenerate the files, but only when introducing a new format version.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -20,7 +22,7 @@ fn options() -> Options {
     }
 }
 
-/// One of every kind of record.
+/// Writes a log that contains every kind of record.
 fn write(disk: &SimDisk) {
     let (log, mut stepper) = Log::open_stepped(disk.boot(), DIRECTORY, options()).unwrap();
     let (one, two) = (GroupId(1), GroupId(2));
@@ -63,7 +65,7 @@ fn golden_path(name: &str) -> PathBuf {
         .with_extension("hex")
 }
 
-/// Lines of an offset and 16 bytes; lines of zeros are left out.
+/// Formats a hex dump with 16 bytes per line, omitting lines that contain only zeros.
 fn to_hex(bytes: &[u8]) -> String {
     let mut text = String::new();
     for (number, line) in bytes.chunks(16).enumerate() {
@@ -91,7 +93,7 @@ fn from_hex(text: &str) -> Vec<(u64, Vec<u8>)> {
     text.lines().map(parse_line).collect()
 }
 
-/// A disk with the golden files, changed by `change`.
+/// Returns a disk that contains the golden files, after applying `change` to each of them.
 fn golden_disk(change: impl Fn(&str, &mut Vec<u8>)) -> SimDisk {
     let disk = SimDisk::new(1);
     let fs = disk.boot();
@@ -129,7 +131,7 @@ fn the_first_version_is_written_and_read() {
     check(&golden_disk(|_, _| {}));
 }
 
-/// A newer version's files are refused as such, not as damage.
+/// Files from a newer version must be reported as unsupported rather than corrupt.
 #[test]
 fn a_newer_version_is_refused() {
     let seal = |bytes: &mut [u8], checksummed: std::ops::Range<usize>, at: usize| {

@@ -1,4 +1,4 @@
-//! The log through its public interface: on real files, with real threads, and under faults.
+//! Integration tests for the log's public API, using real files, real threads and injected faults.
 
 #![allow(clippy::unwrap_used)]
 

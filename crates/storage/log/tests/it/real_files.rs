@@ -1,4 +1,4 @@
-//! On the file system of the machine.
+//! Tests that run on the real file system.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ fn small() -> Options {
     }
 }
 
-/// One story: many threads and groups write, votes and purges among them; what was acknowledged is
-/// there after a restart, and purging gives the disk back.
+/// Several threads append, vote and purge in different groups concurrently. All acknowledged
+/// operations must survive a restart, and purging must release disk space.
 #[test]
 fn many_groups_survive_a_restart() {
     const GROUPS: u32 = 8;
@@ -45,7 +45,7 @@ fn many_groups_survive_a_restart() {
     let before = log.health();
     assert!(
         before.flushes < before.records,
-        "commits were grouped: {before:?}"
+        "records should have been synced in batches: {before:?}"
     );
     let states: Vec<_> = (0..GROUPS).map(|group| log.state(GroupId(group))).collect();
     log.close().unwrap();
@@ -63,7 +63,10 @@ fn many_groups_survive_a_restart() {
         wait(|done| log.purge(group, last, done)).unwrap();
     }
     let now = log.health();
-    assert_eq!(now.segments, 1, "only the open segment is kept: {now:?}");
+    assert_eq!(
+        now.segments, 1,
+        "only the active segment should remain: {now:?}"
+    );
     assert!(now.retained_bytes < retained);
     log.close().unwrap();
     let log = open(&path, small()).unwrap();
@@ -122,7 +125,7 @@ fn entries_of_several_mebibytes_and_their_limit() {
     assert_eq!(log.read(GROUP, 3..20, 11 << 20).unwrap(), large[3..5]);
 
     let limit = log.payload_bytes_max();
-    let done = || Box::new(|_: Result<(), LogError>| panic!("refused"));
+    let done = || Box::new(|_: Result<(), LogError>| panic!("a rejected append must not complete"));
     let too_large = entry(1, 20, vec![0; limit + 1]);
     let rejected = log.append(GROUP, vec![too_large], done());
     assert!(
@@ -158,10 +161,10 @@ fn restarts_cost_no_segment_and_an_idle_log_marks_itself() {
         let log = open(directory.path(), options.clone()).unwrap();
         let marker = std::fs::read(directory.path().join("marker")).unwrap();
         append(&log, GROUP, vec![entry(1, index, "x")]).unwrap();
-        // Nothing more is submitted, and yet the marker follows.
+        // The marker must catch up even though nothing else is submitted.
         let patience = Instant::now() + Duration::from_secs(20);
         while std::fs::read(directory.path().join("marker")).unwrap() == marker {
-            assert!(Instant::now() < patience, "the marker stays behind");
+            assert!(Instant::now() < patience, "the marker was not updated");
             thread::sleep(Duration::from_millis(5));
         }
         log.close().unwrap();
@@ -175,7 +178,7 @@ fn restarts_cost_no_segment_and_an_idle_log_marks_itself() {
     );
 }
 
-/// The queue is bounded: whoever submits more than it holds waits, and all are served.
+/// Submitters block while the queue is full, and all of them eventually succeed.
 #[test]
 fn a_full_queue_blocks_its_submitters() {
     let directory = tempfile::tempdir().unwrap();
@@ -203,8 +206,7 @@ fn a_full_queue_blocks_its_submitters() {
     assert!(matches!(rejected, Err(LogError::Closed)), "{rejected:?}");
 }
 
-/// Readers of old entries meet segments that are freed and overwritten under them: they read the
-/// truth or nothing.
+/// A read that races with segment recycling must return either the correct entries or none at all.
 #[test]
 fn readers_race_with_recycling() {
     const ENTRIES: u64 = 3_000;
@@ -249,7 +251,7 @@ fn readers_race_with_recycling() {
     assert!(log.health().segments < 10, "{:?}", log.health());
 }
 
-/// Appends entries of 10 KiB, 25 to a segment.
+/// Appends entries of 10 KiB each, so that 25 of them fill a segment.
 fn append_large(log: &Log, indexes: std::ops::Range<u64>) {
     for index in indexes {
         append(log, GROUP, vec![entry(1, index, vec![7; 10 << 10])]).unwrap();
@@ -280,7 +282,7 @@ fn the_next_file_is_made_ahead_and_leaves_nothing_behind() {
     log.close().unwrap();
     assert!(!next.exists());
 
-    std::fs::write(&next, "what a crash left").unwrap();
+    std::fs::write(&next, "left over from a crash").unwrap();
     let log = open(directory.path(), filling_ahead()).unwrap();
     assert_eq!((read_all(&log, GROUP).len(), next.exists()), (90, false));
 }

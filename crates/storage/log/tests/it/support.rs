@@ -1,4 +1,4 @@
-//! What the tests share.
+//! Helpers shared by the integration tests.
 
 use std::sync::mpsc;
 
@@ -14,7 +14,7 @@ pub(crate) fn entry(term: u64, index: u64, payload: impl Into<Bytes>) -> Entry {
     }
 }
 
-/// Submits an operation and waits for its end.
+/// Submits an operation and waits for its completion.
 pub(crate) fn wait(
     submit: impl FnOnce(Completion) -> Result<(), LogError>,
 ) -> Result<(), LogError> {
@@ -27,7 +27,7 @@ pub(crate) fn append(log: &Log, group: GroupId, entries: Vec<Entry>) -> Result<(
     wait(|done| log.append(group, entries, done))
 }
 
-/// All live entries of a group.
+/// Reads all live entries of a group.
 pub(crate) fn read_all(log: &Log, group: GroupId) -> Vec<Entry> {
     let mut all: Vec<Entry> = Vec::new();
     loop {

@@ -22,7 +22,7 @@ fn a_checkpoint_holds_what_was_committed_and_nothing_later() {
     store.flush().unwrap();
     assert!(
         store.checkpoint(&path).is_err(),
-        "a checkpoint never overwrites another"
+        "a checkpoint must not overwrite an existing one"
     );
 
     let view = CheckpointView::open(&path, &small()).unwrap();

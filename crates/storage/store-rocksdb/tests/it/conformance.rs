@@ -9,7 +9,7 @@ struct Real {
     directory: TempDir,
     options: Options,
     crashes: usize,
-    /// `None` only while a crash changes it.
+    /// The open store. This is only `None` while `crash` replaces it.
     store: Option<RocksStore>,
 }
 
@@ -41,8 +41,8 @@ impl Subject for Real {
         self.directory.path()
     }
 
-    /// What a killed process leaves is what its files hold at that moment: they are copied while
-    /// nothing moves, before the store can close in good order.
+    /// Simulates a crash by copying the database files while no background work is running, before
+    /// the store can shut down cleanly.
     fn crash(&mut self, _seed: u64) {
         wait_for_background_work(self.store());
         let (old, _) = (self.path(), self.crashes += 1);
@@ -66,7 +66,7 @@ fn wait_for_background_work(store: &RocksStore) {
         "rocksdb.num-immutable-mem-table",
     ];
     let mut quiet = 0;
-    // Work that ends may start other work, so it must be quiet for a while.
+    // A finished job can schedule another one, so require several idle checks in a row.
     while quiet < 3 {
         let busy = pending.iter().any(|name| store.property(name).unwrap() > 0);
         quiet = if busy { 0 } else { quiet + 1 };

@@ -1,10 +1,13 @@
-//! A process that is killed while threads commit, flush and replace a range.
+//! Kills a process while its threads commit, flush and replace a range, then checks the recovered
+//! store.
 //!
-//! The child is this test binary once more. Each of its threads commits numbered batches; batch `n`
-//! puts a few rows, deletes those of batch `n - KEPT` and notes which batch of every other thread
-//! had been committed before it began. What is found after the kill must be a prefix: every batch
-//! whole, no thread with a gap, and with a batch all that its note names. And nothing that a flush
-//! or a replacement had acknowledged may be missing.
+//! The child process is another instance of this test binary. Each of its threads commits numbered
+//! batches. Batch `n` writes a few rows, deletes the rows of batch `n - KEPT`, and records the last
+//! batch that every other thread had committed before it started.
+//!
+//! The recovered store must contain a prefix of the commits. Every batch must be complete, no
+//! thread may have a gap, and every batch recorded by a surviving batch must also have survived. In
+//! addition, nothing acknowledged by a flush or a range replacement may be missing.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write as _;
@@ -21,7 +24,7 @@ use squorum_types::Random;
 use crate::small;
 
 const THREADS: usize = 4;
-/// Batches whose rows are live.
+/// Number of recent batches per thread whose rows have not been deleted yet.
 const KEPT: u64 = 8;
 const ROWS: u64 = 3;
 const DIRECTORY: &str = "SQUORUM_KILL_DIRECTORY";
@@ -35,7 +38,7 @@ fn a_killed_process_leaves_a_prefix() {
     let mut found = [0; THREADS];
     let mut replaced = 0;
     for round in 0..crate::size(12, 300) {
-        // Long lives and short ones, to hit opening and recovery as well.
+        // Mix in short lifetimes, so that some kills occur during opening and recovery.
         let life = Duration::from_millis(1 + random.below(if round % 4 == 0 { 40 } else { 400 }));
         let mut child = Command::new(std::env::current_exe().unwrap())
             .args(["kill::child", "--exact", "--nocapture"])
@@ -51,7 +54,7 @@ fn a_killed_process_leaves_a_prefix() {
         let status = child.wait().unwrap();
         assert!(
             status.code().is_none(),
-            "the child ended by itself: {status}"
+            "the child exited before it was killed: {status}"
         );
 
         let store = RocksStore::open(&directory.path().join("db"), &small()).unwrap();
@@ -62,27 +65,27 @@ fn a_killed_process_leaves_a_prefix() {
         for thread in 0..THREADS {
             assert!(
                 found[thread] >= flushed[thread],
-                "{found:?} is left, {flushed:?} was flushed"
+                "recovered {found:?}, but {flushed:?} was flushed"
             );
             assert!(
                 found[thread] >= before.0[thread],
-                "what was there before is lost"
+                "batches recovered in an earlier round were lost"
             );
         }
         assert!(
             replaced >= acknowledged.max(before.1),
-            "a replacement is lost"
+            "a range replacement was lost"
         );
     }
     println!("batches {found:?}, replacements {replaced}");
     assert!(
         found.iter().all(|number| *number > 0) && replaced > 0,
-        "the children did nothing"
+        "the child processes made no progress"
     );
 }
 
-/// Waits until one child got as far as to have something of everything stored: on a slow disk the lives
-/// of all may be too short for that.
+/// Waits until the child has flushed a batch from every thread and replaced the range at least
+/// once. On a slow disk, the random lifetimes might otherwise all be too short.
 fn until_all_is_acknowledged(directory: &Path) {
     let started = Instant::now();
     loop {
@@ -92,13 +95,14 @@ fn until_all_is_acknowledged(directory: &Path) {
         }
         assert!(
             started.elapsed() < Duration::from_secs(60),
-            "the child does nothing"
+            "the child process is making no progress"
         );
         std::thread::sleep(Duration::from_millis(1));
     }
 }
 
-/// The last number of each thread, after checking that the store holds a prefix.
+/// Asserts that the store contains a prefix of the commits, and returns the last batch number of
+/// each thread.
 fn check_batches(store: &RocksStore) -> Numbers {
     let mut notes: [Vec<Numbers>; THREADS] = Default::default();
     let mut last = [0; THREADS];
@@ -120,7 +124,7 @@ fn check_batches(store: &RocksStore) -> Numbers {
             .collect();
         assert_eq!(
             rows, expect,
-            "thread {thread} has batches in part or with a gap"
+            "thread {thread} has a partial or missing batch"
         );
         last[thread] = highest;
     }
@@ -128,14 +132,15 @@ fn check_batches(store: &RocksStore) -> Numbers {
         for thread in 0..THREADS {
             assert!(
                 note[thread] <= last[thread],
-                "{note:?} was committed before, {last:?} is left"
+                "a surviving batch was committed after {note:?}, but only {last:?} survived"
             );
         }
     }
     last
 }
 
-/// The generation that the replaced range shows, after checking that it is whole.
+/// Asserts that the replaced range contains exactly one complete generation, and returns its
+/// number.
 fn check_replaced(store: &RocksStore) -> u64 {
     let mut cursor = store.scan(&replaced_key(0)..&[0xff]).unwrap();
     let mut generations = Vec::new();
@@ -157,7 +162,8 @@ fn check_replaced(store: &RocksStore) -> u64 {
     generation
 }
 
-/// The child: works until it is killed. Does nothing in an ordinary run of the tests.
+/// The entry point of the child process, which runs until it is killed. It does nothing in a normal
+/// test run.
 #[test]
 fn child() {
     let Some(directory) = std::env::var_os(DIRECTORY) else {
@@ -207,7 +213,8 @@ fn flush_for_ever(store: &RocksStore, committed: &[AtomicU64; THREADS], director
             *number = committed[thread].load(Ordering::SeqCst);
         }
         store.flush().unwrap();
-        // One write, so a kill leaves a whole record or none that counts.
+        // Use a single write, so that a kill leaves either a complete record or a partial one that
+        // is ignored.
         file.write_all(&encode(numbers)).unwrap();
         std::thread::sleep(Duration::from_millis(5));
     }
@@ -270,7 +277,8 @@ fn appended(path: &Path) -> File {
         .unwrap()
 }
 
-/// The last whole records of what the children acknowledged.
+/// Returns the last flushed batch numbers and the last range generation that a child process
+/// acknowledged.
 fn read_acknowledged(directory: &Path) -> (Numbers, u64) {
     let flushed = std::fs::read(directory.join("flushed")).unwrap_or_default();
     let replaced = std::fs::read(directory.join("replaced")).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! The real store: the suite it shares with the twin, what opening refuses, checkpoints, and
-//! processes killed while they write.
+//! Integration tests for the RocksDB store. They cover the conformance suite, errors on opening,
+//! checkpoints and crash recovery.
 #![allow(clippy::unwrap_used)]
 
 mod checkpoint;
@@ -11,7 +11,7 @@ mod open;
 
 use squorum_store_rocksdb::Options;
 
-/// A size for the run: `short` unless `SQUORUM_LONG` is set.
+/// Returns `long` if `SQUORUM_LONG` is set, and `short` otherwise.
 fn size(short: usize, long: usize) -> usize {
     if std::env::var_os("SQUORUM_LONG").is_some() {
         long
@@ -20,7 +20,7 @@ fn size(short: usize, long: usize) -> usize {
     }
 }
 
-/// The seed to play, from `SQUORUM_SEED`.
+/// Returns the random seed from `SQUORUM_SEED`, or 1 by default.
 fn seed() -> u64 {
     std::env::var("SQUORUM_SEED")
         .ok()
@@ -28,7 +28,7 @@ fn seed() -> u64 {
         .unwrap_or(1)
 }
 
-/// The smallest memtables there are, so that they are flushed all the time.
+/// Returns options with the smallest possible memtables, so that flushes happen constantly.
 fn small() -> Options {
     Options {
         memtable_bytes: 0,

@@ -4,7 +4,8 @@ use squorum_types::Random;
 
 const MIB: usize = 1 << 20;
 
-/// Indexes, filters, blocks and memtables stay within what they were given, whatever the backlog.
+/// The memtables and the block cache, including indexes and filters, must stay within their budget
+/// regardless of the amount of data.
 #[test]
 fn memory_stays_within_the_budget() {
     let directory = tempfile::tempdir().unwrap();
@@ -38,6 +39,7 @@ fn memory_stays_within_the_budget() {
         "at most {most} of {budget} bytes for {} MiB of rows",
         batches / 10
     );
-    // A memtable is switched once it is full, and table readers and blocks in use come on top.
+    // Allow some slack, because a memtable is only switched after it is full, and table readers and
+    // pinned blocks use extra memory.
     assert!(most <= budget + 3 * MIB, "{most} of {budget} bytes");
 }

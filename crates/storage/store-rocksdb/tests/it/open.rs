@@ -42,7 +42,8 @@ fn damage_is_refused_and_nothing_is_deleted() {
         assert!(!tables.is_empty());
         std::fs::remove_file(&names(directory.path(), damaged)[0]).unwrap();
         if damaged == "CURRENT" {
-            // RocksDB itself refuses to begin anew only where a log file lies.
+            // Remove the WAL file too, because RocksDB's own check only prevents creating a new
+            // database if one exists.
             std::fs::remove_file(&names(directory.path(), ".log")[0]).unwrap();
         }
         let error = RocksStore::open(directory.path(), &small()).unwrap_err();
@@ -58,8 +59,8 @@ fn damage_is_refused_and_nothing_is_deleted() {
     }
 }
 
-/// As a crash leaves them that came after a replacement's files were linked and before the manifest
-/// named them.
+/// Simulates a crash after the files of a range replacement were linked into the database but
+/// before the manifest was updated.
 #[test]
 fn tables_that_the_manifest_does_not_name_are_deleted() {
     let directory = tempfile::tempdir().unwrap();
@@ -88,13 +89,14 @@ fn a_flipped_bit_is_found_when_the_row_is_read() {
     let error = squorum_store::Cursor::next(&mut cursor).unwrap_err();
     assert!(
         matches!(error, StoreError::Corruption(_)),
-        "a cursor hides damage: {error:?}"
+        "the cursor should report the corruption: {error:?}"
     );
     let error = store.check().unwrap_err();
     assert!(matches!(error, StoreError::Corruption(_)), "{error:?}");
 }
 
-/// The bindings are generated from the bundled headers, whichever library is linked.
+/// The bindings are always generated from the bundled headers, so a prebuilt library must have the
+/// same version.
 #[test]
 fn the_linked_library_has_the_version_of_the_bindings() {
     let directory = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! The buffer has a part for each group, so that groups do not wait for each other.
+//! The buffer is split into one part per Raft group, so that groups do not contend for a lock.
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
@@ -7,17 +7,19 @@ use bytes::Bytes;
 
 use crate::{Layer, LayerCursor};
 
-/// Groups with higher ids share the last part.
+/// Number of parts in the buffer. All groups with an ID of `PARTS - 1` or higher share the last
+/// part.
 pub(super) const PARTS: usize = 65;
 
 pub(super) type BufferedCursor<C> = LayerCursor<Arc<Layer>, LayerCursor<Arc<Layer>, C>>;
 
-/// A clone stays as it is: a commit copies a layer that a cursor or a snapshot still holds.
+/// The buffered writes of one group. A clone is an immutable snapshot, because a commit copies any
+/// layer that a cursor or snapshot still references.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Part {
-    /// What was committed since the last spill began.
+    /// The writes committed since the last spill started.
     pub(super) young: Arc<Layer>,
-    /// What the last spill took. The base has it, or is getting it.
+    /// The writes of the last spill, which have been or are being committed to the base store.
     pub(super) spilled: Arc<Layer>,
 }
 
@@ -27,7 +29,8 @@ impl Part {
     }
 }
 
-/// A key begins with the four bytes of its group's id. A higher key never has a lower part.
+/// Returns the part for `key`, based on the four-byte group ID at the start of the key. The mapping
+/// preserves key order.
 #[inline]
 pub(super) fn part_of(key: &[u8]) -> usize {
     let id = std::array::from_fn(|index| key.get(index).copied().unwrap_or(0));
@@ -38,7 +41,8 @@ pub(super) fn parts_of(range: &Range<&[u8]>) -> RangeInclusive<usize> {
     part_of(range.start)..=part_of(range.end.max(range.start))
 }
 
-/// The rows of `base`, a new cursor of `range`, as the parts have changed them.
+/// Returns a cursor that merges the writes in `parts` with `base`, which must be a newly opened
+/// cursor over `range`.
 pub(super) fn cursor<C>(base: C, parts: &[Part], range: &Range<&[u8]>) -> BufferedCursor<C> {
     let layers = parts.iter().cloned().map(|part| (part.spilled, part.young));
     let (spilled, young) = layers.unzip();

@@ -5,7 +5,8 @@ use bytes::Bytes;
 use super::part::{BufferedCursor, Part, cursor, part_of, parts_of};
 use crate::{StoreError, View};
 
-/// A [`Buffered`](super::Buffered) store at one moment. Holds what the buffer had then.
+/// A point-in-time view of a [`Buffered`](super::Buffered) store. It keeps the buffer's contents
+/// from that time in memory.
 #[derive(Debug)]
 pub struct BufferedSnapshot<V> {
     pub(super) base: V,

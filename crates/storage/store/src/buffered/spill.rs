@@ -1,4 +1,4 @@
-//! Commits what the buffer held to the base, one spill after the other.
+//! Commits buffered writes to the base store, one spill at a time.
 
 use std::panic;
 use std::sync::{Arc, OnceLock};
@@ -9,32 +9,34 @@ use parking_lot::Mutex;
 use super::part::Part;
 use crate::{Store, StoreError, WriteBatch};
 
-/// Where a full buffer is spilled.
+/// Selects the thread that spills a full buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SpillOn {
-    /// A thread of its own. Commits go on until the buffer is full again.
+    /// Spills on a background thread. Commits can continue until the buffer fills up again.
     OwnThread,
-    /// The thread whose commit filled it: for simulations, which must not depend on what threads do.
+    /// Spills on the thread whose commit filled the buffer. Simulations use this mode because they
+    /// must not depend on thread scheduling.
     Caller,
 }
 
-/// The errors of spills.
+/// Errors from earlier spills.
 #[derive(Debug, Default)]
 pub(super) struct Failures {
-    /// No spill follows this one.
+    /// An unrecoverable error. Once it is set, no further spills are attempted.
     pub(super) fatal: OnceLock<StoreError>,
-    /// Set until the last spill, which found the disk full, has been repeated successfully.
+    /// The error of a spill that failed because the disk was full. It is cleared when the retry
+    /// succeeds.
     pub(super) no_space: Mutex<Option<StoreError>>,
 }
 
-/// The parts of a spill that found the disk full.
+/// The contents of a spill that must be retried because the disk was full.
 type Postponed = Option<Vec<Part>>;
 
 #[derive(Debug)]
 pub(super) struct Spills {
     pending: Option<JoinHandle<Postponed>>,
     postponed: Postponed,
-    /// Commits do not repeat a postponed spill until the buffer has grown to this size.
+    /// The buffer size at which a commit next retries a postponed spill.
     pub(super) retry_at_bytes: usize,
     failures: Arc<Failures>,
 }
@@ -49,7 +51,8 @@ impl Spills {
         }
     }
 
-    /// Waits until the last spill has ended, and repeats it once if it found the disk full.
+    /// Waits for the previous spill to finish. If it failed because the disk was full, retries it
+    /// once.
     pub(super) fn finish<S: Store>(&mut self, base: &S) -> Result<(), StoreError> {
         match self.pending.take().map(JoinHandle::join) {
             Some(Ok(postponed)) => self.postponed = postponed,
@@ -65,7 +68,7 @@ impl Spills {
         self.result()
     }
 
-    /// Spills the young layers of the parts. The last spill must have succeeded.
+    /// Starts spilling the active layers of `parts`. The previous spill must have succeeded.
     pub(super) fn begin<S: Store>(
         &mut self,
         base: &S,
@@ -75,7 +78,7 @@ impl Spills {
         self.retry_at_bytes = 0;
         let (base, failures) = (base.clone(), Arc::clone(&self.failures));
         let spill = move || commit(&base, parts, &failures);
-        // Where no thread can be had, the caller spills.
+        // If a thread cannot be spawned, fall back to spilling on the current thread.
         if on == SpillOn::OwnThread
             && let Ok(thread) = thread::Builder::new()
                 .name("spill".into())
@@ -100,7 +103,8 @@ impl Failures {
     }
 }
 
-/// Returns the parts if the disk was full.
+/// Commits the active layers of `parts` to `base`. If the disk is full, returns the parts so that
+/// the commit can be retried.
 fn commit<S: Store>(base: &S, parts: Vec<Part>, failures: &Failures) -> Postponed {
     let rows = parts.iter().map(|part| part.young.len()).sum();
     if rows == 0 {
@@ -110,7 +114,7 @@ fn commit<S: Store>(base: &S, parts: Vec<Part>, failures: &Failures) -> Postpone
     for part in &parts {
         batch.extend(part.young.sorted_writes());
     }
-    // The layers that were spilled before these are not needed during the commit.
+    // Release the previously spilled layers now, because the commit does not need them.
     let young = parts.into_iter().map(|part| Part {
         young: part.young,
         ..Part::default()

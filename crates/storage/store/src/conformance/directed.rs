@@ -10,7 +10,8 @@ type Rows = Vec<(Bytes, Bytes)>;
 
 const ALL: Range<&[u8]> = &[]..&[0xff; 16];
 
-/// A reader beside the writer finds every batch whole: in a snapshot, and in a scan of the store.
+/// Checks that a concurrent reader never sees a partial batch, either in a snapshot or in a scan of
+/// the store.
 pub fn batches_are_seen_whole<S: Subject>(subject: &S, steps: usize) {
     const KEYS: u8 = 8;
     let store = subject.store();
@@ -22,7 +23,7 @@ pub fn batches_are_seen_whole<S: Subject>(subject: &S, steps: usize) {
                 for key in 0..KEYS {
                     batch.put(vec![key], step.to_be_bytes().to_vec());
                 }
-                store.commit(batch).expect("commit on a healthy store");
+                store.commit(batch).expect("commit should succeed");
             }
             done.store(true, Ordering::Release);
         });
@@ -37,16 +38,16 @@ pub fn batches_are_seen_whole<S: Subject>(subject: &S, steps: usize) {
 fn assert_whole(rows: &Rows, keys: u8) {
     assert!(
         rows.is_empty() || rows.len() == usize::from(keys),
-        "part of the first batch is seen"
+        "the first batch is only partly visible"
     );
     assert!(
         rows.windows(2).all(|pair| pair[0].1 == pair[1].1),
-        "rows of two batches: {rows:?}"
+        "rows from different batches are visible together: {rows:?}"
     );
 }
 
-/// Replaces a range between two others; refuses rows that do not fit; a source that fails midway
-/// leaves the old rows; all of it holds over crashes.
+/// Checks that replacing a range is atomic, survives a crash and does not affect neighboring rows.
+/// Invalid rows, or a row source that fails partway through, must leave the old rows unchanged.
 pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
     let mut batch = WriteBatch::new();
     for key in ["a", "b", "b1", "b2", "c"] {
@@ -55,7 +56,7 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
     subject
         .store()
         .commit(batch)
-        .expect("commit on a healthy store");
+        .expect("commit should succeed");
     let old = rows(subject.store(), ALL);
 
     let broken = StoreError::RowSource("connection lost".into());
@@ -68,7 +69,8 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
     ];
     for rows_given in rejected {
         let wants_source_error = rows_given.contains(&Err(broken.clone()));
-        let error = replace(&subject, "b".."c", rows_given).expect_err("rows that do not fit");
+        let error =
+            replace(&subject, "b".."c", rows_given).expect_err("invalid rows should be rejected");
         match error {
             StoreError::Rows(_) => assert!(!wants_source_error),
             error => assert_eq!(error, broken),
@@ -76,13 +78,14 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
         assert_eq!(
             rows(subject.store(), ALL),
             old,
-            "a refused replacement left traces"
+            "a rejected replacement modified the store"
         );
     }
-    replace(&subject, "b".."b", vec![]).expect_err("an empty range");
+    replace(&subject, "b".."b", vec![]).expect_err("an empty range should be rejected");
 
     let snapshot = subject.store().snapshot();
-    replace(&subject, "b".."c", vec![row("b0", "new"), row("b2", "new")]).expect("fitting rows");
+    replace(&subject, "b".."c", vec![row("b0", "new"), row("b2", "new")])
+        .expect("valid rows should be accepted");
     let expect: Rows = [("a", "old"), ("b0", "new"), ("b2", "new"), ("c", "old")]
         .map(|(key, value)| (Bytes::from(key), Bytes::from(value)))
         .to_vec();
@@ -100,7 +103,7 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
         "a replaced range was lost in a crash"
     );
 
-    replace(&subject, "b".."c", vec![]).expect("no rows at all empty the range");
+    replace(&subject, "b".."c", vec![]).expect("replacing with no rows should succeed");
     subject.crash(1);
     let left = rows(subject.store(), ALL);
     assert_eq!(
@@ -126,13 +129,15 @@ fn replace<S: Subject>(
 
 pub(super) fn rows<V: View>(view: &V, range: Range<&[u8]>) -> Rows {
     let mut rows = Vec::new();
-    let mut cursor = view.scan(range).expect("scan of a healthy store");
-    while let Some((key, value)) = cursor.next().expect("step of a healthy store") {
+    let mut cursor = view.scan(range).expect("scan should succeed");
+    while let Some((key, value)) = cursor.next().expect("advancing the cursor should succeed") {
         rows.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
     }
     assert!(
-        !cursor.advance().expect("step at the end"),
-        "a cursor went on after its end"
+        !cursor
+            .advance()
+            .expect("advancing past the end should succeed"),
+        "the cursor returned a row after its end"
     );
     rows
 }

@@ -10,11 +10,11 @@ use crate::{Cursor, Overlay, Store, Txn, View};
 
 type Model = BTreeMap<Bytes, Bytes>;
 
-/// Holds the number of the last batch; below every random key.
+/// The key that stores the number of the last batch. It sorts before every random key.
 const COUNTER: &[u8] = &[0];
 const SNAPSHOTS_MAX: usize = 3;
 
-/// A long random run of everything a store does, each step compared with a plain map.
+/// Runs a random sequence of store operations and compares the result of each one with a plain map.
 pub fn matches_the_model<S: Subject>(subject: S, seed: u64, steps: usize) {
     let mut run = Run {
         subject,
@@ -36,10 +36,11 @@ pub fn matches_the_model<S: Subject>(subject: S, seed: u64, steps: usize) {
 struct Run<S: Subject> {
     subject: S,
     random: Random,
-    /// What the store must hold now, after batch `number`.
+    /// The expected contents of the store after batch `number`.
     model: Model,
     number: u64,
-    /// What a crash must leave at least, and the batches committed since.
+    /// The contents that must survive a crash. `since` holds the expected contents after each later
+    /// batch.
     durable: Model,
     durable_number: u64,
     since: Vec<Model>,
@@ -59,7 +60,8 @@ impl<S: Subject> Run<S> {
         }
     }
 
-    /// Several entries on one overlay, read between writes, then one batch.
+    /// Makes several writes through one overlay, with reads in between, and commits them as one
+    /// batch.
     fn commit(&mut self) {
         self.number += 1;
         let store = self.subject.store();
@@ -85,7 +87,7 @@ impl<S: Subject> Run<S> {
                 check_read(&overlay, &model, &mut self.random);
             }
         }
-        overlay.commit().expect("commit on a healthy store");
+        overlay.commit().expect("commit should succeed");
         self.since.push(model.clone());
         self.model = model;
     }
@@ -108,10 +110,7 @@ impl<S: Subject> Run<S> {
     }
 
     fn flush(&mut self) {
-        self.subject
-            .store()
-            .flush()
-            .expect("flush on a healthy store");
+        self.subject.store().flush().expect("flush should succeed");
         self.everything_is_durable();
     }
 
@@ -136,7 +135,7 @@ impl<S: Subject> Run<S> {
         self.subject
             .store()
             .replace_range(range, &mut rows.into_iter().map(Ok), scratch)
-            .expect("fitting rows on a healthy store");
+            .expect("valid rows should be accepted");
         self.everything_is_durable();
     }
 
@@ -148,13 +147,18 @@ impl<S: Subject> Run<S> {
             .subject
             .store()
             .get(COUNTER)
-            .expect("get after a crash");
+            .expect("get should succeed after a crash");
         let found = found.map_or(0, |value| {
-            u64::from_be_bytes(value[..].try_into().expect("the counter has eight bytes"))
+            u64::from_be_bytes(
+                value[..]
+                    .try_into()
+                    .expect("the counter should be eight bytes long"),
+            )
         });
         assert!(
             (self.durable_number..=self.number).contains(&found),
-            "batch {found} is the last after a crash; {} was flushed, {} committed",
+            "recovered up to batch {found}, but batch {} was flushed and batch {} was \
+             committed",
             self.durable_number,
             self.number,
         );
@@ -183,7 +187,7 @@ fn check_whole<V: View>(view: &V, model: &Model) {
     assert_eq!(rows(view, &[]..&[0xff; 16]), expect);
 }
 
-/// One point read, and one scan that may stop early.
+/// Checks one random point lookup and one random scan, which may stop before the end of its range.
 fn check_read<V: View>(view: &V, model: &Model, random: &mut Random) {
     let key = random_key(random);
     assert_eq!(
@@ -203,7 +207,10 @@ fn check_read<V: View>(view: &V, model: &Model, random: &mut Random) {
         .range::<Bytes, _>((Bound::Included(&range.start), Bound::Excluded(&end)))
         .take(limit);
     let mut cursor = view.scan(&range.start..&range.end).expect("scan");
-    assert!(cursor.row().is_none(), "a row before the first step");
+    assert!(
+        cursor.row().is_none(),
+        "the cursor returned a row before it was advanced"
+    );
     for _ in 0..limit {
         let found = cursor.next().expect("step");
         let found = found.map(|(key, value)| (key.to_vec(), value.to_vec()));
@@ -218,8 +225,8 @@ fn check_read<V: View>(view: &V, model: &Model, random: &mut Random) {
     }
 }
 
-/// Short keys over few letters, so that they meet often; one may be the prefix of another, and
-/// bytes above 0x7f show a signed comparison.
+/// Returns a short key from a small alphabet, so that keys often collide or are prefixes of each
+/// other. The bytes above 0x7f expose any signed comparison.
 fn random_key(random: &mut Random) -> Bytes {
     const LETTERS: &[u8] = &[0x01, b'k', 0x80, 0xfe];
     let length = 1 + random.below(4);
@@ -238,7 +245,7 @@ fn random_value(random: &mut Random) -> Bytes {
     vec![fill; length as usize].into()
 }
 
-/// Mostly a range in order, now and then an empty or inverted one.
+/// Returns a random key range, which is occasionally empty or inverted.
 fn random_range(random: &mut Random) -> Range<Bytes> {
     let (one, other) = (random_key(random), random_key(random));
     if random.once_in(10) {

@@ -1,4 +1,4 @@
-//! The rows of a view as layers have changed them.
+//! A cursor that merges layers of changes with an underlying cursor.
 
 use std::cmp::Ordering;
 use std::ops::{Bound, Deref, Range};
@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::Layer;
 use crate::{Change, Cursor, Key, Row, StoreError, Write};
 
-/// Where the current row of a [`LayerCursor`] comes from.
+/// The source of the current row of a [`LayerCursor`].
 #[derive(Debug)]
 enum At {
     Start,
@@ -17,23 +17,24 @@ enum At {
     End,
 }
 
-/// Merges the rows of a base with the changes over it: puts win, deletes hide.
+/// A cursor that applies layered changes to the rows of a base cursor. A put overrides the base
+/// row, and a delete hides it.
 ///
-/// Unless `at` is `Start`, the base stands on its first row that was not passed yet, or on the
-/// current row if `at` is `Base`.
+/// After the first call to `advance`, the base cursor is positioned on the current row if `at` is
+/// `Base`, and on its first unconsumed row otherwise.
 #[derive(Debug)]
 pub struct LayerCursor<L, C> {
     base: C,
-    /// Side by side: each has higher keys than the one before.
+    /// Layers that cover disjoint key ranges, in ascending key order.
     layers: Vec<L>,
-    /// The first change that was not passed yet.
+    /// The next change that has not been consumed yet.
     next: Option<Write>,
     end: Key,
     at: At,
 }
 
 impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
-    /// `base` is a new cursor of the same range.
+    /// Creates a cursor over `range`. `base` must be a newly opened cursor over the same range.
     pub(crate) fn new(base: C, layers: Vec<L>, range: &Range<&[u8]>) -> Self {
         let mut cursor = LayerCursor {
             base,
@@ -61,7 +62,7 @@ impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
             At::Layer(..) => {}
             At::End => return Ok(false),
         }
-        // Each round that does not return takes one of the changes.
+        // The loop terminates because each iteration either returns or consumes a change.
         loop {
             let order = match (self.base.row(), &self.next) {
                 (Some((key, _)), Some(write)) => key.cmp(&write.key),

@@ -1,7 +1,8 @@
-//! A layer's changes to one table.
+//! The changes that a layer holds for one table.
 //!
-//! Nearly all rows are asked for by their keys, and a hash finds them several times faster than a tree.
-//! So the keys of a table are put in order only when somebody scans it, and are kept so from then on.
+//! Almost all accesses are point lookups, for which a hash map is several times faster than a tree.
+//! A sorted index of the keys is therefore only built when the table is first scanned, and is kept
+//! up to date from then on.
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeSet, HashMap};
@@ -13,13 +14,13 @@ use foldhash::fast::RandomState;
 use super::Size;
 use crate::{Change, Key, Write};
 
-/// What a row takes in the map beside its key and value, about.
+/// Approximate memory overhead of a row in the map, in addition to its key and value.
 const ROW_BYTES: usize = 192;
 
 #[derive(Clone, Default)]
 pub(super) struct Table {
     changes: HashMap<Key, Change, RandomState>,
-    /// The keys of `changes`.
+    /// The keys of `changes` in sorted order, built lazily by the first scan.
     order: OnceLock<BTreeSet<Key>>,
 }
 
@@ -45,7 +46,7 @@ impl Table {
                 return;
             }
         };
-        // The first change tells whether the view below may have the row.
+        // If the existing change is an insert, the row does not exist in the underlying view.
         let is_new = matches!(entry.get(), Change::Insert(_));
         let before = match change {
             Change::Put(value) | Change::Insert(value) if is_new => {
@@ -69,7 +70,7 @@ impl Table {
         self.changes.get(key)
     }
 
-    /// The change with the lowest key from `start` on.
+    /// Returns the change with the lowest key that satisfies the bound `start`.
     pub(super) fn first(&self, start: Bound<&Key>) -> Option<Write> {
         let keys = || self.changes.keys().cloned().collect();
         let mut later = self

@@ -7,11 +7,13 @@ use bytes::Bytes;
 use super::state::Rows;
 use crate::{Cursor, Row, StoreError};
 
-/// Rows of one state of the twin. Holds that state, so commits go on beside it; the first of them
-/// copies the map, which is why cursors should not outlive the scan they serve.
+/// A cursor over a point-in-time view of the in-memory store.
+///
+/// The cursor does not block commits, but the first commit while it is open has to copy the whole
+/// map. Drop the cursor as soon as the scan is finished.
 pub struct MemoryCursor {
     rows: Arc<Rows>,
-    /// Where the next row is looked for.
+    /// The lower bound for the next row.
     from: Bound<Bytes>,
     end: Bytes,
     current: Option<(Bytes, Bytes)>,
@@ -22,7 +24,7 @@ impl MemoryCursor {
         Self {
             rows,
             from: Bound::Included(Bytes::copy_from_slice(range.start)),
-            // `BTreeMap::range` panics on a range that ends before it starts.
+            // Clamp the end, because `BTreeMap::range` panics if a range ends before it starts.
             end: Bytes::copy_from_slice(range.end.max(range.start)),
             current: None,
         }

@@ -1,4 +1,4 @@
-/// What a [`Fault`] strikes.
+/// The kind of operation that a [`Fault`] applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operation {
     Commit,
@@ -6,14 +6,14 @@ pub enum Operation {
     ReplaceRange,
 }
 
-/// A failure to come: after `after` more operations of its kind one fails with
-/// [`StoreError::Io`](crate::StoreError::Io), once.
+/// An injected failure that makes a single future operation return
+/// [`StoreError::Io`](crate::StoreError::Io).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fault {
     pub operation: Operation,
-    /// Operations of this kind that still succeed.
+    /// The number of operations of this kind that succeed before the fault triggers.
     pub after: u32,
-    /// The operation takes effect although it answers with an error, as when a device loses the
-    /// answer only.
+    /// Whether the operation takes effect despite returning an error, as when a device completes a
+    /// write but the acknowledgement is lost.
     pub takes_effect: bool,
 }

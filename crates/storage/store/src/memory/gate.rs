@@ -4,7 +4,7 @@ use parking_lot::{Condvar, Mutex};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Holds up callers of [`pass`](Self::pass) while it is closed.
+/// A gate that blocks callers of [`pass`](Self::pass) while it is closed.
 #[derive(Debug, Default)]
 pub(super) struct Gate {
     is_closed: Mutex<bool>,
@@ -19,7 +19,7 @@ impl Gate {
 
     pub(super) fn pass(&self) {
         let mut is_closed = self.is_closed.lock();
-        // The wait is bounded, so that a test that fails still ends.
+        // Use a timeout so that a failing test does not hang.
         self.opened
             .wait_while_for(&mut is_closed, |is_closed| *is_closed, PATIENCE);
     }

@@ -10,7 +10,7 @@ use crate::{Change, StoreError, Write, WriteBatch};
 
 pub(super) type Rows = BTreeMap<Bytes, Bytes>;
 
-/// What a twin holds; see the invariants of [`super`].
+/// The contents of an in-memory store. See [`super`] for the invariants.
 #[derive(Clone)]
 pub(super) struct State {
     pub(super) live: Arc<Rows>,
@@ -47,7 +47,8 @@ impl State {
         }
     }
 
-    /// Runs an operation unless the store is closed or a fault strikes it.
+    /// Runs an operation, or returns an error if the store is closed or full or an injected fault
+    /// triggers.
     pub(super) fn run(
         &mut self,
         operation: Operation,
@@ -75,7 +76,7 @@ impl State {
     }
 
     pub(super) fn commit(&mut self, batch: WriteBatch) {
-        // Copies the map only if a snapshot or a cursor still holds it.
+        // This only copies the map if a snapshot or cursor still references it.
         let live = Arc::make_mut(&mut self.live);
         for write in batch.writes() {
             self.live_bytes = self.live_bytes.wrapping_add_signed(apply(live, write));
@@ -144,7 +145,7 @@ fn row_bytes(key: &[u8], value: &Bytes) -> u64 {
     (key.len() + value.len()) as u64
 }
 
-/// Applies one write and answers by how much it changed the bytes of `rows`.
+/// Applies a write and returns the resulting change in the total size of `rows`, in bytes.
 fn apply(rows: &mut Rows, write: &Write) -> i64 {
     let Write { key, change } = write;
     let old = match change.value() {
@@ -152,7 +153,7 @@ fn apply(rows: &mut Rows, write: &Write) -> i64 {
         None => rows.remove(&key[..]),
     };
     if let Change::Insert(_) = change {
-        assert!(old.is_none(), "{key:?} is inserted twice");
+        assert!(old.is_none(), "inserted key {key:?} already exists");
     }
     let added = change.value().map_or(0, |value| row_bytes(key, value));
     let removed = old.map_or(0, |old| row_bytes(key, &old));

@@ -136,7 +136,8 @@ fn many_small_rows_fill_the_buffer() {
     assert_eq!(count(store.base()), 65_536);
 }
 
-/// Each batch replaces its group's only row by one of another key.
+/// Each batch replaces its group's only row with a row under a new key, so a consistent view always
+/// has exactly one row per group.
 #[test]
 fn readers_see_one_moment_while_groups_commit_and_spill() {
     let store = &Buffered::new(MemoryStore::new(), 900, SpillOn::OwnThread);
@@ -164,7 +165,7 @@ fn readers_see_one_moment_while_groups_commit_and_spill() {
     });
 }
 
-/// A table's keys are put in order by its first scan, and have to follow every write after it.
+/// A table's sorted key index is built by the first scan and must reflect every later write.
 #[test]
 fn scans_between_writes_see_all_tables_in_order() {
     println!("SQUORUM_SEED={}", crate::seed());

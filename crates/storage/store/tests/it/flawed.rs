@@ -1,4 +1,5 @@
-//! Proof that the suite can fail: each flaw breaks one promise, and the suite must panic on it.
+//! Tests the conformance suite itself. Each flaw violates one store guarantee, and the suite must
+//! detect it.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,21 +13,21 @@ use squorum_store::{Replacement, Store, StoreError, View, WriteBatch};
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Flaw {
     None,
-    /// A batch is committed in two parts.
+    /// The writes of a batch are committed separately.
     TornBatch,
     /// A flush does nothing.
     LazyFlush,
-    /// A batch may survive a crash that an earlier one did not.
+    /// A batch can survive a crash even though an earlier batch was lost.
     Hole,
-    /// A snapshot shows the store as it is.
+    /// A snapshot reflects later commits.
     LiveSnapshot,
-    /// The old rows of a replaced range stay.
+    /// Replacing a range does not delete the old rows.
     KeptRange,
     /// A replaced range is not durable.
     VolatileRange,
-    /// The end of a scan is part of it.
+    /// A scan includes the end of its range.
     LongScan,
-    /// Deletes are forgotten.
+    /// Deletes are ignored.
     NoDelete,
 }
 
@@ -194,6 +195,6 @@ fn the_suite_finds_every_flaw() {
         Flaw::LongScan,
         Flaw::NoDelete,
     ] {
-        assert!(run(flaw).is_err(), "{flaw:?} went unnoticed");
+        assert!(run(flaw).is_err(), "the suite did not detect {flaw:?}");
     }
 }

@@ -1,4 +1,5 @@
-//! The conformance suite on the twin, and on twins with a flaw each, which it must find.
+//! Runs the conformance suite on the in-memory store, and checks that it fails on deliberately
+//! flawed stores.
 #![allow(clippy::unwrap_used)]
 
 mod buffered;
@@ -6,7 +7,7 @@ mod flawed;
 mod overlay;
 mod twin;
 
-/// A size for the run: `short` unless `SQUORUM_LONG` is set.
+/// Returns `long` if `SQUORUM_LONG` is set, and `short` otherwise.
 fn size(short: usize, long: usize) -> usize {
     if std::env::var_os("SQUORUM_LONG").is_some() {
         long
@@ -15,7 +16,7 @@ fn size(short: usize, long: usize) -> usize {
     }
 }
 
-/// The seed to play, from `SQUORUM_SEED`.
+/// Returns the random seed from `SQUORUM_SEED`, or 1 by default.
 fn seed() -> u64 {
     std::env::var("SQUORUM_SEED")
         .ok()

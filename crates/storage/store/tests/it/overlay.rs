@@ -2,7 +2,8 @@ use bytes::Bytes;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Overlay, Store, Txn, View, digest_range};
 
-/// Entries on one overlay and entries on an overlay each: the same digests, the same state.
+/// Applying entries through one shared overlay or through one overlay each must produce the same
+/// digests and the same state.
 #[test]
 fn entry_digests_do_not_depend_on_grouping() {
     let entries: [&[(&str, Option<&str>)]; 4] = [
@@ -44,7 +45,7 @@ fn entry_digests_do_not_depend_on_grouping() {
     );
 }
 
-/// A value that is already shared goes from the entry to the batch without a copy.
+/// A value that is already in a shared buffer must reach the batch without being copied.
 #[test]
 fn shared_values_are_not_copied() {
     let store = MemoryStore::new();

@@ -50,14 +50,17 @@ fn a_crash_leaves_any_prefix_and_closes_old_handles() {
         let count = found.iter().filter(|found| **found).count();
         assert!(
             found[..count].iter().all(|found| *found),
-            "a hole: {found:?}"
+            "the recovered batches have a gap: {found:?}"
         );
         kept[count] = true;
         assert_eq!(store.get(b"a"), Err(StoreError::Closed));
         assert_eq!(store.commit(batch("d")), Err(StoreError::Closed));
         assert_eq!(store.flush(), Err(StoreError::Closed));
     }
-    assert_eq!(kept, [true; 4], "some prefix never survives");
+    assert_eq!(
+        kept, [true; 4],
+        "every prefix length should occur for some seed"
+    );
 }
 
 #[test]
