@@ -16,20 +16,13 @@ use crate::format::record::HEADER_BYTES;
 use crate::fs::{FileSystem, Space};
 use crate::group::GroupState;
 use crate::health::Health;
-use crate::operation::Operation;
+use crate::operation::{Completion, Operation};
 use crate::options::Options;
 use crate::reader;
 use crate::recovery;
 use crate::shared::Shared;
 use crate::stepper::Stepper;
 use crate::writer_thread;
-
-/// A callback that receives the result of an operation. `Ok` means that the operation is durable.
-///
-/// Completions run on the writer thread in submission order, so they must return quickly. A
-/// completion must not submit another operation, because that could block the writer thread on
-/// itself.
-pub type Completion = Box<dyn FnOnce(Result<(), LogError>) + Send>;
 
 /// A handle to the write-ahead log. Clones refer to the same log.
 ///

@@ -4,7 +4,15 @@ use bytes::Bytes;
 use squorum_types::GroupId;
 
 use crate::entry::{Entry, LogId};
+use crate::error::LogError;
 use crate::format::record;
+
+/// A callback that receives the result of an operation. `Ok` means that the operation is durable.
+///
+/// Completions run on the writer thread in submission order, so they must return quickly. A
+/// completion must not submit another operation, because that could block the writer thread on
+/// itself.
+pub type Completion = Box<dyn FnOnce(Result<(), LogError>) + Send>;
 
 #[derive(Debug)]
 pub(crate) enum Operation {

@@ -6,8 +6,7 @@ use std::fmt;
 use squorum_types::GroupId;
 
 use crate::entry::LogId;
-use crate::log::Completion;
-use crate::operation::Operation;
+use crate::operation::{Completion, Operation};
 
 /// A queued operation and its completion.
 struct Submission {

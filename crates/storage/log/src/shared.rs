@@ -8,7 +8,7 @@ use squorum_types::measure::DurationHistogram;
 
 use crate::directory::{Directory, IoFailure};
 use crate::error::LogError;
-use crate::log::Completion;
+use crate::operation::Completion;
 use crate::options::Options;
 use crate::queue::Batch;
 use crate::recovery::Recovered;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::directory::IoFailure;
 use crate::error::LogError;
-use crate::log::Completion;
+use crate::operation::Completion;
 use crate::queue::Batch;
 use crate::shared::Shared;
 use crate::writer::{Blocked, Writer};
