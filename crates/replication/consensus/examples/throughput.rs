@@ -136,7 +136,7 @@ async fn start(load: &Load, nodes: u64, directory: &std::path::Path) -> Vec<Node
 }
 
 /// Bootstraps a group and returns a handle to its leader.
-async fn found(members: Vec<Group<u64>>) -> Group<u64> {
+async fn bootstrap(members: Vec<Group<u64>>) -> Group<u64> {
     let ids: Vec<_> = members.iter().map(Group::node).collect();
     members[0].initialize(ids).await.unwrap();
     loop {
@@ -152,7 +152,7 @@ async fn run(load: &Load, nodes: u64, directory: PathBuf) {
     let mut groups = Vec::new();
     for position in 0..load.groups as usize {
         let members = nodes.iter().map(|node| node.groups[position].clone());
-        groups.push(found(members.collect()).await);
+        groups.push(bootstrap(members.collect()).await);
     }
     let stop = Arc::new(AtomicBool::new(false));
     let (cpu, started) = (cpu_seconds(), Instant::now());

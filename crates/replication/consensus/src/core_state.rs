@@ -13,11 +13,11 @@ pub(crate) async fn core_state<V: Send + 'static>(
     raft: &Raft<TypeConfig, StateMachine>,
     read: impl FnOnce(&RaftState<TypeConfig>) -> V + Send + 'static,
 ) -> Result<V, Fatal<TypeConfig>> {
-    let (answer, answered) = oneshot::channel();
+    let (sender, receiver) = oneshot::channel();
     let request = move |state: &RaftState<TypeConfig>| {
         // The send fails if the caller has stopped waiting, which is harmless.
-        let _ = answer.send(read(state));
+        let _ = sender.send(read(state));
     };
     raft.external_request(request).await?;
-    answered.await.map_err(|_| Fatal::Stopped)
+    receiver.await.map_err(|_| Fatal::Stopped)
 }

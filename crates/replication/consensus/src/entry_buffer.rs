@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_that_outgrows_its_room_is_kept_whole() {
+    fn a_body_can_grow_beyond_its_capacity() {
         let mut buffer = EntryBuffer::with_capacity(1);
         buffer.extend_from_slice(&[7; 1000]);
         let command = buffer.into_command();

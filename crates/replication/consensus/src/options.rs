@@ -59,7 +59,7 @@ impl ApplyOn {
 
     /// Runs the blocking function `work` on the current thread. On a multi-threaded runtime, the
     /// worker's other tasks are moved to another thread first.
-    pub(crate) fn run_here<T>(self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn run_in_place<T>(self, work: impl FnOnce() -> T) -> T {
         let flavor = Handle::try_current().map(|runtime| runtime.runtime_flavor());
         match (self, flavor) {
             (ApplyOn::OwnThread, Ok(RuntimeFlavor::MultiThread)) => {
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn timings_that_contradict_each_other_are_refused() {
+    fn inconsistent_timings_are_rejected() {
         let mut options = GroupOptions::new(GroupId(1), NodeId(1), PathBuf::new());
         assert!(options.config().is_ok());
         options.timings.heartbeat_interval_ms = 300;

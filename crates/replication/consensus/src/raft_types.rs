@@ -93,7 +93,7 @@ impl Reply {
         Reply(Mutex::new(None))
     }
 
-    pub(crate) fn of<O: Send + 'static>(outcome: O) -> Reply {
+    pub(crate) fn new<O: Send + 'static>(outcome: O) -> Reply {
         Reply(Mutex::new(Some(Box::new(outcome))))
     }
 

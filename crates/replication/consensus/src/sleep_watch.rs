@@ -56,7 +56,7 @@ impl SleepWatch {
         let after_ms = millis((after - self.began).as_millis() as u64);
         // The thread may have been preempted between the clock readings, so compute both a lower
         // and an upper bound.
-        *state = state.seen(steady_ms - after_ms, steady_ms - before_ms, after);
+        *state = state.observe(steady_ms - after_ms, steady_ms - before_ms, after);
         state.woke_at
     }
 }
@@ -64,7 +64,7 @@ impl SleepWatch {
 impl State {
     /// Returns the new state after observing a clock offset between `at_least` and `at_most`
     /// milliseconds.
-    fn seen(self, at_least: i64, at_most: i64, now: Instant) -> State {
+    fn observe(self, at_least: i64, at_most: i64, now: Instant) -> State {
         if at_least > self.ahead_ms + TOLERANCE_MS {
             return State {
                 ahead_ms: at_most,
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn sleep_is_noticed_once_and_waiting_is_none() {
+    async fn a_suspend_is_detected_once_and_idle_time_is_ignored() {
         let sleeper = Arc::new(Sleeper {
             began: Instant::now(),
             slept_ms: AtomicU64::new(0),
@@ -132,15 +132,15 @@ mod tests {
     }
 
     #[test]
-    fn a_reading_that_was_interrupted_hides_no_sleep_for_long() {
+    fn a_preempted_reading_does_not_hide_a_later_suspend() {
         let now = Instant::now();
         let state = State {
             ahead_ms: 0,
             woke_at: None,
         };
         // The thread was preempted for one second between the readings, so the offset is uncertain.
-        let state = state.seen(-500, 500, now);
+        let state = state.observe(-500, 500, now);
         assert_eq!((state.ahead_ms, state.woke_at), (0, None));
-        assert_eq!(state.seen(200, 201, now).woke_at, Some(now));
+        assert_eq!(state.observe(200, 201, now).woke_at, Some(now));
     }
 }

@@ -7,9 +7,9 @@ use crate::error::LogError;
 /// A point-in-time view of the log's status, which is cheap to obtain.
 #[derive(Clone, Debug, Default)]
 pub struct Health {
-    /// How long the current write and sync have been running, or `None` if the writer is idle.
+    /// The elapsed time of the current write and sync, or `None` if the writer is idle.
     pub sync_in_progress: Option<Duration>,
-    /// How long the writer has been waiting for free disk space. While it waits, no data is lost
+    /// Time that the writer has spent waiting for free disk space. While it waits, no data is lost
     /// and no operation is acknowledged.
     pub no_room_for: Option<Duration>,
     /// Disk space used by segments that have not been freed, in bytes. The checkpointer reduces it

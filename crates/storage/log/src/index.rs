@@ -37,7 +37,7 @@ impl Sampler {
 
     /// Returns `true` if the entry at `offset` in `segment` should be indexed, and if so records it
     /// as the group's latest sample.
-    pub(crate) fn takes(&mut self, group: GroupId, segment: u64, offset: u64) -> bool {
+    pub(crate) fn should_index(&mut self, group: GroupId, segment: u64, offset: u64) -> bool {
         let near = |(newest, start): &(u64, u64)| {
             *newest == segment && offset < start + self.interval_bytes
         };

@@ -48,7 +48,7 @@ impl Drop for Handle {
     fn drop(&mut self) {
         self.shared.state.lock().is_closing = true;
         self.shared.work.notify_all();
-        self.shared.room.notify_all();
+        self.shared.not_full.notify_all();
     }
 }
 
@@ -199,10 +199,10 @@ impl Log {
 
     /// Returns `true` if the queue can accept an operation with a payload of `bytes` bytes
     /// immediately. Otherwise, submitting the operation blocks until the writer catches up.
-    pub fn has_room(&self, bytes: usize) -> bool {
+    pub fn has_capacity(&self, bytes: usize) -> bool {
         let shared = &self.handle.shared;
         let state = shared.state.lock();
-        state.queue.has_room(bytes, shared.options.queue_bytes)
+        state.queue.has_capacity(bytes, shared.options.queue_bytes)
     }
 
     /// Returns a group's state, including operations that have not been synced yet. Returns the
@@ -261,7 +261,7 @@ impl Log {
         let shared = &self.handle.shared;
         shared.state.lock().is_closing = true;
         shared.work.notify_all();
-        shared.room.notify_all();
+        shared.not_full.notify_all();
         if let Some(thread) = &self.handle.thread
             && let Some(thread) = thread.lock().take()
             && thread.join().is_err()
@@ -288,11 +288,11 @@ impl Log {
             }
             let bytes = operation.bytes();
             if self.handle.thread.is_none()
-                || state.queue.has_room(bytes, shared.options.queue_bytes)
+                || state.queue.has_capacity(bytes, shared.options.queue_bytes)
             {
                 break;
             }
-            shared.room.wait(&mut state);
+            shared.not_full.wait(&mut state);
         }
         let limit = shared.options.groups_max();
         if !state.groups.contains_key(&group) && state.groups.len() >= limit {

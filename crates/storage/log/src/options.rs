@@ -99,8 +99,8 @@ impl Options {
     /// Returns the maximum number of groups, which is limited because the head record must fit into
     /// half a segment.
     pub(crate) fn groups_max(&self) -> usize {
-        let room = self.segment_bytes as usize / 2 - 1024;
-        (room / crate::format::head::GROUP_BYTES_MAX).clamp(1, Self::GROUPS_MAX)
+        let head_bytes = self.segment_bytes as usize / 2 - 1024;
+        (head_bytes / crate::format::head::GROUP_BYTES_MAX).clamp(1, Self::GROUPS_MAX)
     }
 
     pub(crate) fn check(&self) -> Result<(), OpenError> {

@@ -62,7 +62,7 @@ impl Queue {
 
     /// Returns `true` if an operation of `bytes` bytes fits. An empty queue accepts an operation of
     /// any size.
-    pub(crate) fn has_room(&self, bytes: usize, limit_bytes: usize) -> bool {
+    pub(crate) fn has_capacity(&self, bytes: usize, limit_bytes: usize) -> bool {
         self.is_empty() || self.bytes + bytes <= limit_bytes
     }
 
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_committed_id_goes_no_sooner_than_what_was_submitted_before_it() {
+    fn a_committed_id_is_never_written_before_earlier_operations() {
         let mut queue = Queue::default();
         commit(&mut queue, 1);
         push(&mut queue, 1);

@@ -19,7 +19,7 @@ const CHUNK_BYTES: usize = 64 << 10;
 
 /// A region of a segment that starts at `offset` and contains a group's entries up to, but not
 /// including, index `until`.
-struct Span {
+struct Region {
     file: Arc<dyn File>,
     segment: u64,
     offset: u64,
@@ -87,12 +87,12 @@ pub(crate) fn read(
             }
             return Ok(collected.entries);
         }
-        let span = span(&state, group, from, tail_first)?;
+        let region = region(&state, group, from, tail_first)?;
         drop(state);
-        if let Err(error) = read_span(&span, group, &mut collected) {
+        if let Err(error) = read_region(&region, group, &mut collected) {
             // The segment may have been purged and recycled during the read, in which case we
             // retry. If the segment is still in use, the error is real.
-            if shared.state.lock().files.contains_key(&span.segment) {
+            if shared.state.lock().files.contains_key(&region.segment) {
                 return Err(error);
             }
         }
@@ -116,12 +116,12 @@ fn clamp(state: &State, group: GroupId, collected: &mut Collected) -> bool {
     collected.next < collected.end
 }
 
-fn span(
+fn region(
     state: &State,
     group: GroupId,
     index: u64,
     tail_first: Option<u64>,
-) -> Result<Span, LogError> {
+) -> Result<Region, LogError> {
     let positions = state.groups.get(&group).map(|group| &group.positions);
     let Some((position, next)) = positions.and_then(|positions| positions.floor(index)) else {
         return Err(LogError::Corrupt {
@@ -140,7 +140,7 @@ fn span(
     };
     let until = next.unwrap_or(u64::MAX).min(tail_first.unwrap_or(u64::MAX));
     let (segment, offset) = (position.segment, position.offset);
-    Ok(Span {
+    Ok(Region {
         file: Arc::clone(file),
         segment,
         offset,
@@ -148,16 +148,16 @@ fn span(
     })
 }
 
-fn read_span(span: &Span, group: GroupId, collected: &mut Collected) -> Result<(), LogError> {
-    let segment = span.segment;
+fn read_region(region: &Region, group: GroupId, collected: &mut Collected) -> Result<(), LogError> {
+    let segment = region.segment;
     let io = |source| LogError::Read {
         segment,
         source: Arc::new(source),
     };
-    let length = span.file.len().map_err(io)?;
-    let mut cursor = Cursor::new(&*span.file, length, span.offset, CHUNK_BYTES);
+    let length = region.file.len().map_err(io)?;
+    let mut cursor = Cursor::new(&*region.file, length, region.offset, CHUNK_BYTES);
     let mut sequence = None;
-    while !collected.is_complete() && collected.next < span.until {
+    while !collected.is_complete() && collected.next < region.until {
         let corrupt = |detail| LogError::Corrupt {
             segment,
             offset: cursor.offset(),

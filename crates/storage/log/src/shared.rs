@@ -21,7 +21,7 @@ pub(crate) struct Shared {
     /// Signaled when an operation is queued or the log is closing.
     pub(crate) work: Condvar,
     /// Signaled when queue capacity becomes available, or when the log is closed or poisoned.
-    pub(crate) room: Condvar,
+    pub(crate) not_full: Condvar,
     pub(crate) options: Options,
     /// The log directory, used to query free disk space.
     pub(crate) directory: Directory,
@@ -46,7 +46,7 @@ impl Shared {
         let shared = Shared {
             state: Mutex::new(state),
             work: Condvar::new(),
-            room: Condvar::new(),
+            not_full: Condvar::new(),
             options,
             directory: writer.directory().clone(),
             sync_times: DurationHistogram::default(),
@@ -57,7 +57,7 @@ impl Shared {
     /// Removes the next batch from the queue, or returns `None` if the queue is empty.
     pub(crate) fn take_batch(&self) -> Option<Batch> {
         let batch = self.state.lock().queue.take(self.options.batch_bytes)?;
-        self.room.notify_all();
+        self.not_full.notify_all();
         Some(batch)
     }
 
@@ -72,17 +72,17 @@ impl Shared {
     }
 
     /// Records that the writer is waiting for free disk space.
-    pub(crate) fn lacks_room(&self, failure: &IoFailure) {
+    pub(crate) fn set_out_of_space(&self, failure: &IoFailure) {
         let mut state = self.state.lock();
-        if state.no_room_since.is_none() {
+        if state.out_of_space_since.is_none() {
             tracing::warn!(%failure, "the write-ahead log is waiting for free disk space");
-            state.no_room_since = Some(Instant::now());
+            state.out_of_space_since = Some(Instant::now());
         }
     }
 
-    pub(crate) fn found_room(&self) {
+    pub(crate) fn clear_out_of_space(&self) {
         let mut state = self.state.lock();
-        if let Some(since) = state.no_room_since.take() {
+        if let Some(since) = state.out_of_space_since.take() {
             let waited_ms = since.elapsed().as_millis() as u64;
             tracing::info!(
                 waited_ms,
@@ -95,7 +95,7 @@ impl Shared {
     pub(crate) fn finish(&self, batch: &Batch, events: Vec<Event>, metrics: WriterMetrics) {
         let mut state = self.state.lock();
         for event in events {
-            state.learn(event);
+            state.apply_event(event);
         }
         state.synced = state.synced.max(batch.ticket);
         state.durable += batch.done.len() as u64;
@@ -110,7 +110,7 @@ impl Shared {
         state.failure.get_or_insert_with(|| error.clone());
         let waiting = state.queue.drain();
         drop(state);
-        self.room.notify_all();
+        self.not_full.notify_all();
         waiting
     }
 }

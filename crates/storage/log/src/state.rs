@@ -48,7 +48,7 @@ pub(crate) struct State {
     /// The start time of the writer's current I/O, if any.
     pub(crate) io_started: Option<Instant>,
     /// The time at which the writer started waiting for disk space for a new segment.
-    pub(crate) no_room_since: Option<Instant>,
+    pub(crate) out_of_space_since: Option<Instant>,
     pub(crate) metrics: WriterMetrics,
 }
 
@@ -80,7 +80,7 @@ impl State {
             failure: None,
             is_closing: false,
             io_started: None,
-            no_room_since: None,
+            out_of_space_since: None,
             metrics,
         }
     }
@@ -115,7 +115,7 @@ impl State {
     pub(crate) fn health(&self) -> Health {
         Health {
             sync_in_progress: self.io_started.map(|started| started.elapsed()),
-            no_room_for: self.no_room_since.map(|since| since.elapsed()),
+            no_room_for: self.out_of_space_since.map(|since| since.elapsed()),
             retained_bytes: self.metrics.retained_bytes,
             segments: self.metrics.segments,
             flushes: self.metrics.flushes,
@@ -127,7 +127,7 @@ impl State {
         }
     }
 
-    pub(crate) fn learn(&mut self, event: Event) {
+    pub(crate) fn apply_event(&mut self, event: Event) {
         match event {
             Event::Opened { segment, file } => {
                 self.files.insert(segment, file);

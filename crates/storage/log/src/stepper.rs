@@ -41,15 +41,15 @@ impl Stepper {
         let (written, took) = self.shared.timed(|| self.writer.step(&mut batch));
         match written {
             Ok(events) => {
-                self.shared.found_room();
+                self.shared.clear_out_of_space();
                 self.shared.sync_times.record(took);
                 self.shared.finish(&batch, events, self.writer.metrics());
                 for done in batch.done {
                     done(Ok(()));
                 }
             }
-            Err(Blocked::NoRoom(failure)) => {
-                self.shared.lacks_room(&failure);
+            Err(Blocked::NoSpace(failure)) => {
+                self.shared.set_out_of_space(&failure);
                 self.waiting = Some(batch);
                 return false;
             }
@@ -59,12 +59,12 @@ impl Stepper {
     }
 
     /// Returns `true` if a batch is waiting for free disk space.
-    pub(crate) fn lacks_room(&self) -> bool {
+    pub(crate) fn is_out_of_space(&self) -> bool {
         self.waiting.is_some()
     }
 
     /// Fails the batch that is waiting for disk space, if there is one, which poisons the log.
-    pub(crate) fn give_up(&mut self) {
+    pub(crate) fn abort_pending_batch(&mut self) {
         if let Some(batch) = self.waiting.take() {
             fail(
                 &self.shared,

@@ -21,14 +21,14 @@ use crate::entry::Entry;
 const OVERHEAD_BYTES: usize = 64;
 
 #[derive(Debug)]
-struct Kept {
+struct CachedEntry {
     ticket: u64,
     entry: Entry,
 }
 
 #[derive(Debug)]
 pub(crate) struct Tails {
-    groups: BTreeMap<GroupId, VecDeque<Kept>>,
+    groups: BTreeMap<GroupId, VecDeque<CachedEntry>>,
     /// The groups that have a non-empty tail, keyed by the ticket of their oldest cached entry.
     fronts: BTreeMap<u64, GroupId>,
     bytes: usize,
@@ -62,7 +62,7 @@ impl Tails {
             self.fronts.insert(self.next_ticket, group);
         }
         self.bytes += cost(&entry);
-        tail.push_back(Kept {
+        tail.push_back(CachedEntry {
             ticket: self.next_ticket,
             entry,
         });
@@ -74,7 +74,7 @@ impl Tails {
         let Some(tail) = self.groups.get_mut(&group) else {
             return;
         };
-        let keep = |last: &Kept| kept.is_some_and(|kept| last.entry.id.index <= kept);
+        let keep = |last: &CachedEntry| kept.is_some_and(|kept| last.entry.id.index <= kept);
         while tail.back().is_some_and(|last| !keep(last)) {
             let Some(last) = tail.pop_back() else { break };
             self.bytes -= cost(&last.entry);

@@ -8,7 +8,7 @@ use crate::shared::Shared;
 use crate::stepper::{self, Stepper};
 
 /// Delay between attempts to write while the disk is full.
-const ROOM_PAUSE: Duration = Duration::from_millis(50);
+const SPACE_RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// A guard that poisons the log if the writer thread panics, so that no caller waits forever.
 struct Guard<'a>(&'a Shared);
@@ -33,13 +33,13 @@ pub(crate) fn run(shared: &Shared, mut stepper: Stepper) {
             if state.failure.is_some() {
                 return;
             }
-            if stepper.lacks_room() {
+            if stepper.is_out_of_space() {
                 if state.is_closing {
                     drop(state);
-                    return stepper.give_up();
+                    return stepper.abort_pending_batch();
                 }
                 drop(state);
-                thread::sleep(ROOM_PAUSE);
+                thread::sleep(SPACE_RETRY_PAUSE);
             } else if state.queue.is_empty() {
                 if state.is_closing {
                     break;

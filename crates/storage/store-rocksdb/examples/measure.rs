@@ -151,12 +151,12 @@ fn paced(path: &Path) {
     });
     let start = Instant::now();
     let mut waits_us: Vec<u128> = (0..5_000_u32)
-        .map(|turn| {
+        .map(|round| {
             let mut batch = WriteBatch::with_capacity(100);
             for row in 0..100 {
-                batch.put(key(u64::from(turn) * 100 + row), value(&mut random));
+                batch.put(key(u64::from(round) * 100 + row), value(&mut random));
             }
-            std::thread::sleep((period * turn).saturating_sub(start.elapsed()));
+            std::thread::sleep((period * round).saturating_sub(start.elapsed()));
             let commit = Instant::now();
             store.commit(batch).unwrap();
             commit.elapsed().as_micros()

@@ -47,11 +47,11 @@ impl View for CheckpointView {
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let value = self.db.get_pinned(key);
-        let value = value.map_err(|error| self.db.damage.note(error))?;
+        let value = value.map_err(|error| self.db.damage.record(error))?;
         Ok(value.map(|value| Bytes::copy_from_slice(&value)))
     }
 
     fn scan(&self, range: Range<&[u8]>) -> Result<RocksCursor<'_>, StoreError> {
-        Ok(RocksCursor::of_database(&self.db, range))
+        Ok(RocksCursor::for_database(&self.db, range))
     }
 }

@@ -13,11 +13,11 @@ pub struct RocksCursor<'a> {
     database: &'a Database,
     /// The underlying iterator, or `None` if the range is empty.
     iterator: Option<DBRawIterator<'a>>,
-    at: At,
+    position: Position,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-enum At {
+enum Position {
     Start,
     Row,
     End,
@@ -39,11 +39,11 @@ impl<'a> RocksCursor<'a> {
         Self {
             database,
             iterator,
-            at: At::Start,
+            position: Position::Start,
         }
     }
 
-    pub(crate) fn of_database(database: &'a Database, range: Range<&[u8]>) -> Self {
+    pub(crate) fn for_database(database: &'a Database, range: Range<&[u8]>) -> Self {
         Self::new(database, range, |options| {
             database.raw_iterator_opt(options)
         })
@@ -54,7 +54,7 @@ impl fmt::Debug for RocksCursor<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
             .debug_struct("RocksCursor")
-            .field("at", &self.at)
+            .field("at", &self.position)
             .finish_non_exhaustive()
     }
 }
@@ -62,29 +62,29 @@ impl fmt::Debug for RocksCursor<'_> {
 impl Cursor for RocksCursor<'_> {
     fn advance(&mut self) -> Result<bool, StoreError> {
         let Some(iterator) = &mut self.iterator else {
-            self.at = At::End;
+            self.position = Position::End;
             return Ok(false);
         };
-        match self.at {
-            At::Start => {}
-            At::Row => iterator.next(),
-            At::End => return Ok(false),
+        match self.position {
+            Position::Start => {}
+            Position::Row => iterator.next(),
+            Position::End => return Ok(false),
         }
         if iterator.valid() {
-            self.at = At::Row;
+            self.position = Position::Row;
             return Ok(true);
         }
         // RocksDB also invalidates an iterator on error, so check the status to distinguish an
         // error from the end of the range.
-        self.at = At::End;
+        self.position = Position::End;
         let status = iterator.status();
-        status.map_err(|error| self.database.damage.note(error))?;
+        status.map_err(|error| self.database.damage.record(error))?;
         Ok(false)
     }
 
     fn row(&self) -> Option<Row<'_>> {
-        match (self.at, &self.iterator) {
-            (At::Row, Some(iterator)) => iterator.item(),
+        match (self.position, &self.iterator) {
+            (Position::Row, Some(iterator)) => iterator.item(),
             _ => None,
         }
     }

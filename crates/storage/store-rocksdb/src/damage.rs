@@ -19,7 +19,7 @@ impl Damage {
 
     /// Converts a RocksDB error to a [`StoreError`], and records it if it indicates corruption or a
     /// device failure.
-    pub(crate) fn note(&self, error: rocksdb::Error) -> StoreError {
+    pub(crate) fn record(&self, error: rocksdb::Error) -> StoreError {
         let error = store_error(error);
         if matches!(error, StoreError::Corruption(_) | StoreError::Device(_)) {
             self.first.get_or_init(|| error.to_string());

@@ -59,8 +59,8 @@ impl Deref for Database {
 
 /// Waits until every database in this process has been closed, which requires dropping all handles
 /// and flushing the memtables. Returns `false` if `timeout` elapses first.
-pub fn wait_until_closed(patience: Duration) -> bool {
-    let deadline = Instant::now() + patience;
+pub fn wait_until_closed(timeout: Duration) -> bool {
+    let deadline = Instant::now() + timeout;
     let mut open = OPEN.lock();
     while *open > 0 {
         if CLOSED.wait_until(&mut open, deadline).timed_out() {

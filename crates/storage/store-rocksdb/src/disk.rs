@@ -12,7 +12,7 @@ use crate::error::store_error;
 use crate::reclaim::{Table, choose};
 
 /// Returns the worst-case free space that a database with these options needs.
-pub(crate) fn most(options: &Options) -> DiskNeeds {
+pub(crate) fn max_needs(options: &Options) -> DiskNeeds {
     DiskNeeds {
         flush_bytes: options.memtable_bytes as u64,
         rewrite_bytes: options.compaction_bytes(),
@@ -21,22 +21,24 @@ pub(crate) fn most(options: &Options) -> DiskNeeds {
 
 /// Returns the free space that the database currently needs, given the worst-case estimate
 /// `max_needs`.
-pub(crate) fn needs(db: &DB, most: DiskNeeds) -> DiskNeeds {
+pub(crate) fn needs(db: &DB, max_needs: DiskNeeds) -> DiskNeeds {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
     let live_bytes = number("rocksdb.live-sst-files-size");
     // A running compaction has already allocated part of the space that it needs, so do not count
     // that part twice.
-    let taken_bytes = match number("rocksdb.num-running-compactions") {
+    let allocated_bytes = match number("rocksdb.num-running-compactions") {
         0 => 0,
         _ => table_bytes(db.path()).saturating_sub(live_bytes),
     };
-    let rewrite_bytes = most.rewrite_bytes.min(live_bytes + most.flush_bytes);
+    let rewrite_bytes = max_needs
+        .rewrite_bytes
+        .min(live_bytes + max_needs.flush_bytes);
     // A large batch can push a memtable past its configured size, and retrying a failed flush
     // writes all memtables.
     let memtable_bytes = number("rocksdb.cur-size-all-mem-tables");
     DiskNeeds {
-        flush_bytes: most.flush_bytes.max(memtable_bytes),
-        rewrite_bytes: rewrite_bytes.saturating_sub(taken_bytes),
+        flush_bytes: max_needs.flush_bytes.max(memtable_bytes),
+        rewrite_bytes: rewrite_bytes.saturating_sub(allocated_bytes),
     }
 }
 

@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_operating_system_said_is_told_apart() {
+    fn os_errors_are_classified_by_their_message() {
         let error =
             |message: &str| io_error(format!("While fdatasync: /d/state/000123.log: {message}"));
         assert!(matches!(

@@ -4,7 +4,7 @@ use squorum_store::StoreError;
 use crate::error::store_error;
 
 /// The shortest possible timeout. RocksDB treats zero as no timeout.
-const AT_ONCE_MICROSECONDS: u64 = 1;
+const MIN_TIMEOUT_MICROSECONDS: u64 = 1;
 
 /// Returns the background error that prevents the database from writing SST files, if any. The
 /// database can recover if the error was caused by a full disk.
@@ -19,7 +19,7 @@ pub(crate) fn failure(db: &DB) -> Option<StoreError> {
         return None;
     }
     let mut options = WaitForCompactOptions::default();
-    options.set_timeout(AT_ONCE_MICROSECONDS);
+    options.set_timeout(MIN_TIMEOUT_MICROSECONDS);
     let error = db.wait_for_compact(&options).err()?;
     if error.kind() == ErrorKind::TimedOut {
         return None;

@@ -8,7 +8,7 @@
 use rocksdb::LiveFile;
 
 /// A compaction is only worthwhile if it reads at most this many bytes for each byte that it frees.
-const WORTH: u64 = 8;
+const READ_PER_FREED_BYTE_MAX: u64 = 8;
 
 /// The properties of an SST file that are relevant for choosing a compaction.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
         let dead_bytes = inputs.iter().filter(|input| input.level == table.level);
         let dead_bytes: u64 = dead_bytes.map(|input| input.tombstones * row_bytes).sum();
         let gain_bytes = dead_bytes.min(read_bytes);
-        if read_bytes > bytes_max || gain_bytes * WORTH < read_bytes {
+        if read_bytes > bytes_max || gain_bytes * READ_PER_FREED_BYTE_MAX < read_bytes {
             continue;
         }
         // Rank by the fraction of the input that is freed, and break ties by the number of bytes
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn what_gives_back_most_goes_first() {
+    fn the_range_that_frees_the_most_space_is_chosen() {
         let tables = [
             table(5, 100, 1, 40, [10, 19]),
             table(5, 100, 1, 90, [20, 29]),
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn few_tombstones_are_not_worth_it() {
+    fn files_with_few_tombstones_are_skipped() {
         let tables = [
             table(5, 100, 1, 5, [10, 19]),
             table(6, 1_000, 100, 0, [10, 19]),
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn fresh_tables_are_taken_together() {
+    fn level_0_files_are_compacted_together() {
         let tables = [
             table(0, 10, 0, 30, [12, 90]),
             table(0, 10, 0, 30, [10, 80]),

@@ -54,7 +54,7 @@ impl View for RocksSnapshot {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.held.with_dependent(|db, snapshot| {
             let value = snapshot.get_pinned(key);
-            let value = value.map_err(|error| db.damage.note(error))?;
+            let value = value.map_err(|error| db.damage.record(error))?;
             Ok(value.map(|value| Bytes::copy_from_slice(&value)))
         })
     }

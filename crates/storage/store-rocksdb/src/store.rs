@@ -58,7 +58,7 @@ impl RocksStore {
             path: path.into(),
             cache,
             options: database,
-            disk_needs: disk::most(options),
+            disk_needs: disk::max_needs(options),
         };
         Ok(Self {
             db: Arc::new(db),
@@ -91,7 +91,7 @@ impl RocksStore {
             iterator.next();
         }
         let status = iterator.status();
-        status.map_err(|error| self.db.damage.note(error))
+        status.map_err(|error| self.db.damage.record(error))
     }
 
     /// Returns an integer RocksDB property such as `rocksdb.num-running-compactions`, or zero if
@@ -153,12 +153,12 @@ impl View for RocksStore {
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let value = self.db.get_pinned(key);
-        let value = value.map_err(|error| self.db.damage.note(error))?;
+        let value = value.map_err(|error| self.db.damage.record(error))?;
         Ok(value.map(|value| Bytes::copy_from_slice(&value)))
     }
 
     fn scan(&self, range: Range<&[u8]>) -> Result<RocksCursor<'_>, StoreError> {
-        Ok(RocksCursor::of_database(&self.db, range))
+        Ok(RocksCursor::for_database(&self.db, range))
     }
 }
 
@@ -176,14 +176,14 @@ impl Store for RocksStore {
         }
         wait_until_writable(&self.db)
             .and_then(|()| self.db.write_opt(encoded, &write_options()))
-            .map_err(|error| self.db.damage.note(error))
+            .map_err(|error| self.db.damage.record(error))
     }
 
     fn flush(&self) -> Result<(), StoreError> {
         let mut options = FlushOptions::default();
         options.set_wait(true);
         let flushed = self.db.flush_opt(&options);
-        flushed.map_err(|error| self.db.damage.note(error))
+        flushed.map_err(|error| self.db.damage.record(error))
     }
 
     fn snapshot(&self) -> RocksSnapshot {

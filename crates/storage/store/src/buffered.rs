@@ -54,12 +54,12 @@ struct Shared<S: Store> {
     base: S,
     parts: [Mutex<Part>; PARTS],
     /// The total size of all active layers. It is only modified while a part is locked.
-    young_bytes: AtomicUsize,
+    active_bytes: AtomicUsize,
     spill_bytes: usize,
     spill_on: SpillOn,
     /// The state of the current spill. Holding this lock prevents a new spill from starting.
     spills: Mutex<Spills>,
-    spills_begun: AtomicU64,
+    spills_started: AtomicU64,
     failures: Arc<Failures>,
 }
 
@@ -71,11 +71,11 @@ impl<S: Store> Buffered<S> {
         Self(Arc::new(Shared {
             base,
             parts: std::array::from_fn(|_| Mutex::default()),
-            young_bytes: AtomicUsize::new(0),
+            active_bytes: AtomicUsize::new(0),
             spill_bytes,
             spill_on,
             spills: Mutex::new(Spills::new(Arc::clone(&failures))),
-            spills_begun: AtomicU64::new(0),
+            spills_started: AtomicU64::new(0),
             failures,
         }))
     }
@@ -99,27 +99,27 @@ impl<S: Store> Shared<S> {
             return false;
         };
         let mut parts = self.lock(first..=last);
-        let young = parts.iter_mut().map(|part| Arc::make_mut(&mut part.young));
-        let mut young: Vec<_> = young.collect();
-        let before: usize = young.iter().map(|layer| layer.bytes()).sum();
+        let active = parts.iter_mut().map(|part| Arc::make_mut(&mut part.active));
+        let mut active: Vec<_> = active.collect();
+        let before: usize = active.iter().map(|layer| layer.bytes()).sum();
         for write in batch {
-            young[part_of(&write.key) - first].write(write);
+            active[part_of(&write.key) - first].write(write);
         }
-        let after: usize = young.iter().map(|layer| layer.bytes()).sum();
+        let after: usize = active.iter().map(|layer| layer.bytes()).sum();
         let growth = after.wrapping_sub(before);
-        self.young_bytes.fetch_add(growth, Ordering::Relaxed);
-        self.young_bytes.load(Ordering::Relaxed) >= self.spill_bytes
-            || young.iter().any(|layer| layer.len() >= PART_ROWS_MAX)
+        self.active_bytes.fetch_add(growth, Ordering::Relaxed);
+        self.active_bytes.load(Ordering::Relaxed) >= self.spill_bytes
+            || active.iter().any(|layer| layer.len() >= PART_ROWS_MAX)
     }
 
     fn spill(&self, spills: &mut Spills, on: SpillOn) -> Result<(), StoreError> {
         spills.finish(&self.base)?;
-        spills.begin(&self.base, self.take_young(), on)
+        spills.begin(&self.base, self.take_active(), on)
     }
 
     /// Spills the buffer, or lets it keep growing if the disk is full.
     fn spill_or_postpone(&self, spills: &mut Spills) -> Result<(), StoreError> {
-        let bytes = self.young_bytes.load(Ordering::Relaxed);
+        let bytes = self.active_bytes.load(Ordering::Relaxed);
         if bytes >= POSTPONED_BYTES_MAX {
             return wait_for_space(|| self.spill(spills, self.spill_on));
         }
@@ -142,13 +142,13 @@ impl<S: Store> Shared<S> {
 
     /// Replaces each part's spilled layer with its active layer and starts a new active layer.
     /// Returns the previous contents of the parts.
-    fn take_young(&self) -> Vec<Part> {
+    fn take_active(&self) -> Vec<Part> {
         let mut parts = self.lock(ALL_PARTS);
-        self.young_bytes.store(0, Ordering::Relaxed);
-        self.spills_begun.fetch_add(1, Ordering::SeqCst);
+        self.active_bytes.store(0, Ordering::Relaxed);
+        self.spills_started.fetch_add(1, Ordering::SeqCst);
         let take = |part: &mut MutexGuard<'_, Part>| {
             let before = mem::take(&mut **part);
-            part.spilled = Arc::clone(&before.young);
+            part.spilled = Arc::clone(&before.active);
             before
         };
         parts.iter_mut().map(take).collect()
@@ -163,9 +163,9 @@ impl<S: Store> Shared<S> {
             (parts, open_base())
         };
         for _ in 0..OPEN_TRIES_MAX {
-            let spills = self.spills_begun.load(Ordering::SeqCst);
+            let spills = self.spills_started.load(Ordering::SeqCst);
             let opened = open();
-            if self.spills_begun.load(Ordering::SeqCst) == spills {
+            if self.spills_started.load(Ordering::SeqCst) == spills {
                 return opened;
             }
         }
@@ -204,11 +204,11 @@ impl<S: Store> Store for Buffered<S> {
     type Snapshot = BufferedSnapshot<S::Snapshot>;
 
     fn commit(&self, batch: WriteBatch) -> Result<(), StoreError> {
-        let begun = self.0.spills_begun.load(Ordering::SeqCst);
+        let begun = self.0.spills_started.load(Ordering::SeqCst);
         if self.0.write(batch) {
             let mut spills = self.0.spills.lock();
             // Skip the spill if another group started one while we were waiting for the lock.
-            if self.0.spills_begun.load(Ordering::SeqCst) == begun {
+            if self.0.spills_started.load(Ordering::SeqCst) == begun {
                 self.0.spill_or_postpone(&mut spills)?;
             }
         }
@@ -244,7 +244,7 @@ impl<S: Store> Store for Buffered<S> {
 
     fn memory_bytes(&self) -> u64 {
         let parts = self.0.parts.iter().map(Mutex::lock);
-        let bytes = parts.map(|part| part.young.bytes() + part.spilled.bytes());
+        let bytes = parts.map(|part| part.active.bytes() + part.spilled.bytes());
         bytes.sum::<usize>() as u64 + self.base().memory_bytes()
     }
 
@@ -260,7 +260,7 @@ impl<S: Store> Store for Buffered<S> {
     }
 
     fn stored_bytes(&self) -> u64 {
-        self.0.young_bytes.load(Ordering::Relaxed) as u64 + self.base().stored_bytes()
+        self.0.active_bytes.load(Ordering::Relaxed) as u64 + self.base().stored_bytes()
     }
 
     fn disk_bytes(&self, ranges: &[Range<Bytes>]) -> Vec<u64> {

@@ -16,7 +16,7 @@ mod model;
 
 use std::path::Path;
 
-pub use self::directed::{batches_are_seen_whole, replace_range_is_all_or_nothing};
+pub use self::directed::{batches_are_atomic, replace_range_is_all_or_nothing};
 pub use self::model::matches_the_model;
 use crate::Store;
 
@@ -40,6 +40,6 @@ pub trait Subject {
 /// second.
 pub fn test_all<S: Subject>(mut make: impl FnMut() -> S, seed: u64, steps: usize) {
     matches_the_model(make(), seed, steps);
-    batches_are_seen_whole(&make(), 20 * steps);
+    batches_are_atomic(&make(), 20 * steps);
     replace_range_is_all_or_nothing(make());
 }

@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn order_and_borders_count() {
+    fn the_digest_depends_on_order_and_key_boundaries() {
         let run = |writes: &[(&[u8], Option<&[u8]>)]| {
             let mut digest = WriteDigest::default();
             for (key, value) in writes {

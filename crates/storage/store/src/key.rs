@@ -29,9 +29,9 @@ impl Key {
     pub fn with(mut self, part: impl AsRef<[u8]>) -> Key {
         let part = part.as_ref();
         if let Form::Short(bytes, length) = &mut self.0
-            && let Some(room) = bytes[usize::from(*length)..].get_mut(..part.len())
+            && let Some(target) = bytes[usize::from(*length)..].get_mut(..part.len())
         {
-            room.copy_from_slice(part);
+            target.copy_from_slice(part);
             *length += part.len() as u8;
             return self;
         }

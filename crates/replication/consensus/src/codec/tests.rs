@@ -69,7 +69,7 @@ fn applied_rows() {
 }
 
 #[test]
-fn what_is_not_known_is_refused() {
+fn invalid_encodings_are_rejected() {
     assert_eq!(decode_vote(b""), Err(CodecError::Empty { what: "vote" }));
     assert_eq!(
         decode_vote(b"\x02"),

@@ -75,7 +75,7 @@ mod tests {
     const ENTRY: usize = (STEP_BYTES - ENTRY_BYTES) as usize;
 
     #[test]
-    fn the_newest_bytes_begin_after_the_answer() {
+    fn byte_retention_maps_to_a_log_index() {
         let log = AppendedBytes::default();
         assert_eq!(log.index_before_last(0), None);
         for index in 1..=10 {

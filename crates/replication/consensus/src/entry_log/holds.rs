@@ -6,12 +6,12 @@ use parking_lot::Mutex;
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-/// How long a hold outlives the installation of a snapshot if the follower accepts no further
-/// entries.
+/// Time after which a hold expires if the follower has installed the snapshot but accepts no
+/// further entries.
 const LINGER: Duration = Duration::from_secs(60);
 
 /// Number of log bytes that may be retained for each byte of the snapshot that has been sent.
-const HELD_FOR_SENT: u64 = 2;
+const RETAINED_PER_SENT_BYTE: u64 = 2;
 
 /// Retention holds that prevent the log from being purged while a follower receives a snapshot.
 ///
@@ -27,7 +27,7 @@ pub(crate) struct Holds(Mutex<Inner>);
 #[derive(Debug, Default)]
 struct Inner {
     holds: BTreeMap<NodeId, Hold>,
-    begun: u64,
+    last_number: u64,
 }
 
 #[derive(Debug)]
@@ -58,8 +58,8 @@ impl Holds {
     /// follower.
     pub(crate) fn begin(self: &Arc<Holds>, follower: NodeId, index: u64) -> HoldGuard {
         let mut inner = self.0.lock();
-        inner.begun += 1;
-        let number = inner.begun;
+        inner.last_number += 1;
+        let number = inner.last_number;
         let hold = Hold {
             number,
             index,
@@ -99,7 +99,7 @@ impl Holds {
         let (now, holds) = (Instant::now(), &mut self.0.lock().holds);
         holds.retain(|_, hold| hold.until.is_none_or(|until| now < until));
         let lowest_of = |hold: &Hold| {
-            let bytes_max = bytes_min.max(hold.sent_bytes.saturating_mul(HELD_FOR_SENT));
+            let bytes_max = bytes_min.max(hold.sent_bytes.saturating_mul(RETAINED_PER_SENT_BYTE));
             hold.index.max(before_last(bytes_max).unwrap_or(0))
         };
         holds.values().map(lowest_of).min()
@@ -109,20 +109,20 @@ impl Holds {
 impl HoldGuard {
     /// Records that another `bytes` bytes of the snapshot have been sent.
     pub(crate) fn sent(&self, bytes: u64) {
-        self.change(|hold| hold.sent_bytes += bytes);
+        self.update(|hold| hold.sent_bytes += bytes);
     }
 
     /// Records that the follower has installed the snapshot.
     pub(crate) fn installed(&self) {
-        self.change(|hold| hold.until = Some(Instant::now() + LINGER));
+        self.update(|hold| hold.until = Some(Instant::now() + LINGER));
     }
 
-    fn change(&self, how: impl FnOnce(&mut Hold)) {
+    fn update(&self, modify: impl FnOnce(&mut Hold)) {
         let holds = &mut self.holds.0.lock().holds;
         if let Some(hold) = holds.get_mut(&self.follower)
             && hold.number == self.number
         {
-            how(hold);
+            modify(hold);
         }
     }
 }
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn entries_after_a_snapshot_stay_until_its_follower_had_time_for_them() {
+    async fn a_hold_expires_when_the_follower_stops_making_progress() {
         let holds = Arc::new(Holds::default());
         assert_eq!(lowest(&holds, 12), None);
         let first = holds.begin(NodeId(1), 10);
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn the_more_was_sent_the_more_is_held() {
+    fn retention_grows_with_the_bytes_sent() {
         let holds = Arc::new(Holds::default());
         let hold = holds.begin(NodeId(1), 10);
         assert_eq!(lowest(&holds, 100), Some(95));

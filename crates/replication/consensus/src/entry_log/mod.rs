@@ -122,7 +122,7 @@ impl EntryLog for Log {
     }
 
     fn write_blocks(&self, bytes: usize) -> bool {
-        !Log::has_room(self, bytes)
+        !Log::has_capacity(self, bytes)
     }
 }
 

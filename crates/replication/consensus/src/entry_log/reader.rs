@@ -45,7 +45,7 @@ impl LogReader {
                 .collect()
         };
         match blocks {
-            true => self.apply_on.run_here(read),
+            true => self.apply_on.run_in_place(read),
             false => read(),
         }
     }
@@ -64,8 +64,8 @@ impl LogReader {
             Bound::Unbounded => u64::MAX,
         };
         let first = state.purged.map_or(0, |purged| purged.index + 1);
-        let behind = state.last.map_or(0, |last| last.index + 1);
-        start.max(first)..end.min(behind)
+        let log_end = state.last.map_or(0, |last| last.index + 1);
+        start.max(first)..end.min(log_end)
     }
 }
 

@@ -52,7 +52,7 @@ impl LogView {
         *self.vote.lock()
     }
 
-    fn is_known_but_for_the_win(&self, vote: &RaftVote) -> bool {
+    fn only_commits_stored_vote(&self, vote: &RaftVote) -> bool {
         let known = self.vote();
         vote.committed && known.is_some_and(|known| known.leader_id == vote.leader_id)
     }
@@ -98,7 +98,7 @@ impl LogStorage {
     /// worker's other tasks to another thread.
     fn write<T>(&self, bytes: usize, write: impl FnOnce(&dyn EntryLog) -> T) -> T {
         match self.log().write_blocks(bytes) {
-            true => self.reader.apply_on.run_here(|| write(self.log())),
+            true => self.reader.apply_on.run_in_place(|| write(self.log())),
             false => write(self.log()),
         }
     }
@@ -138,7 +138,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     /// message without waiting for a sync.
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
         self.campaign.saving_vote(vote);
-        if self.reader.view.is_known_but_for_the_win(vote) {
+        if self.reader.view.only_commits_stored_vote(vote) {
             *self.reader.view.vote.lock() = Some(*vote);
             return Ok(());
         }

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn waits_for_the_appends_that_cover_the_index_alone() {
+    fn waits_only_for_the_appends_that_cover_the_index() {
         let progress = SyncProgress::new();
         let first = progress.submit(10);
         let second = progress.submit(13);
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_that_was_written_again_is_synced_with_its_last_append() {
+    fn an_overwritten_entry_waits_for_its_latest_append() {
         let progress = SyncProgress::new();
         let first = progress.submit(0);
         let again = progress.submit(3);

@@ -11,7 +11,7 @@ use crate::raft_types::LogId;
 #[derive(Debug, Clone)]
 pub struct CheckpointMark {
     applied: AppliedState,
-    given_up: Option<u64>,
+    purge_override: Option<u64>,
 }
 
 impl CheckpointMark {
@@ -28,7 +28,7 @@ impl CheckpointMark {
     /// otherwise prevent every later segment from being reclaimed.
     pub fn giving_up(self, index: Option<u64>) -> CheckpointMark {
         CheckpointMark {
-            given_up: index,
+            purge_override: index,
             ..self
         }
     }
@@ -41,8 +41,8 @@ impl<O: Send + 'static> Group<O> {
     /// then on disk when the flush returns.
     pub fn begin_checkpoint(&self) -> CheckpointMark {
         CheckpointMark {
-            applied: self.inner.publication.applied(),
-            given_up: None,
+            applied: self.inner.published_state.applied(),
+            purge_override: None,
         }
     }
 
@@ -65,7 +65,7 @@ impl<O: Send + 'static> Group<O> {
             *self.inner.flushed.lock() = Some(mark.applied.clone());
             let triggered = self.inner.raft.trigger().snapshot().await;
             triggered.map_err(|_| CheckpointError::Stopped)?;
-            let taken_over = async {
+            let accepted = async {
                 while !reached(metrics.borrow_and_update().snapshot) {
                     metrics
                         .changed()
@@ -74,7 +74,7 @@ impl<O: Send + 'static> Group<O> {
                 }
                 Ok(())
             };
-            match tokio::time::timeout(RETRY_AFTER, taken_over).await {
+            match tokio::time::timeout(RETRY_AFTER, accepted).await {
                 Ok(result) => result?,
                 Err(_) => tracing::debug!(
                     group = self.inner.group.0,
@@ -82,7 +82,7 @@ impl<O: Send + 'static> Group<O> {
                 ),
             }
         }
-        let Some(upto) = self.purge_upto(id.index(), mark.given_up) else {
+        let Some(upto) = self.purge_upto(id.index(), mark.purge_override) else {
             return Ok(());
         };
         let purged = self.inner.raft.trigger().purge_log(upto).await;
@@ -94,13 +94,16 @@ impl<O: Send + 'static> Group<O> {
     /// A follower that still needs purged entries receives a snapshot instead, so an offline
     /// follower cannot make the log grow. While a snapshot is being sent, a bounded number of the
     /// entries after it are retained as well.
-    fn purge_upto(&self, durable: u64, given_up: Option<u64>) -> Option<u64> {
+    fn purge_upto(&self, durable: u64, purge_override: Option<u64>) -> Option<u64> {
         let kept = self.inner.log_bytes_kept;
         if kept == 0 {
             return Some(durable);
         }
         let appended = &self.inner.log.appended;
-        let upto = appended.index_before_last(kept).max(given_up)?.min(durable);
+        let upto = appended
+            .index_before_last(kept)
+            .max(purge_override)?
+            .min(durable);
         let held_min = kept.saturating_mul(HELD_FACTOR).max(HELD_BYTES_MIN);
         let holds = &self.inner.log.holds;
         for replica in self.replication() {
@@ -111,7 +114,7 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// How long to wait for openraft to accept a checkpoint before retrying. The data is already on
+/// Time to wait for openraft to accept a checkpoint before retrying. The data is already on
 /// disk, so this normally takes only a few internal messages.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 

@@ -26,22 +26,22 @@ use crate::transport::Ballots;
 
 /// If the Raft core takes longer than this to respond, we assume that it was blocked on disk I/O or
 /// other work.
-const HELD_UP: Duration = Duration::from_millis(10);
+const BLOCKED_THRESHOLD: Duration = Duration::from_millis(10);
 
-pub(super) struct ElectionClock {
+pub(super) struct ElectionTimer {
     raft: Raft<TypeConfig, StateMachine>,
     metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     lease: Duration,
     ballots: Arc<Ballots>,
 }
 
-impl ElectionClock {
+impl ElectionTimer {
     pub(super) fn new(
         raft: &Raft<TypeConfig, StateMachine>,
         lease: Duration,
         ballots: Arc<Ballots>,
-    ) -> ElectionClock {
-        ElectionClock {
+    ) -> ElectionTimer {
+        ElectionTimer {
             raft: raft.clone(),
             metrics: raft.server_metrics(),
             lease,
@@ -61,7 +61,7 @@ impl ElectionClock {
             if self.metrics.wait_until(not_leading).await.is_err() {
                 return;
             }
-            match self.look().await {
+            match self.check_timeout().await {
                 Ok(next) => due = next,
                 Err(_) => return,
             }
@@ -69,17 +69,17 @@ impl ElectionClock {
     }
 
     /// Starts an election if the timeout has expired. Returns the time of the next check.
-    async fn look(&mut self) -> Result<Instant, Fatal<TypeConfig>> {
-        let asked = Instant::now();
-        let seen = core_state(&self.raft, |state| {
-            let heard_at = state.vote_last_modified();
-            let heard_ago = heard_at.map_or(Duration::MAX, |at| at.elapsed());
-            (heard_ago, state.vote_ref().committed)
+    async fn check_timeout(&mut self) -> Result<Instant, Fatal<TypeConfig>> {
+        let queried_at = Instant::now();
+        let query = core_state(&self.raft, |state| {
+            let last_contact = state.vote_last_modified();
+            let since_contact = last_contact.map_or(Duration::MAX, |at| at.elapsed());
+            (since_contact, state.vote_ref().committed)
         });
-        let (heard_ago, has_leader) = seen.await?;
+        let (since_contact, has_leader) = query.await?;
         let timeout = self.timeout();
-        let answered = Instant::now();
-        let patience = Patience {
+        let responded_at = Instant::now();
+        let delay = ElectionDelay {
             lease: if has_leader {
                 self.lease
             } else {
@@ -87,15 +87,15 @@ impl ElectionClock {
             },
             timeout,
         };
-        let rest = patience.rest(heard_ago, answered - asked);
-        if !rest.is_zero() && !self.is_sole_voter() {
-            return Ok(answered + rest);
+        let remaining = delay.remaining(since_contact, responded_at - queried_at);
+        if !remaining.is_zero() && !self.is_sole_voter() {
+            return Ok(responded_at + remaining);
         }
         if self.is_voter() {
             self.begin_pre_vote();
             self.raft.trigger().elect(true).await?;
         }
-        Ok(answered + timeout)
+        Ok(responded_at + timeout)
     }
 
     fn begin_pre_vote(&self) {
@@ -128,23 +128,23 @@ impl ElectionClock {
 }
 
 /// The time that must pass without a message from the leader before this node starts an election.
-struct Patience {
+struct ElectionDelay {
     /// The duration of the lease that this node granted to the leader, or zero if there is no
     /// leader.
     lease: Duration,
     timeout: Duration,
 }
 
-impl Patience {
+impl ElectionDelay {
     /// Returns the time remaining until an election is due. `since_contact` is the age of the last
     /// message that the core processed, and `blocked_for` is how long the core took to report it.
-    fn rest(&self, heard_ago: Duration, held_up: Duration) -> Duration {
-        let rest = (self.lease + self.timeout).saturating_sub(heard_ago);
-        match held_up > HELD_UP {
+    fn remaining(&self, since_contact: Duration, blocked_for: Duration) -> Duration {
+        let remaining = (self.lease + self.timeout).saturating_sub(since_contact);
+        match blocked_for > BLOCKED_THRESHOLD {
             // Messages that arrived while the core was blocked have not been processed yet, so wait
             // for at least one more timeout.
-            true => rest.max(self.timeout),
-            false => rest,
+            true => remaining.max(self.timeout),
+            false => remaining,
         }
     }
 }
@@ -154,17 +154,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_is_missed_by_who_could_have_heard_it() {
+    fn a_blocked_core_postpones_the_election() {
         let ms = Duration::from_millis;
-        let patience = Patience {
+        let delay = ElectionDelay {
             lease: ms(200),
             timeout: ms(170),
         };
-        assert_eq!(patience.rest(ms(50), ms(0)), ms(320));
-        assert_eq!(patience.rest(ms(370), ms(1)), ms(0));
-        assert_eq!(patience.rest(Duration::MAX, ms(0)), ms(0));
+        assert_eq!(delay.remaining(ms(50), ms(0)), ms(320));
+        assert_eq!(delay.remaining(ms(370), ms(1)), ms(0));
+        assert_eq!(delay.remaining(Duration::MAX, ms(0)), ms(0));
         // The core was blocked for a second while it synced a vote.
-        assert_eq!(patience.rest(ms(2000), ms(1000)), ms(170));
-        assert_eq!(patience.rest(ms(50), ms(1000)), ms(320));
+        assert_eq!(delay.remaining(ms(2000), ms(1000)), ms(170));
+        assert_eq!(delay.remaining(ms(50), ms(1000)), ms(320));
     }
 }

@@ -10,11 +10,11 @@ use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 
 use super::Group;
-use super::handover::{Handover, HandoverWatch};
+use super::leadership_transfer::{TransferFence, TransferFenceWatch};
 use crate::error::{FatalError, FatalHook};
 use crate::raft_types::TypeConfig;
 use crate::sleep_watch::SleepWatch;
-use crate::state_machine::{Publication, StateMachine};
+use crate::state_machine::{PublishedState, StateMachine};
 use crate::transport::Registration;
 
 /// This node's view of the current leader and term of a group.
@@ -48,10 +48,10 @@ impl<O: Send + 'static> Group<O> {
     pub fn can_serve_locally(&self) -> bool {
         let metrics = self.inner.metrics.borrow_watched();
         metrics.state == ServerState::Leader
-            && self.inner.handover.may_serve_in(metrics.current_term)
+            && self.inner.transfer_fence.may_serve_in(metrics.current_term)
             && metrics.running_state.is_ok()
             && metrics.current_leader == Some(self.inner.node.0)
-            && self.inner.publication.term() == metrics.current_term
+            && self.inner.published_state.term() == metrics.current_term
             && self.lease_holds(&metrics)
     }
 
@@ -76,8 +76,8 @@ impl<O: Send + 'static> Group<O> {
         let awake_for = woke_at.map_or(Duration::MAX, |woke_at| woke_at.elapsed());
         let leader = (self.inner.node, metrics.current_term);
         let configs = membership.membership().get_joint_config();
-        let promised = self.inner.promises.of_quorum(leader, configs);
-        promised.is_some_and(|since| since.elapsed() < lease.min(awake_for))
+        let lease_start = self.inner.lease_acks.quorum_ack_time(leader, configs);
+        lease_start.is_some_and(|since| since.elapsed() < lease.min(awake_for))
     }
 }
 
@@ -88,7 +88,7 @@ pub(super) struct LeadershipWatch {
     pub(super) raft_metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
     pub(super) server_metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     pub(super) applied_term: watch::Receiver<u64>,
-    pub(super) handover: HandoverWatch,
+    pub(super) transfer_fence: TransferFenceWatch,
     /// Keeps the group reachable by peers until it stops.
     pub(super) registration: Option<Registration>,
     pub(super) leadership: watch::Sender<Leadership>,
@@ -96,14 +96,14 @@ pub(super) struct LeadershipWatch {
 }
 
 /// Maximum time to wait for the Raft core to report why it stopped.
-const CORE_END_TIMEOUT: Duration = Duration::from_secs(1);
+const CORE_EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl LeadershipWatch {
     pub(super) fn new(
         (group, node): (GroupId, NodeId),
         raft: &Raft<TypeConfig, StateMachine>,
-        publication: &Arc<Publication>,
-        handover: &Handover,
+        published_state: &Arc<PublishedState>,
+        transfer_fence: &TransferFence,
         (registration, on_fatal): (Registration, FatalHook),
     ) -> (LeadershipWatch, watch::Receiver<Leadership>) {
         let (leadership, receiver) = watch::channel(Leadership::default());
@@ -112,8 +112,8 @@ impl LeadershipWatch {
             node,
             raft_metrics: raft.metrics(),
             server_metrics: raft.server_metrics(),
-            applied_term: publication.subscribe_term(),
-            handover: handover.watch(),
+            applied_term: published_state.subscribe_term(),
+            transfer_fence: transfer_fence.watch(),
             registration: Some(registration),
             leadership,
             on_fatal,
@@ -125,14 +125,14 @@ impl LeadershipWatch {
     pub(super) async fn run(mut self) {
         loop {
             self.publish();
-            let ended = tokio::select! {
+            let stopped = tokio::select! {
                 biased;
                 changed = self.server_metrics.changed() => changed.is_err(),
                 // The sender stays alive as long as a group handle or the apply thread exists.
                 Ok(()) = self.applied_term.changed() => false,
-                () = self.handover.changed() => false,
+                () = self.transfer_fence.changed() => false,
             };
-            if ended {
+            if stopped {
                 break;
             }
         }
@@ -141,7 +141,7 @@ impl LeadershipWatch {
             leadership.leader = None;
             leadership.ready_to_serve = false;
         });
-        self.report_end().await;
+        self.report_failure().await;
     }
 
     fn publish(&mut self) {
@@ -156,7 +156,7 @@ impl LeadershipWatch {
             ready_to_serve: leads
                 && metrics.vote.committed
                 && applied_term == term
-                && self.handover.may_serve_in(term),
+                && self.transfer_fence.may_serve_in(term),
         };
         drop(metrics);
         self.leadership
@@ -165,15 +165,15 @@ impl LeadershipWatch {
 
     /// Invokes the fatal error hook unless the group was shut down normally. The core publishes the
     /// reason in its final metrics before it closes the channel.
-    async fn report_end(mut self) {
-        let ended = async {
+    async fn report_failure(mut self) {
+        let stopped = async {
             while self.raft_metrics.borrow_watched().running_state.is_ok() {
                 if self.raft_metrics.changed().await.is_err() {
                     break;
                 }
             }
         };
-        let _ = tokio::time::timeout(CORE_END_TIMEOUT, ended).await;
+        let _ = tokio::time::timeout(CORE_EXIT_TIMEOUT, stopped).await;
         let reason = match &self.raft_metrics.borrow_watched().running_state {
             Err(Fatal::Stopped) => return,
             Err(fatal) => fatal.to_string(),

@@ -23,7 +23,7 @@ impl<O: Send + 'static> Group<O> {
     /// Returns the membership as of the last entry applied on this node. This membership is always
     /// committed.
     pub fn applied_membership(&self) -> GroupMembership {
-        group_membership(self.inner.publication.applied().membership.membership())
+        group_membership(self.inner.published_state.applied().membership.membership())
     }
 
     /// Returns the latest membership in this node's log, and whether it is known to be committed.

@@ -2,9 +2,9 @@
 
 mod checkpoint;
 mod elections;
-mod handover;
 mod holds_entry;
 mod leadership;
+mod leadership_transfer;
 mod membership;
 mod observe;
 mod propose;
@@ -29,9 +29,9 @@ use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::task::JoinHandle;
 
 pub use self::checkpoint::CheckpointMark;
-use self::handover::Handover;
 pub use self::holds_entry::holds_entry;
 pub use self::leadership::Leadership;
+use self::leadership_transfer::TransferFence;
 pub use self::observe::ReplicaProgress;
 pub use self::purge_stored::purge_stored;
 use crate::codec::AppliedState;
@@ -39,8 +39,8 @@ use crate::entry_log::{EntryLog, LogView};
 use crate::error::InitializeError;
 use crate::raft_types::{TypeConfig, term_index};
 use crate::sleep_watch::SleepWatch;
-use crate::state_machine::{Publication, StateMachine};
-use crate::transport::Promises;
+use crate::state_machine::{PublishedState, StateMachine};
+use crate::transport::LeaseAcks;
 
 /// A handle to a Raft group running on this node. `O` is the outcome returned to the proposer of an
 /// entry.
@@ -58,8 +58,8 @@ struct Inner {
     raft: Raft<TypeConfig, StateMachine>,
     metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
     leadership: watch::Receiver<Leadership>,
-    handover: Handover,
-    publication: Arc<Publication>,
+    transfer_fence: TransferFence,
+    published_state: Arc<PublishedState>,
     entries: Arc<dyn EntryLog>,
     log: Arc<LogView>,
     /// A flushed checkpoint that is waiting for openraft to pick it up as a snapshot.
@@ -68,12 +68,12 @@ struct Inner {
     entry_bytes_max: usize,
     log_bytes_kept: u64,
     lease: std::time::Duration,
-    promises: Arc<Promises>,
+    lease_acks: Arc<LeaseAcks>,
     sleep: Option<SleepWatch>,
     /// The task that runs the election timer.
     elections: tokio::sync::Mutex<Option<JoinHandle<()>>>,
     /// Resolves when the apply thread has exited.
-    applier_ended: tokio::sync::Mutex<Option<oneshot::Receiver<()>>>,
+    applier_exited: tokio::sync::Mutex<Option<oneshot::Receiver<()>>>,
 }
 
 impl<O: Send + 'static> Group<O> {
@@ -116,13 +116,13 @@ impl<O: Send + 'static> Group<O> {
 
     /// Returns the index of the last entry whose writes are visible in the state store.
     pub fn applied_index(&self) -> Option<u64> {
-        self.inner.publication.index()
+        self.inner.published_state.index()
     }
 
     /// Returns the ID of the last entry whose writes are in the state store. The entry is committed
     /// and is durable on this node.
     pub fn applied(&self) -> Option<squorum_log::LogId> {
-        let (term, index) = term_index(&self.inner.publication.applied().log_id?);
+        let (term, index) = term_index(&self.inner.published_state.applied().log_id?);
         Some(squorum_log::LogId::new(term, index))
     }
 
@@ -145,7 +145,7 @@ impl<O: Send + 'static> Group<O> {
         if let Err(error) = self.inner.raft.shutdown().await {
             tracing::error!(group = self.inner.group.0, %error, "the Raft core did not shut down cleanly");
         }
-        if let Some(ended) = self.inner.applier_ended.lock().await.take() {
+        if let Some(ended) = self.inner.applier_exited.lock().await.take() {
             // The thread signals its exit by dropping the sender, so a receive error is expected.
             let _ = ended.await;
         }

@@ -26,14 +26,14 @@ impl<O: Send + 'static> Group<O> {
     /// leader.
     pub fn replication(&self) -> Vec<ReplicaProgress> {
         let metrics = self.inner.metrics.borrow_watched();
-        let heard = metrics.heartbeat.as_ref();
+        let heartbeats = metrics.heartbeat.as_ref();
         let replication = metrics.replication.iter().flatten();
         let progress = replication.map(|(node, matched)| ReplicaProgress {
             node: NodeId(*node),
             matched_index: matched.as_ref().map(|id| id.index()),
-            heard_ago: heard
+            heard_ago: heartbeats
                 .filter(|_| *node != self.inner.node.0)
-                .and_then(|heard| heard.get(node).copied().flatten())
+                .and_then(|heartbeats| heartbeats.get(node).copied().flatten())
                 .map(|sent_at| sent_at.elapsed()),
         });
         progress.collect()

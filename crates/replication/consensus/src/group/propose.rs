@@ -32,8 +32,8 @@ impl<O: Send + 'static> Group<O> {
         // Read the term before proposing, because only a later term should abort the wait.
         let leadership = self.inner.leadership.clone();
         let term = leadership.borrow().term;
-        let answer = self.enqueue(entry.into());
-        async move { outcome(answer?, leadership, term).await }
+        let receiver = self.enqueue(entry.into());
+        async move { outcome(receiver?, leadership, term).await }
     }
 
     fn enqueue(&self, entry: EntryBuffer) -> Result<WriteResult, ProposeError> {
@@ -44,7 +44,7 @@ impl<O: Send + 'static> Group<O> {
         let permit = Arc::clone(&self.inner.proposals)
             .try_acquire_owned()
             .map_err(|_| ProposeError::Overloaded)?;
-        let (sender, answer) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let responder = ProposalResponder { sender, permit };
         let write = self
             .inner
@@ -54,7 +54,7 @@ impl<O: Send + 'static> Group<O> {
         // immediately. `unconstrained` prevents Tokio's cooperative scheduling from forcing a
         // yield.
         match tokio::task::unconstrained(write).now_or_never() {
-            Some(Ok(())) => Ok(answer),
+            Some(Ok(())) => Ok(receiver),
             Some(Err(_)) => Err(ProposeError::Stopped),
             None if self.inner.metrics.borrow_watched().running_state.is_err() => {
                 Err(ProposeError::Stopped)
@@ -67,17 +67,17 @@ impl<O: Send + 'static> Group<O> {
 /// Waits for the result of a proposal, or until a new term starts. A deposed leader might otherwise
 /// wait forever, because it may never learn whether the entry was committed.
 async fn outcome<O: 'static>(
-    answer: WriteResult,
+    receiver: WriteResult,
     mut leadership: watch::Receiver<Leadership>,
     term: u64,
 ) -> Result<O, ProposeError> {
     let unknown = |reason| ProposeError::OutcomeUnknown { reason };
     let deposed = std::pin::pin!(leadership.wait_for(|leadership| leadership.term > term));
-    let (answer, deposed) = match select(answer, deposed).await {
-        Either::Left((answer, _)) => (Some(answer), None),
-        Either::Right((deposed, answer)) => (answer.now_or_never(), Some(deposed.is_ok())),
+    let (receiver, deposed) = match select(receiver, deposed).await {
+        Either::Left((receiver, _)) => (Some(receiver), None),
+        Either::Right((deposed, receiver)) => (receiver.now_or_never(), Some(deposed.is_ok())),
     };
-    match (answer, deposed) {
+    match (receiver, deposed) {
         (Some(Ok(Ok(response))), _) => response
             .data
             .take()
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_never_appended_may_go_to_another_leader() {
+    fn not_leader_is_only_returned_for_entries_that_were_never_appended() {
         let not_leader = |leader| ProposeError::NotLeader { leader };
         let rejected = |forward| from_write_error(ClientWriteError::ForwardToLeader(forward));
         let rejection = rejected(forward(Some(5), ForwardReason::NotLeader));
@@ -151,8 +151,8 @@ mod tests {
             term: 3,
             ..Leadership::default()
         });
-        let (sender, answer) = oneshot::channel();
-        let mut wait = std::pin::pin!(outcome::<()>(answer, leadership.clone(), 3));
+        let (sender, receiver) = oneshot::channel();
+        let mut wait = std::pin::pin!(outcome::<()>(receiver, leadership.clone(), 3));
         assert_eq!(wait.as_mut().now_or_never(), None);
         watch.send_modify(|leadership| leadership.leader = None);
         assert_eq!(wait.as_mut().now_or_never(), None);
@@ -163,20 +163,20 @@ mod tests {
         );
 
         // A response that has already arrived takes precedence over the term change.
-        let (answered, answer) = oneshot::channel();
+        let (response_sender, receiver) = oneshot::channel();
         let response = ClientWriteResponse {
             log_id: log_id(3, 1),
-            data: Reply::of(7_u32),
+            data: Reply::new(7_u32),
             membership: None,
         };
-        assert!(answered.send(Ok(response)).is_ok());
-        assert_eq!(outcome(answer, leadership.clone(), 3).await, Ok(7_u32));
+        assert!(response_sender.send(Ok(response)).is_ok());
+        assert_eq!(outcome(receiver, leadership.clone(), 3).await, Ok(7_u32));
 
         // When the group stops, it drops the response senders first and the leadership sender last.
-        let (dropped, answer) = oneshot::channel();
+        let (dropped, receiver) = oneshot::channel();
         drop((dropped, watch));
         assert_eq!(
-            outcome::<()>(answer, leadership.clone(), 9).await,
+            outcome::<()>(receiver, leadership.clone(), 9).await,
             unknown(UnknownReason::Stopped)
         );
         let never = oneshot::channel();

@@ -7,7 +7,7 @@ use crate::rows::StoredState;
 
 /// Number of applied entries to retain for a member that missed the last few entries before the
 /// whole cluster stopped.
-const KEPT: u64 = 16;
+const RETAINED_ENTRIES: u64 = 16;
 
 /// Purges the entries that are already in the state store from a group's log, ignoring the normal
 /// retention for followers.
@@ -26,7 +26,7 @@ pub fn purge_stored<S: Store>(
     let Some(applied) = applied.filter(|applied| last >= Some(*applied)) else {
         return Ok(());
     };
-    let Some(upto) = applied.index().checked_sub(KEPT) else {
+    let Some(upto) = applied.index().checked_sub(RETAINED_ENTRIES) else {
         return Ok(());
     };
     let failed = |error: squorum_log::LogError| StartError::Raft {

@@ -16,7 +16,7 @@ impl<O: Send + 'static> Group<O> {
     /// Confirms with a quorum that this node is still the leader, then waits until every entry
     /// committed before the call has been applied. Returns a lower bound on the applied index.
     pub async fn confirm_leadership(&self, deadline: Instant) -> Result<u64, ReadError> {
-        let asked_at = Instant::now();
+        let started_at = Instant::now();
         let confirm = async {
             let wait = deadline
                 .saturating_duration_since(Instant::now())
@@ -29,7 +29,7 @@ impl<O: Send + 'static> Group<O> {
                 .await
                 .map_err(from_read_error)?;
             let (term, index) = term_index(read.log_id());
-            self.heard_since(asked_at, term).await?;
+            self.wait_for_quorum_ack(started_at, term).await?;
             Ok(index)
         };
         tokio::time::timeout_at(deadline, confirm)
@@ -37,23 +37,26 @@ impl<O: Send + 'static> Group<O> {
             .unwrap_or(Err(ReadError::NoQuorum))
     }
 
-    /// Waits until a quorum has acknowledged a message that this node sent after `moment` as the
+    /// Waits until a quorum has acknowledged a message that this node sent after `since` as the
     /// leader of `term`.
     ///
     /// openraft performs the same check, but it sometimes attributes an acknowledgement to a later
     /// request. See [`LeaseAcks`](crate::transport::LeaseAcks).
-    async fn heard_since(&self, moment: Instant, term: u64) -> Result<(), ReadError> {
+    async fn wait_for_quorum_ack(&self, since: Instant, term: u64) -> Result<(), ReadError> {
         let configs = || {
             let metrics = self.inner.metrics.borrow_watched();
             let membership = metrics.membership_config.membership();
             membership.get_joint_config().clone()
         };
         let leader = (self.inner.node, term);
-        let heard = self.inner.promises.of_quorum_after(moment, leader, configs);
+        let acked = self
+            .inner
+            .lease_acks
+            .wait_for_quorum_after(since, leader, configs);
         // A heartbeat is already in flight. If no quorum responds within one lease period, this
         // node can no longer act as the leader.
-        let heard = tokio::time::timeout(self.inner.lease, heard).await;
-        heard.map_err(|_| ReadError::NoQuorum)
+        let acked = tokio::time::timeout(self.inner.lease, acked).await;
+        acked.map_err(|_| ReadError::NoQuorum)
     }
 }
 

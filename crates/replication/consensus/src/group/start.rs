@@ -11,9 +11,9 @@ use squorum_types::GroupId;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
 
-use super::elections::ElectionClock;
-use super::handover::Handover;
+use super::elections::ElectionTimer;
 use super::leadership::LeadershipWatch;
+use super::leadership_transfer::TransferFence;
 use super::{Group, Inner};
 use crate::campaign::Campaign;
 use crate::entry_log::{EntryLog, LogStorage, LogView, from_log};
@@ -22,8 +22,8 @@ use crate::options::{ApplyOn, GroupOptions};
 use crate::raft_types::LogId;
 use crate::rows::StoredState;
 use crate::snapshot::{GroupStore, SnapshotStore};
-use crate::state_machine::{Applier, Jobs, Publication, ReplicatedState, StateMachine, Worker};
-use crate::transport::{Ballots, Network, Promises, RaftTransport, RunningGroup};
+use crate::state_machine::{Applier, Jobs, PublishedState, ReplicatedState, StateMachine, Worker};
+use crate::transport::{Ballots, LeaseAcks, Network, RaftTransport, RunningGroup};
 
 impl<O: Send + 'static> Group<O> {
     /// Starts a Raft group on this node. Returns once all entries known to be committed have been
@@ -53,25 +53,25 @@ impl<O: Send + 'static> Group<O> {
         let config = options.config()?;
         let (group, node) = (options.group, options.node);
         let stored = StoredState::read(&store, group)?;
-        check_log_explains_state(&options, &*log, &stored)?;
-        drop_overruled_tail(group, &*log, &stored)?;
+        check_state_not_ahead_of_log(&options, &*log, &stored)?;
+        discard_conflicting_log(group, &*log, &stored)?;
         let lease = Duration::from_millis(config.election_timeout_max);
         let heartbeat_interval = Duration::from_millis(options.timings.heartbeat_interval_ms);
         let entries = Arc::clone(&log);
         let parts = Parts::new(&options, log, store, state, stored)?;
         let flushed = Arc::clone(&parts.machine.flushed);
-        let publication = Arc::clone(&parts.machine.publication);
+        let published_state = Arc::clone(&parts.machine.published_state);
         let view = Arc::clone(&parts.machine.log);
         let snapshots = Arc::clone(&parts.machine.store);
-        let may_owe_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
+        let may_have_granted_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
         let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
-        let promises = Arc::<Promises>::default();
+        let lease_acks = Arc::<LeaseAcks>::default();
         let network = Network {
             transport: Arc::clone(&transport),
             group,
             holds: Arc::clone(&view.holds),
             ballots: Arc::clone(&ballots),
-            promises: Arc::clone(&promises),
+            lease_acks: Arc::clone(&lease_acks),
             apply_on: options.apply_on,
             heartbeat_interval,
         };
@@ -84,28 +84,32 @@ impl<O: Send + 'static> Group<O> {
             })?;
         // This node may have granted a lease to its leader before the restart. openraft does not
         // persist leases, so wait for one lease period before voting.
-        let owed = if may_owe_lease { lease } else { Duration::ZERO };
-        let votes_from = Instant::now() + owed;
-        let clock = ElectionClock::new(&raft, lease, Arc::clone(&ballots));
-        let elections = tokio::spawn(clock.run(votes_from));
+        let vote_delay = if may_have_granted_lease {
+            lease
+        } else {
+            Duration::ZERO
+        };
+        let may_vote_at = Instant::now() + vote_delay;
+        let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots));
+        let elections = tokio::spawn(timer.run(may_vote_at));
         let running = RunningGroup {
             id: group,
             raft: raft.clone(),
             store: snapshots,
             apply_on: options.apply_on,
-            votes_from,
+            may_vote_at,
             lease,
             ballots,
-            led: Mutex::new(None),
+            leader_term: Mutex::new(None),
             incoming: AtomicU64::new(0),
         };
         let registration = transport.registry().register(running, heartbeat_interval);
-        let handover = Handover::new();
+        let transfer_fence = TransferFence::new();
         let (watch, leadership) = LeadershipWatch::new(
             (group, node),
             &raft,
-            &publication,
-            &handover,
+            &published_state,
+            &transfer_fence,
             (registration, on_fatal),
         );
         tokio::spawn(watch.run());
@@ -115,8 +119,8 @@ impl<O: Send + 'static> Group<O> {
             metrics: raft.metrics(),
             raft,
             leadership,
-            handover,
-            publication,
+            transfer_fence,
+            published_state,
             entries,
             log: view,
             flushed,
@@ -124,10 +128,10 @@ impl<O: Send + 'static> Group<O> {
             entry_bytes_max: options.entry_bytes_max,
             log_bytes_kept: options.log_bytes_kept,
             lease,
-            promises,
+            lease_acks,
             sleep: options.sleep,
             elections: tokio::sync::Mutex::new(Some(elections)),
-            applier_ended: tokio::sync::Mutex::new(Some(parts.applier_ended)),
+            applier_exited: tokio::sync::Mutex::new(Some(parts.applier_exited)),
         };
         Ok(Group {
             inner: Arc::new(inner),
@@ -140,7 +144,7 @@ impl<O: Send + 'static> Group<O> {
 pub(crate) struct Parts {
     pub(crate) storage: LogStorage,
     pub(crate) machine: StateMachine,
-    pub(crate) applier_ended: oneshot::Receiver<()>,
+    pub(crate) applier_exited: oneshot::Receiver<()>,
 }
 
 impl Parts {
@@ -161,7 +165,7 @@ impl Parts {
         // current snapshot and the log may be purged up to it.
         let view = Arc::new(LogView::open(&*log, group, stored.applied.log_id)?);
         let current = stored.applied.log_id.map(|_| stored.applied.clone());
-        let publication = Arc::new(Publication::new(stored.applied));
+        let published_state = Arc::new(PublishedState::new(stored.applied));
         let snapshots: Arc<dyn SnapshotStore> = Arc::new(GroupStore {
             store: store.clone(),
             group,
@@ -171,10 +175,10 @@ impl Parts {
             group,
             store,
             state,
-            publication: Arc::clone(&publication),
+            published_state: Arc::clone(&published_state),
             snapshots: Arc::clone(&snapshots),
         };
-        let (ended, applier_ended) = oneshot::channel();
+        let (ended, applier_exited) = oneshot::channel();
         let jobs = match options.apply_on {
             ApplyOn::OwnThread => spawn(group, Box::new(applier), ended)?,
             ApplyOn::Caller => Jobs::Inline {
@@ -185,7 +189,7 @@ impl Parts {
         let machine = StateMachine {
             jobs,
             apply_on: options.apply_on,
-            publication,
+            published_state,
             log: Arc::clone(&view),
             store: snapshots,
             flushed: Arc::new(Mutex::new(None)),
@@ -196,7 +200,7 @@ impl Parts {
         Ok(Parts {
             storage,
             machine,
-            applier_ended,
+            applier_exited,
         })
     }
 }
@@ -228,7 +232,7 @@ fn spawn(
 ///
 /// The only valid exception is a state that was installed from a snapshot, if the node crashed
 /// before the log was updated.
-fn check_log_explains_state(
+fn check_state_not_ahead_of_log(
     options: &GroupOptions,
     log: &dyn EntryLog,
     stored: &StoredState,
@@ -237,11 +241,11 @@ fn check_log_explains_state(
     if stored.applied.log_id <= last || stored.applied.log_id == stored.installed.log_id {
         return Ok(());
     }
-    let show = |id: Option<LogId>| id.map_or_else(|| "none".to_string(), |id| id.to_string());
+    let describe = |id: Option<LogId>| id.map_or_else(|| "none".to_string(), |id| id.to_string());
     Err(StartError::StateBeyondLog {
         group: options.group,
-        state: show(stored.applied.log_id),
-        log: show(last),
+        state: describe(stored.applied.log_id),
+        log: describe(last),
     })
 }
 
@@ -251,7 +255,7 @@ fn check_log_explains_state(
 /// are only truncated afterwards. A crash between these steps leaves stale entries at indexes that
 /// the snapshot covers. openraft refuses to start in that state, and purging up to the snapshot
 /// would leave the later stale entries in place.
-fn drop_overruled_tail(
+fn discard_conflicting_log(
     group: GroupId,
     log: &dyn EntryLog,
     stored: &StoredState,
@@ -287,7 +291,7 @@ mod tests {
     use crate::testing::small_log;
 
     #[test]
-    fn a_tail_that_a_snapshot_overruled_is_dropped() {
+    fn a_log_that_conflicts_with_a_snapshot_is_discarded() {
         const GROUP: GroupId = GroupId(1);
         let last_with = |term, index| {
             let directory = tempfile::tempdir().unwrap();
@@ -306,7 +310,7 @@ mod tests {
                 applied: installed.clone(),
                 installed,
             };
-            drop_overruled_tail(GROUP, &log, &stored).unwrap();
+            discard_conflicting_log(GROUP, &log, &stored).unwrap();
             log.state(GROUP).last.map(|last| last.index)
         };
         for index in [3, 5] {

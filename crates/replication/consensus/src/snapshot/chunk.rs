@@ -82,7 +82,7 @@ impl RowsBuilder {
     }
 
     pub(super) fn finish(self) -> Bytes {
-        seal(self.buffer)
+        finish_with_checksum(self.buffer)
     }
 }
 
@@ -152,7 +152,7 @@ pub(super) fn decode(mut bytes: Bytes) -> Result<Chunk, SnapshotError> {
 fn encode(kind: u8, message: &impl Message) -> Bytes {
     let mut buffer = begin(kind, message.encoded_len());
     message.encode_raw(&mut buffer);
-    seal(buffer)
+    finish_with_checksum(buffer)
 }
 
 fn begin(kind: u8, body_bytes: usize) -> BytesMut {
@@ -163,7 +163,7 @@ fn begin(kind: u8, body_bytes: usize) -> BytesMut {
     buffer
 }
 
-fn seal(mut buffer: BytesMut) -> Bytes {
+fn finish_with_checksum(mut buffer: BytesMut) -> Bytes {
     let checksum = crc32c::crc32c(&buffer[4..]);
     buffer[..4].copy_from_slice(&checksum.to_le_bytes());
     buffer.freeze()

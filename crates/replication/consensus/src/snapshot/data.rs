@@ -4,7 +4,7 @@ use bytes::Bytes;
 use squorum_store::Replacement;
 
 use super::chunk::{self, Chunk};
-use super::on_disk::OnDisk;
+use super::on_disk::BackgroundDrop;
 use super::{ChunkSource, SnapshotError, SnapshotHeader};
 use crate::raft_types::SnapshotMeta;
 
@@ -21,7 +21,7 @@ pub(super) enum Content {
         source: Box<dyn ChunkSource>,
     },
     /// The rows have been received from a peer and are ready to replace the group's current rows.
-    Prepared(OnDisk<Replacement>),
+    Prepared(BackgroundDrop<Replacement>),
 }
 
 impl SnapshotData {
@@ -39,7 +39,10 @@ impl SnapshotData {
         }
     }
 
-    pub(super) fn prepared(header: SnapshotHeader, rows: OnDisk<Replacement>) -> SnapshotData {
+    pub(super) fn prepared(
+        header: SnapshotHeader,
+        rows: BackgroundDrop<Replacement>,
+    ) -> SnapshotData {
         SnapshotData {
             header,
             content: Content::Prepared(rows),

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use super::on_disk::OnDisk;
+use super::on_disk::BackgroundDrop;
 use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotStore, chunk};
 use crate::options::ApplyOn;
 
@@ -14,11 +14,11 @@ use crate::options::ApplyOn;
 /// after the last chunk. The group keeps running during the transfer.
 pub(crate) struct IncomingSnapshot {
     store: Arc<dyn SnapshotStore>,
-    way: Way,
+    sink: Sink,
     is_complete: bool,
 }
 
-enum Way {
+enum Sink {
     Thread {
         chunks: mpsc::Sender<Bytes>,
         prepared: JoinHandle<Result<SnapshotData, SnapshotError>>,
@@ -29,20 +29,20 @@ enum Way {
 
 impl IncomingSnapshot {
     pub(crate) fn begin(store: Arc<dyn SnapshotStore>, apply_on: ApplyOn) -> IncomingSnapshot {
-        let way = match apply_on {
+        let sink = match apply_on {
             ApplyOn::OwnThread => {
                 // Buffer one chunk in addition to the chunk that the thread is processing.
                 let (chunks, incoming) = mpsc::channel(1);
                 let store = Arc::clone(&store);
-                let prepare = move || prepare(&*store, Box::new(Incoming(incoming)), apply_on);
+                let prepare = move || prepare(&*store, Box::new(ChannelChunks(incoming)), apply_on);
                 let prepared = tokio::task::spawn_blocking(prepare);
-                Way::Thread { chunks, prepared }
+                Sink::Thread { chunks, prepared }
             }
-            ApplyOn::Caller => Way::Memory(Vec::new()),
+            ApplyOn::Caller => Sink::Memory(Vec::new()),
         };
         IncomingSnapshot {
             store,
-            way,
+            sink,
             is_complete: false,
         }
     }
@@ -56,20 +56,20 @@ impl IncomingSnapshot {
     /// until [`finish`](Self::finish) is called.
     pub(crate) async fn push(&mut self, bytes: Bytes) {
         self.is_complete = chunk::is_end(&bytes);
-        match &mut self.way {
-            Way::Thread { chunks, .. } => {
+        match &mut self.sink {
+            Sink::Thread { chunks, .. } => {
                 // The send only fails if the thread exited early because the snapshot is corrupt.
                 self.is_complete |= chunks.send(bytes).await.is_err();
             }
-            Way::Memory(chunks) => chunks.push(bytes),
+            Sink::Memory(chunks) => chunks.push(bytes),
         }
     }
 
     /// Returns the complete snapshot, ready to be installed. Fails if any chunk is corrupt or
     /// missing.
     pub(crate) async fn finish(self) -> Result<SnapshotData, SnapshotError> {
-        match self.way {
-            Way::Thread { chunks, prepared } => {
+        match self.sink {
+            Sink::Thread { chunks, prepared } => {
                 drop(chunks);
                 match prepared.await {
                     Ok(prepared) => prepared,
@@ -80,8 +80,8 @@ impl IncomingSnapshot {
                     },
                 }
             }
-            Way::Memory(chunks) => {
-                let chunks = Box::new(Kept(chunks.into_iter()));
+            Sink::Memory(chunks) => {
+                let chunks = Box::new(BufferedChunks(chunks.into_iter()));
                 prepare(&*self.store, chunks, ApplyOn::Caller)
             }
         }
@@ -97,20 +97,23 @@ fn prepare(
     // Flush the writes that other groups made during the transfer now, so that the final
     // installation step has little left to flush.
     store.flush()?;
-    Ok(SnapshotData::prepared(header, OnDisk::new(rows, apply_on)))
+    Ok(SnapshotData::prepared(
+        header,
+        BackgroundDrop::new(rows, apply_on),
+    ))
 }
 
-struct Incoming(mpsc::Receiver<Bytes>);
+struct ChannelChunks(mpsc::Receiver<Bytes>);
 
-impl ChunkSource for Incoming {
+impl ChunkSource for ChannelChunks {
     fn next_chunk(&mut self) -> Result<Option<Bytes>, SnapshotError> {
         Ok(self.0.blocking_recv())
     }
 }
 
-struct Kept(std::vec::IntoIter<Bytes>);
+struct BufferedChunks(std::vec::IntoIter<Bytes>);
 
-impl ChunkSource for Kept {
+impl ChunkSource for BufferedChunks {
     fn next_chunk(&mut self) -> Result<Option<Bytes>, SnapshotError> {
         Ok(self.0.next())
     }

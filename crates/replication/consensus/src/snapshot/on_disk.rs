@@ -6,30 +6,30 @@ use crate::options::ApplyOn;
 ///
 /// Some file systems take about one second per GiB to delete a file, so the value is dropped on
 /// Tokio's blocking pool. In [`ApplyOn::Caller`] mode, it is dropped inline.
-pub(super) struct OnDisk<T: Send + 'static> {
-    what: Option<T>,
+pub(super) struct BackgroundDrop<T: Send + 'static> {
+    value: Option<T>,
     apply_on: ApplyOn,
 }
 
-impl<T: Send + 'static> OnDisk<T> {
-    pub(super) fn new(what: T, apply_on: ApplyOn) -> OnDisk<T> {
-        let what = Some(what);
-        OnDisk { what, apply_on }
+impl<T: Send + 'static> BackgroundDrop<T> {
+    pub(super) fn new(value: T, apply_on: ApplyOn) -> BackgroundDrop<T> {
+        let value = Some(value);
+        BackgroundDrop { value, apply_on }
     }
 
     pub(super) fn into_inner(mut self) -> T {
-        self.what
+        self.value
             .take()
             .expect("the value is only taken by into_inner or drop")
     }
 }
 
-impl<T: Send + 'static> Drop for OnDisk<T> {
+impl<T: Send + 'static> Drop for BackgroundDrop<T> {
     fn drop(&mut self) {
         if self.apply_on == ApplyOn::OwnThread
-            && let (Some(what), Ok(runtime)) = (self.what.take(), Handle::try_current())
+            && let (Some(value), Ok(runtime)) = (self.value.take(), Handle::try_current())
         {
-            runtime.spawn_blocking(move || drop(what));
+            runtime.spawn_blocking(move || drop(value));
         }
     }
 }
@@ -54,12 +54,12 @@ mod tests {
 
     fn deleting_thread(apply_on: ApplyOn) -> ThreadId {
         let (deleted, thread) = mpsc::channel();
-        drop(OnDisk::new(Files(deleted), apply_on));
+        drop(BackgroundDrop::new(Files(deleted), apply_on));
         thread.recv_timeout(Duration::from_secs(60)).unwrap()
     }
 
     #[tokio::test]
-    async fn another_thread_deletes_only_where_threads_may_be_used() {
+    async fn files_are_deleted_in_the_background_only_in_threaded_mode() {
         assert_ne!(deleting_thread(ApplyOn::OwnThread), thread::current().id());
         assert_eq!(deleting_thread(ApplyOn::Caller), thread::current().id());
     }

@@ -89,7 +89,7 @@ fn read(chunks: Vec<Bytes>) -> Result<(AppliedState, Vec<(Bytes, Bytes)>), Snaps
 }
 
 #[test]
-fn a_snapshot_brings_the_rows_of_its_group_as_they_were() {
+fn a_snapshot_is_a_point_in_time_copy_of_its_group() {
     let (store, rows) = store();
     let mut source = group_store(&store).open().unwrap();
     let mut batch = WriteBatch::new();
@@ -112,7 +112,7 @@ fn an_empty_group_has_a_snapshot() {
 }
 
 #[test]
-fn a_damaged_snapshot_never_ends_well() {
+fn a_corrupt_snapshot_fails_to_decode() {
     let (store, _) = store();
     let whole = chunks(&store);
     for at in 0..whole.len() {

@@ -15,7 +15,7 @@ use openraft::storage::ApplyResponder;
 use squorum_store::{Overlay, Store, StoreError, Txn};
 use squorum_types::GroupId;
 
-use super::{Committed, Job, Publication, ReplicatedState, Worker};
+use super::{Committed, Job, PublishedState, ReplicatedState, Worker};
 use crate::codec;
 use crate::codec::AppliedState;
 use crate::raft_types::{Reply, StoredMembership, TypeConfig};
@@ -26,7 +26,7 @@ pub(crate) struct Applier<S, R> {
     pub(crate) group: GroupId,
     pub(crate) store: S,
     pub(crate) state: R,
-    pub(crate) publication: Arc<Publication>,
+    pub(crate) published_state: Arc<PublishedState>,
     pub(crate) snapshots: Arc<dyn SnapshotStore>,
 }
 
@@ -36,15 +36,15 @@ impl<S: Store, R: ReplicatedState<S>> Worker for Applier<S, R> {
         match job {
             Job::Apply { batch, done } => {
                 let result = self.apply(batch);
-                let is_well = result.is_ok();
+                let succeeded = result.is_ok();
                 let _ = done.send(result);
-                is_well
+                succeeded
             }
             Job::Install { snapshot, done } => {
                 let result = self.install(snapshot);
-                let is_well = result.is_ok();
+                let succeeded = result.is_ok();
                 let _ = done.send(result);
-                is_well
+                succeeded
             }
         }
     }
@@ -58,10 +58,10 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
         let last = last.log_id;
         let mut applied = AppliedState {
             log_id: Some(last),
-            ..self.publication.applied()
+            ..self.published_state.applied()
         };
         let mut txn = Overlay::new(&self.store);
-        let mut answers: Vec<(ApplyResponder<TypeConfig>, Reply)> = Vec::with_capacity(batch.len());
+        let mut replies: Vec<(ApplyResponder<TypeConfig>, Reply)> = Vec::with_capacity(batch.len());
         for (entry, responder) in batch {
             let reply = match entry.payload {
                 EntryPayload::Blank => Reply::none(),
@@ -72,7 +72,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
                 EntryPayload::Normal(command) => {
                     let body = codec::entry::body(&command);
                     let wants_outcome = responder.is_some();
-                    Reply::of(self.state.apply(
+                    Reply::new(self.state.apply(
                         entry.log_id.index(),
                         &body,
                         wants_outcome,
@@ -81,15 +81,15 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
                 }
             };
             if let Some(responder) = responder {
-                answers.push((responder, reply));
+                replies.push((responder, reply));
             }
         }
         self.state.committing(&txn)?;
         txn.put_bytes(applied_key(self.group), codec::encode_applied(&applied));
         txn.commit()?;
         self.state.committed(last.index());
-        self.publication.publish(applied);
-        for (responder, reply) in answers {
+        self.published_state.publish(applied);
+        for (responder, reply) in replies {
             responder.send(reply);
         }
         Ok(())
@@ -103,7 +103,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
         if let Some(id) = &header.applied.log_id {
             self.state.committed(id.index());
         }
-        self.publication.publish(header.applied);
+        self.published_state.publish(header.applied);
         Ok(())
     }
 }

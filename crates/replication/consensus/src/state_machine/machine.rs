@@ -9,7 +9,7 @@ use openraft::type_config::alias::SnapshotOf;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::{Committed, Job, Jobs, Publication};
+use super::{Committed, Job, Jobs, PublishedState};
 use crate::codec::AppliedState;
 use crate::entry_log::{LogView, READ_BYTES_MAX};
 use crate::options::ApplyOn;
@@ -31,7 +31,7 @@ pub(crate) type Flushed = Arc<Mutex<Option<AppliedState>>>;
 pub(crate) struct StateMachine {
     pub(crate) jobs: Jobs,
     pub(crate) apply_on: ApplyOn,
-    pub(crate) publication: Arc<Publication>,
+    pub(crate) published_state: Arc<PublishedState>,
     pub(crate) log: Arc<LogView>,
     pub(crate) store: Arc<dyn SnapshotStore>,
     pub(crate) flushed: Flushed,
@@ -45,9 +45,9 @@ impl StateMachine {
             return Ok(());
         };
         self.log.progress.synced(last.log_id.index()).await?;
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         self.jobs.submit(Job::Apply { batch, done });
-        answer
+        result
             .await
             .map_err(|_| stopped())?
             .map_err(io::Error::other)
@@ -57,7 +57,7 @@ impl StateMachine {
 impl fmt::Debug for StateMachine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("StateMachine")
-            .field("applied", &self.publication.index())
+            .field("applied", &self.published_state.index())
             .finish_non_exhaustive()
     }
 }
@@ -67,7 +67,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = SnapshotBuilder;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let applied = self.publication.applied();
+        let applied = self.published_state.applied();
         Ok((applied.log_id, applied.membership))
     }
 
@@ -94,7 +94,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         SnapshotBuilder {
             // Read the applied state before the builder flushes, so that the flush covers it.
-            applied: self.publication.applied(),
+            applied: self.published_state.applied(),
             flushed: self.flushed.lock().take(),
             apply_on: self.apply_on,
             log: Arc::clone(&self.log),
@@ -113,9 +113,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 "the snapshot's contents do not match its metadata",
             ));
         }
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         self.jobs.submit(Job::Install { snapshot, done });
-        answer
+        result
             .await
             .map_err(|_| stopped())?
             .map_err(io::Error::other)?;

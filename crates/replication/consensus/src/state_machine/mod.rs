@@ -6,7 +6,7 @@
 mod applier;
 mod job;
 mod machine;
-mod publication;
+mod published_state;
 mod replicated_state;
 
 #[cfg(all(test, feature = "testing"))]
@@ -15,5 +15,5 @@ mod tests;
 pub(crate) use self::applier::Applier;
 pub(crate) use self::job::{Committed, Job, Jobs, Worker};
 pub(crate) use self::machine::StateMachine;
-pub(crate) use self::publication::Publication;
+pub(crate) use self::published_state::PublishedState;
 pub use self::replicated_state::ReplicatedState;

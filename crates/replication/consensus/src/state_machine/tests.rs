@@ -68,12 +68,12 @@ impl Adapters {
     }
 
     fn applied(&self) -> Option<u64> {
-        self.parts.machine.publication.index()
+        self.parts.machine.published_state.index()
     }
 }
 
 #[tokio::test]
-async fn apply_waits_for_this_nodes_own_sync() {
+async fn apply_waits_for_the_local_sync() {
     let mut node = adapters();
     node.log.hold();
     node.append(0..2).await;
@@ -121,7 +121,7 @@ async fn snapshot_metadata_never_exceeds_what_was_flushed() {
 }
 
 #[tokio::test]
-async fn an_installed_snapshot_replaces_everything_and_explains_itself() {
+async fn installing_a_snapshot_replaces_the_state_and_records_its_position() {
     let mut leader = adapters();
     leader.append(0..9).await;
     let membership = Membership::new_with_defaults(vec![[1, 2].into()], []);

@@ -59,7 +59,7 @@ impl HeldLog {
     }
 
     /// Drops the held completions without calling them, as a faulty log might.
-    pub fn forget(&self) {
+    pub fn drop_completions(&self) {
         self.held.lock().completions.clear();
     }
 

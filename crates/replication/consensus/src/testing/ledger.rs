@@ -18,7 +18,7 @@ pub struct Ledger {
     digest: u64,
     last_index: Option<u64>,
     committed: Option<u64>,
-    told: Arc<AtomicU64>,
+    committed_index: Arc<AtomicU64>,
 }
 
 /// The result of applying an entry to a [`Ledger`].
@@ -40,7 +40,7 @@ impl Ledger {
             digest: 0,
             last_index: None,
             committed: None,
-            told: Arc::default(),
+            committed_index: Arc::default(),
         };
         ledger.reload(store)?;
         Ok(ledger)
@@ -57,8 +57,8 @@ impl Ledger {
 
     /// Returns a shared counter that holds the last index passed to `committed`, so that tests can
     /// observe it.
-    pub fn told(&self) -> Arc<AtomicU64> {
-        Arc::clone(&self.told)
+    pub fn committed_index(&self) -> Arc<AtomicU64> {
+        Arc::clone(&self.committed_index)
     }
 
     /// Returns the number of applied entries and their digest.
@@ -113,7 +113,7 @@ impl<S: Store> ReplicatedState<S> for Ledger {
             "a batch must only be committed once"
         );
         self.committed = Some(index);
-        self.told.store(index, Ordering::Release);
+        self.committed_index.store(index, Ordering::Release);
     }
 
     fn reload(&mut self, store: &S) -> Result<(), StoreError> {

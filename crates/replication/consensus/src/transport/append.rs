@@ -26,7 +26,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
 use super::client::{raft_client, rpc_error};
-use super::commit_hold::CommitHold;
+use super::commit_coalescer::CommitCoalescer;
 use super::messages;
 use crate::raft_types::TypeConfig;
 
@@ -54,17 +54,17 @@ pub(super) fn stream<S>(
     connection: Connection,
     group: GroupId,
     input: S,
-    taken: impl Fn(u64, Instant) + Send + 'static,
+    on_ack: impl Fn(u64, Instant) + Send + 'static,
 ) -> impl Stream<Item = AppendResult> + Send + 'static
 where
     S: Stream<Item = Request> + Send + Unpin + 'static,
 {
-    let session = AppendStream::open(connection, group, input, taken);
+    let session = AppendStream::open(connection, group, input, on_ack);
     futures::stream::unfold(Some(session), async |session| {
         let mut session = session?;
         let item = session.next().await?;
-        let goes_on = matches!(item, Ok(Ok(_)));
-        Some((item, goes_on.then_some(session)))
+        let should_continue = matches!(item, Ok(Ok(_)));
+        Some((item, should_continue.then_some(session)))
     })
 }
 
@@ -79,15 +79,15 @@ struct AppendStream<S, T> {
     /// Whether the first request has yet to be read from the input.
     is_new: bool,
     /// Requests that are awaiting a response, oldest first.
-    unanswered: VecDeque<Unanswered>,
+    in_flight: VecDeque<InFlight>,
     /// The deadline for the response to the oldest in-flight request.
-    overdue_at: Instant,
-    commits: CommitHold,
-    taken: T,
+    response_deadline: Instant,
+    commits: CommitCoalescer,
+    on_ack: T,
 }
 
 /// A request that has been sent and is awaiting a response.
-struct Unanswered {
+struct InFlight {
     term: u64,
     bytes: usize,
     sent_at: Instant,
@@ -115,7 +115,7 @@ impl Inbound {
 
 /// The next event that the append stream has to handle.
 enum Event {
-    Answer(Result<Option<wire::AppendResponse>, Status>),
+    Received(Result<Option<wire::AppendResponse>, Status>),
     Request(Option<Request>),
     /// A delayed commit notification is due, because no new entries arrived in time to carry it.
     Commit,
@@ -127,7 +127,7 @@ where
     S: Stream<Item = Request> + Send + Unpin,
     T: Fn(u64, Instant),
 {
-    fn open(connection: Connection, group: GroupId, input: S, taken: T) -> AppendStream<S, T> {
+    fn open(connection: Connection, group: GroupId, input: S, on_ack: T) -> AppendStream<S, T> {
         // Reserve two extra slots, for the opening message and for a delayed commit notification.
         let (requests, outgoing) = mpsc::channel(REQUESTS_MAX + 2);
         let opening = wire::AppendRequest {
@@ -146,10 +146,10 @@ where
             requests: Some(requests),
             responses: Inbound::Opening(responses),
             is_new: true,
-            unanswered: VecDeque::new(),
-            overdue_at: Instant::now(),
-            commits: CommitHold::default(),
-            taken,
+            in_flight: VecDeque::new(),
+            response_deadline: Instant::now(),
+            commits: CommitCoalescer::default(),
+            on_ack,
         }
     }
 
@@ -158,7 +158,7 @@ where
         // Each iteration either returns or consumes a request, and the number of in-flight requests
         // is bounded.
         loop {
-            if self.requests.is_none() && self.unanswered.is_empty() {
+            if self.requests.is_none() && self.in_flight.is_empty() {
                 return None;
             }
             match self.event().await {
@@ -175,11 +175,11 @@ where
                     let request = self.commits.release();
                     self.send(request);
                 }
-                Event::Answer(Ok(Some(response))) => return Some(self.answer(response)),
-                Event::Answer(Ok(None)) => {
+                Event::Received(Ok(Some(response))) => return Some(self.handle_response(response)),
+                Event::Received(Ok(None)) => {
                     return Some(Err(network_error("the peer closed the append stream")));
                 }
-                Event::Answer(Err(status)) => {
+                Event::Received(Err(status)) => {
                     let error = CallError::from(status);
                     if error.is_of_connection() {
                         self.connection.failed(self.generation);
@@ -197,27 +197,27 @@ where
     }
 
     async fn event(&mut self) -> Event {
-        let has_room = self.requests.is_some()
-            && self.unanswered.len() < REQUESTS_MAX
-            && self.unanswered.iter().map(|r| r.bytes).sum::<usize>() < BYTES_MAX;
+        let has_capacity = self.requests.is_some()
+            && self.in_flight.len() < REQUESTS_MAX
+            && self.in_flight.iter().map(|r| r.bytes).sum::<usize>() < BYTES_MAX;
         let overdue = async {
-            if self.unanswered.is_empty() {
+            if self.in_flight.is_empty() {
                 future::pending().await
             } else {
-                tokio::time::sleep_until(self.overdue_at).await;
+                tokio::time::sleep_until(self.response_deadline).await;
             }
         };
         // openraft implements its retry backoff inside the request stream. Wait for the first
         // request before reporting any error, or the backoff would be skipped.
-        if self.is_new && has_room {
+        if self.is_new && has_capacity {
             self.is_new = false;
             return Event::Request(self.input.next().await);
         }
         tokio::select! {
             biased;
-            response = self.responses.next() => Event::Answer(response),
-            request = self.input.next(), if has_room => Event::Request(request),
-            () = self.commits.waited() => Event::Commit,
+            response = self.responses.next() => Event::Received(response),
+            request = self.input.next(), if has_capacity => Event::Request(request),
+            () = self.commits.wait_until_due() => Event::Commit,
             () = overdue => Event::Overdue,
         }
     }
@@ -227,10 +227,10 @@ where
             return;
         };
         let sent_at = Instant::now();
-        if self.unanswered.is_empty() {
-            self.overdue_at = sent_at + PROGRESS_TIMEOUT;
+        if self.in_flight.is_empty() {
+            self.response_deadline = sent_at + PROGRESS_TIMEOUT;
         }
-        self.unanswered.push_back(Unanswered {
+        self.in_flight.push_back(InFlight {
             term: request.vote.leader_id.term,
             bytes: bytes(&request),
             sent_at,
@@ -239,13 +239,13 @@ where
         let _ = requests.try_send(messages::append(&request));
     }
 
-    fn answer(&mut self, response: wire::AppendResponse) -> AppendResult {
-        let answered = self.unanswered.pop_front();
-        self.overdue_at = Instant::now() + PROGRESS_TIMEOUT;
+    fn handle_response(&mut self, response: wire::AppendResponse) -> AppendResult {
+        let completed = self.in_flight.pop_front();
+        self.response_deadline = Instant::now() + PROGRESS_TIMEOUT;
         let result = messages::to_append_result(response.result)
             .map_err(|status| network_error(status.message()))?;
-        if let (Some(request), Ok(_)) = (answered, &result) {
-            (self.taken)(request.term, request.sent_at);
+        if let (Some(request), Ok(_)) = (completed, &result) {
+            (self.on_ack)(request.term, request.sent_at);
         }
         Ok(result)
     }

@@ -26,51 +26,55 @@ use crate::campaign::Campaign;
 pub(crate) struct Ballots {
     node: NodeId,
     /// The number of in-flight requests of each kind that this node has sent to each peer.
-    asked: Mutex<BTreeMap<(Question, NodeId), usize>>,
+    pending: Mutex<BTreeMap<(RequestKind, NodeId), usize>>,
     /// The number of incoming vote requests that this node is currently processing.
-    giving: AtomicUsize,
+    voting: AtomicUsize,
     pub(super) campaign: Arc<Campaign>,
     pub(super) vetoes: Vetoes,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Question {
+pub(super) enum RequestKind {
     Vote,
     /// A request that checks whether the peer would vote for this node, without changing its term.
     PreVote,
 }
 
 /// A guard that marks an outgoing request as pending until the peer responds or the request fails.
-pub(super) struct Asked {
+pub(super) struct PendingRequest {
     ballots: Arc<Ballots>,
-    question: (Question, NodeId),
+    key: (RequestKind, NodeId),
 }
 
 /// A guard that is held while this node processes an incoming vote request.
-pub(super) struct Giving<'a>(&'a Ballots);
+pub(super) struct VoteGuard<'a>(&'a Ballots);
 
 impl Ballots {
     pub(crate) fn new(node: NodeId, campaign: Arc<Campaign>) -> Arc<Ballots> {
         Arc::new(Ballots {
             node,
-            asked: Mutex::default(),
-            giving: AtomicUsize::new(0),
+            pending: Mutex::default(),
+            voting: AtomicUsize::new(0),
             campaign,
             vetoes: Vetoes::default(),
         })
     }
 
-    pub(super) fn ask(self: &Arc<Self>, question: Question, peer: NodeId) -> Asked {
-        let question = (question, peer);
-        *self.asked.lock().entry(question).or_default() += 1;
-        Asked {
+    pub(super) fn begin_request(
+        self: &Arc<Self>,
+        key: RequestKind,
+        peer: NodeId,
+    ) -> PendingRequest {
+        let key = (key, peer);
+        *self.pending.lock().entry(key).or_default() += 1;
+        PendingRequest {
             ballots: Arc::clone(self),
-            question,
+            key,
         }
     }
 
-    pub(super) fn is_asked(&self, question: Question, peer: NodeId) -> bool {
-        self.asked.lock().contains_key(&(question, peer))
+    pub(super) fn is_pending(&self, key: RequestKind, peer: NodeId) -> bool {
+        self.pending.lock().contains_key(&(key, peer))
     }
 
     /// Starts a pre-vote round among `voters`. The round waits for every peer except the last
@@ -83,40 +87,38 @@ impl Ballots {
 
     /// Returns the peers that have not yet responded to this node's vote requests.
     pub(super) fn pending_voters(&self) -> Vec<NodeId> {
-        let asked = self.asked.lock();
-        let votes = asked
-            .keys()
-            .filter(|(question, _)| *question == Question::Vote);
+        let pending = self.pending.lock();
+        let votes = pending.keys().filter(|(key, _)| *key == RequestKind::Vote);
         votes.map(|(_, peer)| *peer).collect()
     }
 
-    pub(super) fn give(&self) -> Giving<'_> {
-        self.giving.fetch_add(1, Ordering::Relaxed);
-        Giving(self)
+    pub(super) fn begin_vote(&self) -> VoteGuard<'_> {
+        self.voting.fetch_add(1, Ordering::Relaxed);
+        VoteGuard(self)
     }
 
     /// Returns `true` if this node may grant a pre-vote to `candidate`.
-    pub(super) fn may_promise(&self, candidate: NodeId) -> bool {
-        let gives_way = candidate > self.node || !self.is_asked(Question::PreVote, candidate);
-        gives_way && self.giving.load(Ordering::Relaxed) == 0
+    pub(super) fn may_grant_pre_vote(&self, candidate: NodeId) -> bool {
+        let yields = candidate > self.node || !self.is_pending(RequestKind::PreVote, candidate);
+        yields && self.voting.load(Ordering::Relaxed) == 0
     }
 }
 
-impl Drop for Asked {
+impl Drop for PendingRequest {
     fn drop(&mut self) {
-        let mut asked = self.ballots.asked.lock();
-        if let Some(count) = asked.get_mut(&self.question) {
+        let mut pending = self.ballots.pending.lock();
+        if let Some(count) = pending.get_mut(&self.key) {
             *count -= 1;
             if *count == 0 {
-                asked.remove(&self.question);
+                pending.remove(&self.key);
             }
         }
     }
 }
 
-impl Drop for Giving<'_> {
+impl Drop for VoteGuard<'_> {
     fn drop(&mut self) {
-        self.0.giving.fetch_sub(1, Ordering::Relaxed);
+        self.0.voting.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -129,36 +131,36 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_owes_until_all_that_it_was_asked_is_answered() {
+    fn a_peer_is_pending_until_all_its_requests_finish() {
         let ballots = ballots_of(5);
         let (first, second) = (
-            ballots.ask(Question::Vote, NodeId(1)),
-            ballots.ask(Question::Vote, NodeId(1)),
+            ballots.begin_request(RequestKind::Vote, NodeId(1)),
+            ballots.begin_request(RequestKind::Vote, NodeId(1)),
         );
         drop(first);
-        assert!(ballots.is_asked(Question::Vote, NodeId(1)));
-        assert!(!ballots.is_asked(Question::Vote, NodeId(2)));
+        assert!(ballots.is_pending(RequestKind::Vote, NodeId(1)));
+        assert!(!ballots.is_pending(RequestKind::Vote, NodeId(2)));
         drop(second);
-        assert!(!ballots.is_asked(Question::Vote, NodeId(1)));
+        assert!(!ballots.is_pending(RequestKind::Vote, NodeId(1)));
     }
 
     #[test]
-    fn one_of_two_gives_way() {
+    fn the_lower_id_yields_when_pre_votes_cross() {
         let (low, high) = (ballots_of(1), ballots_of(2));
-        let _asked = (
-            low.ask(Question::PreVote, NodeId(2)),
-            high.ask(Question::PreVote, NodeId(1)),
+        let _pending = (
+            low.begin_request(RequestKind::PreVote, NodeId(2)),
+            high.begin_request(RequestKind::PreVote, NodeId(1)),
         );
-        assert!(low.may_promise(NodeId(2)) && !high.may_promise(NodeId(1)));
-        assert!(high.may_promise(NodeId(0)));
+        assert!(low.may_grant_pre_vote(NodeId(2)) && !high.may_grant_pre_vote(NodeId(1)));
+        assert!(high.may_grant_pre_vote(NodeId(0)));
     }
 
     #[test]
-    fn who_votes_promises_nothing() {
+    fn pre_votes_are_rejected_while_a_vote_is_in_progress() {
         let ballots = ballots_of(1);
-        let giving = ballots.give();
-        assert!(!ballots.may_promise(NodeId(2)));
-        drop(giving);
-        assert!(ballots.may_promise(NodeId(2)));
+        let voting = ballots.begin_vote();
+        assert!(!ballots.may_grant_pre_vote(NodeId(2)));
+        drop(voting);
+        assert!(ballots.may_grant_pre_vote(NodeId(2)));
     }
 }

@@ -19,9 +19,9 @@ use squorum_types::{GroupId, NodeId};
 use tokio::time::Instant;
 use tonic::{Code, Response, Status};
 
-use super::ballots::{Ballots, Question};
-use super::snapshot_pace::Turn;
-use super::{Promises, RaftTransport, append, heartbeat, messages, snapshot};
+use super::ballots::{Ballots, RequestKind};
+use super::snapshot_throttle::SendPermit;
+use super::{LeaseAcks, RaftTransport, append, heartbeat, messages, snapshot};
 use crate::entry_log::Holds;
 use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
@@ -33,7 +33,7 @@ pub(crate) struct Network {
     pub(crate) group: GroupId,
     pub(crate) holds: Arc<Holds>,
     pub(crate) ballots: Arc<Ballots>,
-    pub(crate) promises: Arc<Promises>,
+    pub(crate) lease_acks: Arc<LeaseAcks>,
     pub(crate) apply_on: ApplyOn,
     pub(crate) heartbeat_interval: Duration,
 }
@@ -44,14 +44,14 @@ pub(crate) struct PeerClient {
     group: GroupId,
     holds: Arc<Holds>,
     ballots: Arc<Ballots>,
-    promises: Arc<Promises>,
+    lease_acks: Arc<LeaseAcks>,
     node: NodeId,
     apply_on: ApplyOn,
     heartbeat_interval: Duration,
     /// Whether this client only sends heartbeats, which are batched with those of other groups.
     for_heartbeats: bool,
     /// A snapshot permit that this client acquired during its previous attempt.
-    turn: Option<Turn>,
+    permit: Option<SendPermit>,
 }
 
 impl RaftTransport {
@@ -105,12 +105,12 @@ impl Network {
             group: self.group,
             holds: Arc::clone(&self.holds),
             ballots: Arc::clone(&self.ballots),
-            promises: Arc::clone(&self.promises),
+            lease_acks: Arc::clone(&self.lease_acks),
             node: NodeId(target),
             apply_on: self.apply_on,
             heartbeat_interval: self.heartbeat_interval,
             for_heartbeats,
-            turn: None,
+            permit: None,
         }
     }
 }
@@ -120,7 +120,7 @@ impl PeerClient {
     ///
     /// A timeout does not close the connection, because the connection also carries the heartbeats
     /// of all groups and has its own liveness check.
-    async fn ask<T, F>(
+    async fn request<T, F>(
         &self,
         timeout: Duration,
         rpc: impl FnOnce(RaftClient<Connection>) -> F,
@@ -130,9 +130,9 @@ impl PeerClient {
     {
         let connection = self.transport.connection(self.node, Lane::Control)?;
         // Give `call` a longer deadline so that the timeout below always fires first.
-        let answer = call(&connection, 2 * timeout, rpc(raft_client(&connection)));
-        match tokio::time::timeout(timeout, answer).await {
-            Ok(answer) => answer.map_err(|error| rpc_error(&error)),
+        let response = call(&connection, 2 * timeout, rpc(raft_client(&connection)));
+        match tokio::time::timeout(timeout, response).await {
+            Ok(response) => response.map_err(|error| rpc_error(&error)),
             Err(_) => {
                 Err(NetworkError::from_string("timed out waiting for the peer to respond").into())
             }
@@ -182,7 +182,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
         if result.is_ok() {
             let term = request.vote.leader_id.term;
-            self.promises.taken(self.node, term, sent_at);
+            self.lease_acks.record_ack(self.node, term, sent_at);
         }
         Ok(result.into())
     }
@@ -207,9 +207,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let node = self.node;
         Box::pin(async move {
             let connection = self.transport.connection(node, Lane::Append)?;
-            let promises = Arc::clone(&self.promises);
-            let taken = move |term, sent_at| promises.taken(node, term, sent_at);
-            Ok(append::stream(connection, self.group, input, taken).boxed())
+            let lease_acks = Arc::clone(&self.lease_acks);
+            let on_ack = move |term, sent_at| lease_acks.record_ack(node, term, sent_at);
+            Ok(append::stream(connection, self.group, input, on_ack).boxed())
         })
     }
 
@@ -218,10 +218,10 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let _asked = self.ballots.ask(Question::Vote, self.node);
+        let _pending = self.ballots.begin_request(RequestKind::Vote, self.node);
         let request = messages::vote_request(self.group, &request);
         let rpc = |mut client: RaftClient<_>| async move { client.vote(request).await };
-        let response = self.ask(VOTE_TIMEOUT, rpc).await.and_then(|response| {
+        let response = self.request(VOTE_TIMEOUT, rpc).await.and_then(|response| {
             messages::to_vote_response(response).map_err(|status| malformed(&status))
         });
         let granted = response.as_ref().is_ok_and(|vote| vote.vote_granted);
@@ -241,7 +241,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                 NetworkError::from_string("the previous election is still undecided").into(),
             );
         }
-        let _asked = self.ballots.ask(Question::PreVote, self.node);
+        let _pending = self.ballots.begin_request(RequestKind::PreVote, self.node);
         let deadline = Instant::now() + PRE_VOTE_TIMEOUT;
         let request = messages::vote_request(self.group, &request);
         let note_veto = |status: &Status| {
@@ -252,7 +252,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let rpc = |mut client: RaftClient<_>| async move {
             client.pre_vote(request).await.inspect_err(note_veto)
         };
-        let response = self.ask(PRE_VOTE_TIMEOUT, rpc).await?;
+        let response = self.request(PRE_VOTE_TIMEOUT, rpc).await?;
         let response = messages::to_vote_response(response).map_err(|status| malformed(&status))?;
         if response.vote_granted && pre_vote.wait_for_veto(deadline).await {
             return Err(NetworkError::from_string("another election is in progress").into());
@@ -268,15 +268,15 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let connection = self.transport.connection(self.node, Lane::Snapshot)?;
-        let pace = &self.transport.snapshot_pace;
-        let Some(_turn) = self.turn.take().or_else(|| pace.try_turn()) else {
+        let throttle = &self.transport.snapshot_throttle;
+        let Some(_permit) = self.permit.take().or_else(|| throttle.try_acquire()) else {
             // The log may be purged past this snapshot while we wait for a permit. Return an error
             // after the wait, so that openraft retries with a fresh snapshot.
             drop(snapshot);
             tokio::select! {
                 biased;
                 closed = cancel => return Err(closed.into()),
-                turn = pace.turn() => self.turn = Some(turn),
+                permit = throttle.acquire() => self.permit = Some(permit),
             }
             let waited = NetworkError::from_string(
                 "retrying with a fresh snapshot after waiting for another transfer",
@@ -289,22 +289,22 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let metrics = &self.transport.registry.snapshots;
         let counted = metrics.begin();
         let meter = snapshot::Meter {
-            pace,
+            throttle,
             sent_bytes: &metrics.sent_bytes,
             hold: &hold,
         };
         let sending = snapshot::send(&connection, self.group, &vote, data, self.apply_on, meter);
-        let answered = tokio::select! {
+        let peer_vote = tokio::select! {
             biased;
             closed = cancel => return Err(closed.into()),
             sent = sending => sent?,
         };
         // If the peer responds with a higher vote, it has discarded the snapshot.
-        if answered <= vote {
+        if peer_vote <= vote {
             hold.installed();
             counted.done();
         }
-        Ok(SnapshotResponse::new(answered))
+        Ok(SnapshotResponse::new(peer_vote))
     }
 
     async fn transfer_leader(
@@ -315,7 +315,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let request = messages::transfer_request(self.group, &request);
         let rpc =
             |mut client: RaftClient<_>| async move { client.transfer_leadership(request).await };
-        self.ask(VOTE_TIMEOUT, rpc).await?;
+        self.request(VOTE_TIMEOUT, rpc).await?;
         Ok(Ok(()))
     }
 }

@@ -20,7 +20,7 @@ pub(super) struct Contacts(Mutex<BTreeMap<NodeId, Instant>>);
 
 impl Contacts {
     /// Records that a heartbeat sent at `sent_at` was delivered to `peer`.
-    pub(super) fn arrived(&self, peer: NodeId, sent_at: Instant) {
+    pub(super) fn record_delivery(&self, peer: NodeId, sent_at: Instant) {
         let mut contacts = self.0.lock();
         let last = contacts.entry(peer).or_insert(sent_at);
         *last = sent_at.max(*last);
@@ -29,18 +29,18 @@ impl Contacts {
     /// Returns the last time at which this node was in contact with a majority, including itself.
     /// The result is never earlier than `since`, the time at which this node became the leader.
     /// Returns `None` if this node is the only voter.
-    pub(super) fn silent_since(
+    pub(super) fn last_quorum_contact(
         &self,
         others: impl Iterator<Item = NodeId>,
         since: Instant,
     ) -> Option<Instant> {
         let contacts = self.0.lock();
-        let mut heard: Vec<Instant> = others
+        let mut times: Vec<Instant> = others
             .map(|peer| contacts.get(&peer).map_or(since, |at| since.max(*at)))
             .collect();
-        heard.sort_unstable_by(|a, b| b.cmp(a));
-        let needed = heard.len().div_ceil(2);
-        Some(heard[needed.checked_sub(1)?])
+        times.sort_unstable_by(|a, b| b.cmp(a));
+        let needed = times.len().div_ceil(2);
+        Some(times[needed.checked_sub(1)?])
     }
 }
 
@@ -50,13 +50,13 @@ impl Contacts {
 /// After its lease expires, the leader alternates between pausing, which lets the other members
 /// elect a new leader, and trying to reach them again.
 pub(super) fn may_send(silent_for: Duration, lease: Duration) -> bool {
-    let Some(beyond) = silent_for.checked_sub(lease) else {
+    let Some(past_lease) = silent_for.checked_sub(lease) else {
         return true;
     };
     // The other members start an election after one lease period plus one election timeout. The
     // timeout is shorter than a lease, so a pause of two lease periods is enough.
-    let turn = 2 * lease;
-    beyond.as_nanos() / turn.as_nanos().max(1) % 2 == 1
+    let period = 2 * lease;
+    past_lease.as_nanos() / period.as_nanos().max(1) % 2 == 1
 }
 
 #[cfg(test)]
@@ -66,17 +66,18 @@ mod tests {
     const LEASE: Duration = Duration::from_millis(200);
 
     #[tokio::test(start_paused = true)]
-    async fn a_majority_counts_from_when_it_was_heard_last() {
+    async fn quorum_contact_is_the_latest_time_a_majority_was_reached() {
         let began = Instant::now();
         let at = |milliseconds| began + Duration::from_millis(milliseconds);
         let contacts = Contacts::default();
         let others = [2, 3, 4, 5].map(NodeId);
-        let silent = |count, since| contacts.silent_since(others.into_iter().take(count), since);
+        let silent =
+            |count, since| contacts.last_quorum_contact(others.into_iter().take(count), since);
         assert_eq!(silent(0, began), None);
         assert_eq!(silent(2, began), Some(began));
-        contacts.arrived(NodeId(3), at(30));
-        contacts.arrived(NodeId(3), at(20));
-        contacts.arrived(NodeId(4), at(10));
+        contacts.record_delivery(NodeId(3), at(30));
+        contacts.record_delivery(NodeId(3), at(20));
+        contacts.record_delivery(NodeId(4), at(10));
         assert_eq!(silent(1, began), Some(began));
         assert_eq!(silent(2, began), Some(at(30)));
         // A majority of five requires two of the four peers.
@@ -86,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_and_attempts_take_turns() {
+    fn an_isolated_leader_alternates_between_pausing_and_sending() {
         let may = |milliseconds| may_send(Duration::from_millis(milliseconds), LEASE);
         assert!(may(0) && may(199));
         assert!(!may(200) && !may(599));

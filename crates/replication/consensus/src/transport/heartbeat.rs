@@ -18,7 +18,7 @@ use super::client::{raft_client, rpc_error};
 use super::{RaftTransport, messages};
 use crate::raft_types::TypeConfig;
 
-/// How long a heartbeat waits for the heartbeats of other groups. This should be small relative to
+/// Time for which a heartbeat waits for those of other groups. This should be small relative to
 /// the heartbeat interval, because the delay reduces the usable part of every lease.
 const WINDOW: Duration = Duration::from_millis(3);
 
@@ -34,7 +34,7 @@ pub(super) struct Heartbeats {
 #[derive(Default)]
 struct Batch {
     heartbeats: Vec<wire::Heartbeat>,
-    answers: Vec<oneshot::Sender<HeartbeatResult>>,
+    senders: Vec<oneshot::Sender<HeartbeatResult>>,
     timeout: Duration,
 }
 
@@ -46,14 +46,14 @@ pub(super) async fn send(
     heartbeat: wire::Heartbeat,
     timeout: Duration,
 ) -> HeartbeatResult {
-    let (sender, answer) = oneshot::channel();
+    let (sender, receiver) = oneshot::channel();
     let is_first = {
         let mut waiting = transport.heartbeats.waiting.lock();
         let batch = waiting.entry(peer).or_default();
         batch.heartbeats.push(heartbeat);
-        batch.answers.push(sender);
+        batch.senders.push(sender);
         batch.timeout = batch.timeout.max(timeout);
-        batch.answers.len() == 1
+        batch.senders.len() == 1
     };
     if is_first {
         tokio::spawn(async move {
@@ -64,10 +64,10 @@ pub(super) async fn send(
             }
         });
     }
-    answer.await.unwrap_or_else(|_| Err(unanswered()))
+    receiver.await.unwrap_or_else(|_| Err(no_response_error()))
 }
 
-fn unanswered() -> RPCError<TypeConfig> {
+fn no_response_error() -> RPCError<TypeConfig> {
     Unreachable::from_string("no response to the heartbeat").into()
 }
 
@@ -75,10 +75,10 @@ impl Batch {
     async fn send(self, transport: &RaftTransport, peer: NodeId) {
         let Batch {
             heartbeats,
-            answers,
+            senders,
             timeout,
         } = self;
-        let mut answers: Vec<_> = answers.into_iter().map(Some).collect();
+        let mut senders: Vec<_> = senders.into_iter().map(Some).collect();
         let sent_at = Instant::now();
         let deadline = sent_at + timeout;
         let sent = async {
@@ -87,15 +87,15 @@ impl Batch {
         };
         match sent.await {
             Ok(responses) => {
-                transport.registry.contacts.arrived(peer, sent_at);
-                let results = forward(responses, &mut answers);
+                transport.registry.contacts.record_delivery(peer, sent_at);
+                let results = forward(responses, &mut senders);
                 // The response stream is open, so the connection is healthy. A heartbeat that times
                 // out now only affects its own group.
                 let _ = tokio::time::timeout_at(deadline, results).await;
             }
             Err(error) => {
-                for answer in answers.into_iter().flatten() {
-                    let _ = answer.send(Err(error.clone()));
+                for sender in senders.into_iter().flatten() {
+                    let _ = sender.send(Err(error.clone()));
                 }
             }
         }
@@ -118,14 +118,14 @@ async fn begin(
 /// ends.
 async fn forward(
     mut responses: Streaming<wire::HeartbeatResponse>,
-    answers: &mut [Option<oneshot::Sender<HeartbeatResult>>],
+    senders: &mut [Option<oneshot::Sender<HeartbeatResult>>],
 ) {
     while let Ok(Some(response)) = responses.message().await {
         for result in response.results {
             let position = usize::try_from(result.position).unwrap_or(usize::MAX);
-            if let Some(answer) = answers.get_mut(position).and_then(Option::take) {
+            if let Some(sender) = senders.get_mut(position).and_then(Option::take) {
                 let result = messages::to_append_result(result.result);
-                let _ = answer.send(result.map_err(|_| unanswered()));
+                let _ = sender.send(result.map_err(|_| no_response_error()));
             }
         }
     }

@@ -36,14 +36,14 @@ pub(super) fn serve(
     // A malformed message ends the request stream. The error is sent to the leader after the
     // responses to all earlier requests.
     let malformed = Arc::new(Mutex::new(None));
-    let seen = Arc::clone(&malformed);
+    let malformed_slot = Arc::clone(&malformed);
     let inputs = requests
-        .take_while(move |_| future::ready(registry.check_replicates(id).is_ok()))
+        .take_while(move |_| future::ready(registry.check_not_paused(id).is_ok()))
         .map(move |request| match request.map(messages::to_append) {
             Ok(Ok(request)) => Some(request),
             Ok(Err(status)) => {
                 tracing::warn!(group = id.0, %status, "received a malformed append request from the leader");
-                *seen.lock() = Some(status);
+                *malformed_slot.lock() = Some(status);
                 None
             }
             // The leader has disconnected.
@@ -51,13 +51,13 @@ pub(super) fn serve(
         })
         .take_while(|request| future::ready(request.is_some()))
         .filter_map(future::ready);
-    let answers = group.raft.stream_append(inputs).map(|result| {
+    let responses = group.raft.stream_append(inputs).map(|result| {
         let result = result.map_err(service::stopped)?;
         Ok(wire::AppendResponse {
             result: Some(messages::append_result(&result)),
         })
     });
-    let last_words = futures::stream::once(async move { malformed.lock().take() })
+    let final_error = futures::stream::once(async move { malformed.lock().take() })
         .filter_map(|status| future::ready(status.map(Err)));
-    answers.chain(last_words)
+    responses.chain(final_error)
 }

@@ -55,14 +55,14 @@ pub(super) async fn install(
     tracing::info!(group = group.id.0, last_index, "installing a snapshot");
     let snapshot = Snapshot { meta, snapshot };
     let response = group.raft.install_full_snapshot(leader, snapshot).await;
-    let answered = response.map_err(service::stopped)?.vote;
+    let vote = response.map_err(service::stopped)?.vote;
     // If the votes differ, this node saw a higher vote during the transfer and discarded the
     // snapshot.
-    if answered == leader {
+    if vote == leader {
         registry.snapshots.installed.increment();
         registry.snapshots.installed_bytes.add(bytes);
     }
-    Ok(answered)
+    Ok(vote)
 }
 
 /// Returns `true` if the log already contains the snapshot's last entry, and therefore everything
@@ -79,14 +79,14 @@ async fn is_in_log(
     leader: RaftVote,
     last: Option<LogId>,
 ) -> Result<bool, Status> {
-    let nothing_after = AppendEntriesRequest {
+    let probe = AppendEntriesRequest {
         vote: leader,
         prev_log_id: last,
         entries: Vec::new(),
         // A snapshot only contains committed entries.
         leader_commit: last,
     };
-    let response = group.raft.append_entries(nothing_after).await;
+    let response = group.raft.append_entries(probe).await;
     let response = response.map_err(service::stopped)?;
     Ok(matches!(response, AppendEntriesResponse::Success))
 }
@@ -115,7 +115,7 @@ async fn receive(
                 "the snapshot was superseded by a newer one",
             ));
         }
-        registry.check_replicates(group.id)?;
+        registry.check_not_paused(group.id)?;
         bytes += chunk.len() as u64;
         incoming.push(chunk).await;
     }

@@ -25,26 +25,26 @@
 //!    because openraft does not persist leases (see [`Registry`]).
 //! 5. Vote timeouts are long enough for a slow disk (see [`ballots`]).
 //! 6. A leader's lease starts at the send time of the messages that a quorum acknowledged (see
-//!    [`promises`]).
+//!    [`lease_acks`]).
 //! 7. Entries are only read for a peer while openraft is waiting for its responses, so a failed
 //!    stream never reads entries that have since been purged.
 
 mod append;
 mod ballots;
 mod client;
-mod commit_hold;
+mod commit_coalescer;
 mod contacts;
 mod heartbeat;
 mod inbound_append;
 mod inbound_snapshot;
+mod lease_acks;
 mod messages;
-mod promises;
-mod pulse;
 mod registry;
 mod service;
 mod snapshot;
 mod snapshot_metrics;
-mod snapshot_pace;
+mod snapshot_throttle;
+mod ticker;
 mod vetoes;
 
 use std::fmt;
@@ -57,18 +57,18 @@ use squorum_proto::raft::raft_server::RaftServer;
 pub(crate) use self::ballots::Ballots;
 pub(crate) use self::client::Network;
 use self::heartbeat::Heartbeats;
-pub(crate) use self::promises::Promises;
+pub(crate) use self::lease_acks::LeaseAcks;
 pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
 pub use self::snapshot_metrics::SnapshotCounts;
-use self::snapshot_pace::SnapshotPace;
+use self::snapshot_throttle::SnapshotThrottle;
 
 /// The Raft transport of a node, shared by all of its groups.
 pub struct RaftTransport {
     peers: Peers,
     registry: Arc<Registry>,
     heartbeats: Heartbeats,
-    snapshot_pace: SnapshotPace,
+    snapshot_throttle: SnapshotThrottle,
 }
 
 impl RaftTransport {
@@ -79,7 +79,7 @@ impl RaftTransport {
             peers,
             registry: Arc::default(),
             heartbeats: Heartbeats::default(),
-            snapshot_pace: SnapshotPace::new(snapshot_bytes_per_second),
+            snapshot_throttle: SnapshotThrottle::new(snapshot_bytes_per_second),
         })
     }
 

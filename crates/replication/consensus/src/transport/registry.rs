@@ -11,8 +11,8 @@ use tonic::Status;
 
 use super::ballots::Ballots;
 use super::contacts::Contacts;
-use super::pulse;
 use super::snapshot_metrics::SnapshotMetrics;
+use super::ticker;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
 use crate::snapshot::SnapshotStore;
@@ -32,7 +32,7 @@ pub(crate) struct Registry {
 struct Running {
     groups: BTreeMap<GroupId, Arc<RunningGroup>>,
     /// Whether the heartbeat ticker task is running. The task exits when no groups are registered.
-    has_pulse: bool,
+    has_ticker: bool,
 }
 
 /// The state needed to handle peer RPCs for one group.
@@ -43,12 +43,12 @@ pub(crate) struct RunningGroup {
     pub(crate) apply_on: ApplyOn,
     /// The earliest time at which this node may vote. Until then, a leader may still rely on a
     /// lease that this node granted before it restarted.
-    pub(crate) votes_from: Instant,
+    pub(crate) may_vote_at: Instant,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
     /// If this node is the leader, its term and the time at which the heartbeat ticker first
     /// observed that term.
-    pub(crate) led: Mutex<Option<(u64, Instant)>>,
+    pub(crate) leader_term: Mutex<Option<(u64, Instant)>>,
     /// The number of incoming snapshot transfers started so far. A transfer uses this to detect
     /// that it has been superseded.
     pub(crate) incoming: AtomicU64,
@@ -57,13 +57,13 @@ pub(crate) struct RunningGroup {
 impl RunningGroup {
     /// Returns the time at which this node was first seen as the leader of `term`. Pass `None` if
     /// this node is not the leader.
-    pub(super) fn led_since(&self, term: Option<u64>, now: Instant) -> Option<Instant> {
-        let mut led = self.led.lock();
-        *led = term.map(|term| match *led {
+    pub(super) fn leader_since(&self, term: Option<u64>, now: Instant) -> Option<Instant> {
+        let mut leader_term = self.leader_term.lock();
+        *leader_term = term.map(|term| match *leader_term {
             Some((known, since)) if known == term => (term, since),
             Some(_) | None => (term, now),
         });
-        led.map(|(_, since)| since)
+        leader_term.map(|(_, since)| since)
     }
 
     /// Registers a new incoming snapshot, superseding any earlier one, and returns its number.
@@ -95,8 +95,8 @@ impl Registry {
         let group = Arc::new(group);
         let mut running = self.running.lock();
         running.groups.insert(group.id, Arc::clone(&group));
-        if !std::mem::replace(&mut running.has_pulse, true) {
-            tokio::spawn(pulse::run(Arc::downgrade(self), heartbeat_interval));
+        if !std::mem::replace(&mut running.has_ticker, true) {
+            tokio::spawn(ticker::run(Arc::downgrade(self), heartbeat_interval));
         }
         drop(running);
         Registration {
@@ -115,7 +115,7 @@ impl Registry {
     }
 
     /// Returns an error if replication to `group` is paused.
-    pub(super) fn check_replicates(&self, group: GroupId) -> Result<(), Status> {
+    pub(super) fn check_not_paused(&self, group: GroupId) -> Result<(), Status> {
         match group != GroupId::META && self.are_shards_paused.load(Ordering::Relaxed) {
             true => Err(Status::unavailable("the node's disk is full")),
             false => Ok(()),
@@ -124,11 +124,11 @@ impl Registry {
 
     /// Returns all registered groups for the heartbeat ticker. Returns `None` if there are none, in
     /// which case the ticker must exit.
-    pub(super) fn pulse_groups(&self) -> Option<Vec<Arc<RunningGroup>>> {
+    pub(super) fn ticker_groups(&self) -> Option<Vec<Arc<RunningGroup>>> {
         let mut running = self.running.lock();
-        running.has_pulse = !running.groups.is_empty();
+        running.has_ticker = !running.groups.is_empty();
         let groups = running.groups.values().map(Arc::clone);
-        running.has_pulse.then(|| groups.collect())
+        running.has_ticker.then(|| groups.collect())
     }
 }
 

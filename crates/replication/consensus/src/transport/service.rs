@@ -41,7 +41,7 @@ impl RaftService {
     ) -> wire::HeartbeatResult {
         let result = async {
             let group = registry.get(heartbeat.group)?;
-            promise(&group, messages::to_heartbeat(heartbeat)?).await
+            handle_heartbeat(&group, messages::to_heartbeat(heartbeat)?).await
         };
         wire::HeartbeatResult {
             // A batch never contains anywhere near `u32::MAX` heartbeats.
@@ -51,11 +51,11 @@ impl RaftService {
     }
 
     /// Returns the group that `request` addresses, or an error if this node may not vote in it yet.
-    fn voter(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
+    fn group_for_vote(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
         let group = self.registry.get(request.group)?;
         // There is no need to wait during a leadership transfer, because the old leader has given
         // up its lease.
-        if !request.leadership_transfer && Instant::now() < group.votes_from {
+        if !request.leadership_transfer && Instant::now() < group.may_vote_at {
             return Err(Status::unavailable(
                 "this node restarted recently and cannot vote yet",
             ));
@@ -65,30 +65,30 @@ impl RaftService {
 }
 
 /// If a heartbeat response takes longer than this, we assume that it is waiting for a disk sync.
-const PROMPT: Duration = Duration::from_millis(5);
+const SLOW_RESPONSE_THRESHOLD: Duration = Duration::from_millis(5);
 
 /// Handles a heartbeat. A successful response extends the leader's lease.
 ///
 /// openraft only responds after all earlier writes have been synced, but granting a lease requires
 /// no disk I/O. This function therefore responds early if the disk is slow. Otherwise the leader's
 /// lease would expire, and it could neither serve local reads nor accept proposals.
-async fn promise(
+async fn handle_heartbeat(
     group: &RunningGroup,
     heartbeat: AppendEntriesRequest<TypeConfig>,
 ) -> Result<StreamAppendResult<TypeConfig>, Status> {
     let (leader, previous) = (heartbeat.vote, heartbeat.prev_log_id);
-    let mut answer = pin!(append(group, heartbeat));
-    if let Ok(answer) = tokio::time::timeout(PROMPT, answer.as_mut()).await {
-        return answer;
+    let mut response = pin!(append(group, heartbeat));
+    if let Ok(response) = tokio::time::timeout(SLOW_RESPONSE_THRESHOLD, response.as_mut()).await {
+        return response;
     }
     // The core processes messages in order, so it has handled the heartbeat by the time this query
     // returns.
     let vote = core_state(&group.raft, |state| *state.vote_ref()).await;
-    let is_promised = vote.map_err(stopped)? == leader;
-    match answer.as_mut().now_or_never() {
-        Some(answer) => answer,
-        None if is_promised => Ok(Ok(previous)),
-        None => answer.await,
+    let is_acknowledged = vote.map_err(stopped)? == leader;
+    match response.as_mut().now_or_never() {
+        Some(response) => response,
+        None if is_acknowledged => Ok(Ok(previous)),
+        None => response.await,
     }
 }
 
@@ -123,8 +123,8 @@ async fn take_over(
     let _take_over = group.ballots.campaign.transfer_to(successor);
     // This is not a busy loop, because each attempt waits for the log.
     loop {
-        let taken = group.raft.handle_transfer_leader(request.clone()).await;
-        match taken.map_err(stopped)? {
+        let result = group.raft.handle_transfer_leader(request.clone()).await;
+        match result.map_err(stopped)? {
             Ok(()) => return Ok(()),
             Err(TransferLeaderError::LogNotFlushed { .. }) if Instant::now() < until => {}
             Err(error) => return Err(Status::aborted(error.to_string())),
@@ -176,7 +176,7 @@ impl Raft for RaftService {
         let mut requests = request.into_inner();
         let opening = inbound_append::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
-        self.registry.check_replicates(group.id)?;
+        self.registry.check_not_paused(group.id)?;
         let responses = inbound_append::serve(Arc::clone(&self.registry), &group, requests);
         Ok(Response::new(responses.boxed()))
     }
@@ -186,9 +186,9 @@ impl Raft for RaftService {
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteResponse>, Status> {
         let request = request.into_inner();
-        let group = self.voter(&request)?;
+        let group = self.group_for_vote(&request)?;
         let request = messages::to_vote_request(&request)?;
-        let _giving = group.ballots.give();
+        let _voting = group.ballots.begin_vote();
         let response = group.raft.vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_response(&response)))
     }
@@ -198,14 +198,14 @@ impl Raft for RaftService {
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteResponse>, Status> {
         let request = request.into_inner();
-        let group = self.voter(&request)?;
+        let group = self.group_for_vote(&request)?;
         let request = messages::to_vote_request(&request)?;
         if vetoes(&group, &request) {
             return Err(Status::new(VETO, "this node's own election is in progress"));
         }
         if !group
             .ballots
-            .may_promise(NodeId(request.vote.leader_id.voted_for))
+            .may_grant_pre_vote(NodeId(request.vote.leader_id.voted_for))
         {
             return Err(Status::unavailable("this node supports another candidate"));
         }
@@ -232,7 +232,7 @@ impl Raft for RaftService {
         let opening = inbound_snapshot::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
         let leader = messages::to_vote(opening.vote)?;
-        self.registry.check_replicates(group.id)?;
+        self.registry.check_not_paused(group.id)?;
         let vote = inbound_snapshot::install(&self.registry, &group, leader, requests).await?;
         let vote = Some(messages::vote(&vote));
         Ok(Response::new(wire::InstallSnapshotResponse { vote }))

@@ -17,7 +17,7 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use super::client::{raft_client, rpc_error};
 use super::messages;
-use super::snapshot_pace::SnapshotPace;
+use super::snapshot_throttle::SnapshotThrottle;
 use crate::entry_log::HoldGuard;
 use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
@@ -30,14 +30,14 @@ const INSTALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Applies rate limiting and accounting to each outgoing chunk.
 pub(super) struct Meter<'a> {
-    pub(super) pace: &'a SnapshotPace,
+    pub(super) throttle: &'a SnapshotThrottle,
     pub(super) sent_bytes: &'a Counter,
     pub(super) hold: &'a HoldGuard,
 }
 
 impl Meter<'_> {
     async fn pass(&self, bytes: u64) {
-        self.pace.pass(bytes).await;
+        self.throttle.pass(bytes).await;
         self.sent_bytes.add(bytes);
         self.hold.sent(bytes);
     }

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_cancels_has_failed() {
+    fn a_cancelled_transfer_is_counted_as_failed() {
         let metrics = SnapshotMetrics::default();
         metrics.begin().done();
         drop(metrics.begin());

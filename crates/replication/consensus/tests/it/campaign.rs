@@ -3,7 +3,7 @@ use squorum_consensus::{ApplyOn, Group};
 use squorum_store::Store;
 use squorum_types::Random;
 
-use crate::harness::{Node, check, checkpoint, found, propose_all, ready};
+use crate::harness::{Node, bootstrap, check, checkpoint, propose_all, ready};
 
 /// Returns the number of seeds to test. This is `SQUORUM_SEEDS` if set, 300 if `SQUORUM_LONG` is
 /// set, and 8 otherwise.
@@ -32,7 +32,7 @@ async fn crashes_between_flushes_and_checkpoints_lose_nothing() {
             node.apply_on = ApplyOn::Caller;
         }
         let mut group = node.start().await;
-        found(&group).await;
+        bootstrap(&group).await;
         let (mut summary, mut next) = ((0, 0), 0);
         for _ in 0..12 {
             match random.below(6) {

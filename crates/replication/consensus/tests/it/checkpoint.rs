@@ -1,12 +1,12 @@
 use squorum_store::Store;
 
-use crate::harness::{Node, check, checkpoint, found, propose_all, ready, until};
+use crate::harness::{Node, bootstrap, check, checkpoint, propose_all, ready, wait_until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
     let node = Node::new();
     let group = node.start().await;
-    found(&group).await;
+    bootstrap(&group).await;
     let mut summary = check((0, 0), &propose_all(&group, 0..300, 16).await);
 
     let mark = group.begin_checkpoint();
@@ -17,13 +17,13 @@ async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
     let index = mark.index();
     assert_eq!(node.purged_index(), None);
     group.finish_checkpoint(mark.clone()).await.unwrap();
-    until("the purge", || node.purged_index() == index).await;
+    wait_until("the purge", || node.purged_index() == index).await;
     // Completing the same checkpoint again has no effect.
     group.finish_checkpoint(mark).await.unwrap();
 
     checkpoint(&node, &group).await;
     let applied = group.applied_index();
-    until("the purge", || node.purged_index() == applied).await;
+    wait_until("the purge", || node.purged_index() == applied).await;
     summary = check(summary, &propose_all(&group, 400..450, 16).await);
     assert_eq!(node.purged_index(), applied);
     group.shutdown().await;
@@ -41,19 +41,19 @@ async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
 }
 
 #[tokio::test]
-async fn kept_bytes_stay_behind_a_checkpoint() {
+async fn a_checkpoint_retains_the_configured_log_size() {
     let node = Node::new();
     let mut options = node.options();
     options.log_bytes_kept = 200_000;
     let log = std::sync::Arc::new(node.log.clone());
     let group = node.try_start(options, log).await.unwrap();
-    found(&group).await;
+    bootstrap(&group).await;
     let body = bytes::Bytes::from(vec![7; 10_000]);
     for _ in 0..100 {
         group.propose(body.clone()).await.unwrap();
     }
     checkpoint(&node, &group).await;
-    until("the purge", || node.purged_index().is_some()).await;
+    wait_until("the purge", || node.purged_index().is_some()).await;
     let kept = |node: &Node| group.last_log_index().unwrap() - node.purged_index().unwrap();
     assert!((20..=30).contains(&kept(&node)), "{} kept", kept(&node));
     // A second checkpoint purges nothing, because the same entries are still within the retention
@@ -78,5 +78,5 @@ async fn kept_bytes_stay_behind_a_checkpoint() {
         group.propose(body.clone()).await.unwrap();
     }
     checkpoint(&node, &group).await;
-    until("the purge", || node.purged_index() > purged).await;
+    wait_until("the purge", || node.purged_index() > purged).await;
 }

@@ -15,7 +15,7 @@ use squorum_types::NodeId;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use crate::harness::{GROUP, Node, PATIENCE, until};
+use crate::harness::{GROUP, Node, TIMEOUT, wait_until};
 use crate::links::{LinkDialer, Links};
 
 pub(crate) const IDS: [u64; 3] = [1, 2, 3];
@@ -24,7 +24,7 @@ pub(crate) const CLUSTER: [u8; 16] = [9; 16];
 pub(crate) struct Cluster {
     pub(crate) links: Arc<Links>,
     pub(crate) members: BTreeMap<u64, Member>,
-    tweak: fn(&mut GroupOptions),
+    configure: fn(&mut GroupOptions),
 }
 
 pub(crate) struct Member {
@@ -46,8 +46,8 @@ impl Cluster {
         Cluster::with(|_| {}).await
     }
 
-    pub(crate) async fn with(tweak: fn(&mut GroupOptions)) -> Cluster {
-        let cluster = Cluster::unfounded(tweak).await;
+    pub(crate) async fn with(configure: fn(&mut GroupOptions)) -> Cluster {
+        let cluster = Cluster::without_bootstrap(configure).await;
         for id in IDS {
             match cluster.group(id).initialize(IDS.map(NodeId)).await {
                 // Another member may already have bootstrapped the group and been elected.
@@ -56,7 +56,7 @@ impl Cluster {
             }
         }
         // A leader is ready as soon as it has a quorum, so wait for the third member as well.
-        until("all members to agree on a ready leader", || {
+        wait_until("all members to agree on a ready leader", || {
             let all = cluster.leaderships();
             let ready = all.iter().find(|(_, known)| known.ready_to_serve);
             ready.is_some_and(|(id, _)| {
@@ -68,7 +68,7 @@ impl Cluster {
         cluster
     }
 
-    pub(crate) async fn unfounded(tweak: fn(&mut GroupOptions)) -> Cluster {
+    pub(crate) async fn without_bootstrap(configure: fn(&mut GroupOptions)) -> Cluster {
         let members = IDS.map(|id| {
             let node = Node::with_id(NodeId(id));
             (id, Member { node, run: None })
@@ -76,7 +76,7 @@ impl Cluster {
         let mut cluster = Cluster {
             links: Arc::default(),
             members: members.into(),
-            tweak,
+            configure,
         };
         for id in IDS {
             cluster.start(id).await;
@@ -106,12 +106,12 @@ impl Cluster {
         }));
         let member = self.members.get_mut(&id).unwrap();
         let mut options = member.node.options();
-        (self.tweak)(&mut options);
+        (self.configure)(&mut options);
         let log = Arc::new(HeldLog::new(member.node.log.clone()));
         let entries = Arc::new(Arc::clone(&log));
         let group = member
             .node
-            .start_over(options, entries, Arc::clone(&transport));
+            .start_with_transport(options, entries, Arc::clone(&transport));
         let group = group.await.unwrap();
         member.run = Some(Run {
             log,
@@ -156,22 +156,22 @@ impl Cluster {
     /// Waits until a running member is ready to serve. If there are several, returns the one with
     /// the highest term.
     pub(crate) async fn leader(&self) -> u64 {
-        self.leader_but(None).await
+        self.leader_except(None).await
     }
 
     /// Like `leader`, but ignores the member `excluded`.
-    pub(crate) async fn leader_but(&self, but: Option<u64>) -> u64 {
+    pub(crate) async fn leader_except(&self, excluded: Option<u64>) -> u64 {
         let started = Instant::now();
         loop {
             let ready = self
                 .running()
-                .filter(|id| Some(*id) != but)
+                .filter(|id| Some(*id) != excluded)
                 .map(|id| (self.group(id).leadership(), id))
                 .filter(|(leadership, _)| leadership.ready_to_serve);
             if let Some((_, id)) = ready.max_by_key(|(leadership, _)| leadership.term) {
                 return id;
             }
-            assert!(started.elapsed() < PATIENCE, "{:?}", self.leaderships());
+            assert!(started.elapsed() < TIMEOUT, "{:?}", self.leaderships());
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     }
@@ -183,9 +183,9 @@ impl Cluster {
 
     /// Proposes `entry` to the current leader, retrying until it is applied. The entry may be
     /// applied more than once.
-    pub(crate) async fn propose(&self, entry: &Bytes, but: Option<u64>) -> Outcome {
+    pub(crate) async fn propose(&self, entry: &Bytes, excluded: Option<u64>) -> Outcome {
         loop {
-            let leader = self.leader_but(but).await;
+            let leader = self.leader_except(excluded).await;
             match self.group(leader).propose(entry.clone()).await {
                 Ok(outcome) => return outcome,
                 Err(ProposeError::NotLeader { .. } | ProposeError::OutcomeUnknown { .. }) => {}
@@ -202,7 +202,7 @@ impl Cluster {
         let index = self.group(leader).last_log_index();
         for id in self.running() {
             let group = self.group(id);
-            until("a member to catch up", || group.applied_index() >= index).await;
+            wait_until("a member to catch up", || group.applied_index() >= index).await;
         }
     }
 
@@ -239,16 +239,16 @@ impl Cluster {
     }
 }
 
-/// The maximum election timeout, and the lease duration, of a group configured with [`patient`].
-pub(crate) const PATIENT_LEASE: Duration = Duration::from_secs(2);
+/// The maximum election timeout and lease duration set by [`long_timeouts`].
+pub(crate) const LONG_LEASE: Duration = Duration::from_secs(2);
 
 /// Configures timeouts long enough that a scheduling stall on a busy test machine does not depose
 /// the leader.
-pub(crate) fn patient(options: &mut GroupOptions) {
+pub(crate) fn long_timeouts(options: &mut GroupOptions) {
     options.timings = Timings {
         heartbeat_interval_ms: 250,
         election_timeout_min_ms: 1500,
-        election_timeout_max_ms: PATIENT_LEASE.as_millis() as u64,
+        election_timeout_max_ms: LONG_LEASE.as_millis() as u64,
     };
 }
 
@@ -256,7 +256,7 @@ pub(crate) fn patient(options: &mut GroupOptions) {
 /// worker thread, so they need long timeouts.
 pub(crate) fn inline(options: &mut GroupOptions) {
     options.apply_on = ApplyOn::Caller;
-    patient(options);
+    long_timeouts(options);
 }
 
 /// A background check that no two members serve local reads at the same time.

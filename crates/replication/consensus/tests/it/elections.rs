@@ -3,19 +3,19 @@ use std::time::{Duration, Instant};
 use squorum_consensus::testing::Outcome;
 use squorum_consensus::{Group, GroupOptions, Timings};
 
-use crate::cluster::{Cluster, IDS, PATIENT_LEASE, inline, patient};
-use crate::harness::{check, entry, propose_all, until};
-use crate::partitions::{Load, assert_kept};
+use crate::cluster::{Cluster, IDS, LONG_LEASE, inline, long_timeouts};
+use crate::harness::{check, entry, propose_all, wait_until};
+use crate::partitions::{Load, assert_has_entries};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn members_found_the_group_together_and_replicate() {
+async fn members_bootstrap_concurrently_and_replicate() {
     let cluster = Cluster::new().await;
     replicate(&cluster).await;
     cluster.shutdown().await;
 }
 
 #[tokio::test]
-async fn the_same_without_threads() {
+async fn members_replicate_without_threads() {
     let cluster = Cluster::with(inline).await;
     replicate(&cluster).await;
     cluster.shutdown().await;
@@ -35,25 +35,28 @@ async fn replicate(cluster: &Cluster) {
         assert_eq!(group.replication().len(), if id == leader { 3 } else { 0 });
     }
     let leader = cluster.group(leader);
-    until("both followers to respond", || heard(leader) == 2).await;
+    wait_until("both followers to respond", || {
+        responsive_followers(leader) == 2
+    })
+    .await;
 }
 
-fn heard(leader: &Group<Outcome>) -> usize {
+fn responsive_followers(leader: &Group<Outcome>) -> usize {
     let last = leader.last_log_index();
-    let well = leader.replication().into_iter().filter(|progress| {
+    let responsive = leader.replication().into_iter().filter(|progress| {
         progress.matched_index == last
             && progress
                 .heard_ago
                 .is_some_and(|ago| ago < Duration::from_millis(500))
     });
-    well.count()
+    responsive.count()
 }
 
 /// While the disks are stalled, heartbeats are still delivered and only the responses are delayed.
 /// Electing another leader would not help.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn disks_that_hang_depose_no_leader() {
-    let cluster = Cluster::with(patient).await;
+async fn stalled_disks_do_not_depose_the_leader() {
+    let cluster = Cluster::with(long_timeouts).await;
     cluster.propose(&entry(1), None).await;
     let leader = cluster.leader().await;
     let term = cluster.group(leader).leadership().term;
@@ -61,7 +64,7 @@ async fn disks_that_hang_depose_no_leader() {
         cluster.log(id).hold();
     }
     let hang = async {
-        tokio::time::sleep(3 * PATIENT_LEASE).await;
+        tokio::time::sleep(3 * LONG_LEASE).await;
         for id in IDS {
             cluster.log(id).release();
         }
@@ -77,7 +80,7 @@ async fn disks_that_hang_depose_no_leader() {
 /// A sync time at which saving a vote takes longer than the election timeout.
 const SLOW_SYNC: Duration = Duration::from_millis(400);
 
-fn before_slow_disks(options: &mut GroupOptions) {
+fn slow_disk_timings(options: &mut GroupOptions) {
     options.timings = Timings {
         heartbeat_interval_ms: 100,
         election_timeout_min_ms: 500,
@@ -86,7 +89,7 @@ fn before_slow_disks(options: &mut GroupOptions) {
 }
 
 async fn slow_disks(slow: impl Fn(u64) -> bool) {
-    let mut cluster = Cluster::with(before_slow_disks).await;
+    let mut cluster = Cluster::with(slow_disk_timings).await;
     for id in IDS.into_iter().filter(|id| slow(*id)) {
         cluster.log(id).slow_down(SLOW_SYNC);
     }
@@ -108,7 +111,7 @@ async fn slow_disks(slow: impl Fn(u64) -> bool) {
     assert!(elected <= term + 4, "term {elected} after {term}");
     let acknowledged = load.end().await;
     cluster.converge().await;
-    assert_kept(&cluster.members[&new].node, &acknowledged);
+    assert_has_entries(&cluster.members[&new].node, &acknowledged);
     assert_eq!(cluster.group(new).leadership().term, elected);
     cluster.shutdown().await;
 }
@@ -124,7 +127,7 @@ async fn a_fast_candidate_waits_for_slow_voters() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leader_is_killed() {
+async fn a_new_leader_is_elected_after_the_leader_is_killed() {
     let mut cluster = Cluster::new().await;
     for round in 0..5 {
         let leader = cluster.leader().await;

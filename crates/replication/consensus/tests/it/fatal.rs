@@ -7,13 +7,14 @@ use squorum_store::memory::{Fault, MemoryStore, Operation};
 use squorum_store::{Overlay, StoreError};
 
 use crate::harness::{
-    GROUP, NODE, Node, PATIENCE, Proposed, alone, entry, found, propose_all, until,
+    GROUP, NODE, Node, Proposed, TIMEOUT, bootstrap, entry, propose_all, standalone_transport,
+    wait_until,
 };
 
 /// Asserts that the failure was reported exactly once, and that the group no longer serves reads or
 /// accepts proposals.
 async fn assert_failed<O: Send + std::fmt::Debug + 'static>(node: &Node, group: &Group<O>) {
-    until("the failure", || !node.failures.lock().is_empty()).await;
+    wait_until("the failure", || !node.failures.lock().is_empty()).await;
     assert!(!group.can_serve_locally());
     let outcome = group.propose(entry(1)).await;
     assert!(
@@ -32,10 +33,10 @@ async fn assert_failed<O: Send + std::fmt::Debug + 'static>(node: &Node, group: 
 }
 
 #[tokio::test]
-async fn a_failed_commit_ends_the_group() {
+async fn a_failed_commit_stops_the_group() {
     let node = Node::new();
     let group = node.start().await;
-    found(&group).await;
+    bootstrap(&group).await;
     propose_all(&group, 0..10, 2).await;
     let applied = group.applied_index();
     node.store.inject(Fault {
@@ -53,12 +54,12 @@ async fn a_failed_commit_ends_the_group() {
 }
 
 #[tokio::test]
-async fn a_failed_sync_ends_the_group() {
+async fn a_failed_sync_stops_the_group() {
     let node = Node::new();
     let (group, log) = node.start_held(node.options()).await;
     log.hold();
     let proposals: Vec<_> = (0..3).map(|number| group.propose(entry(number))).collect();
-    until("the append", || log.held() > 0).await;
+    wait_until("the append", || log.held() > 0).await;
     log.fail(&LogError::Poisoned {
         reason: "broken".into(),
     });
@@ -73,15 +74,15 @@ async fn a_failed_sync_ends_the_group() {
 }
 
 #[tokio::test]
-async fn a_forgotten_sync_ends_the_group() {
+async fn a_dropped_completion_stops_the_group() {
     let node = Node::new();
     let (group, log) = node.start_held(node.options()).await;
     log.hold();
     let lost = group.propose(entry(0));
-    until("the append", || log.held() > 0).await;
-    log.forget();
+    wait_until("the append", || log.held() > 0).await;
+    log.drop_completions();
     let reason = UnknownReason::Stopped;
-    let lost = tokio::time::timeout(PATIENCE, lost).await.unwrap();
+    let lost = tokio::time::timeout(TIMEOUT, lost).await.unwrap();
     assert_eq!(lost, Err(ProposeError::OutcomeUnknown { reason }));
     assert_failed(&node, &group).await;
 }
@@ -110,7 +111,7 @@ impl ReplicatedState<MemoryStore> for Broken {
 }
 
 #[tokio::test]
-async fn a_panic_in_apply_ends_the_group() {
+async fn a_panic_in_apply_stops_the_group() {
     let node = Node::new();
     let (log, store) = (Arc::new(node.log.clone()), node.store.clone());
     let group: Group<()> = Group::start(
@@ -118,13 +119,13 @@ async fn a_panic_in_apply_ends_the_group() {
         log,
         store,
         Broken,
-        alone(NODE),
+        standalone_transport(NODE),
         node.on_fatal(),
     )
     .await
     .unwrap();
     group.initialize([NODE]).await.unwrap();
-    until("the leader", || group.leadership().ready_to_serve).await;
+    wait_until("the leader", || group.leadership().ready_to_serve).await;
     let reason = UnknownReason::Stopped;
     assert_eq!(
         group.propose(entry(0)).await,

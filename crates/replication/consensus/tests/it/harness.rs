@@ -19,7 +19,7 @@ pub(crate) const GROUP: GroupId = GroupId(3);
 pub(crate) const NODE: NodeId = NodeId(42);
 
 /// Timeout for all waits in these tests. It is generous, so only a failing test should reach it.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The log and state store of a test node, which outlive the groups that run on it.
 pub(crate) struct Node {
@@ -90,10 +90,11 @@ impl Node {
         options: GroupOptions,
         log: Arc<dyn EntryLog>,
     ) -> Result<Group<Outcome>, StartError> {
-        self.start_over(options, log, alone(self.id)).await
+        self.start_with_transport(options, log, standalone_transport(self.id))
+            .await
     }
 
-    pub(crate) async fn start_over(
+    pub(crate) async fn start_with_transport(
         &self,
         options: GroupOptions,
         log: Arc<dyn EntryLog>,
@@ -111,7 +112,7 @@ impl Node {
             .try_start(options, Arc::new(Arc::clone(&held)))
             .await
             .unwrap();
-        found(&group).await;
+        bootstrap(&group).await;
         (group, held)
     }
 
@@ -125,7 +126,7 @@ impl Node {
 }
 
 /// Creates a transport for a node that has no peers.
-pub(crate) fn alone(id: NodeId) -> Arc<RaftTransport> {
+pub(crate) fn standalone_transport(id: NodeId) -> Arc<RaftTransport> {
     RaftTransport::new(Peers::new(id, 1, Arc::new(TcpDialer)), 64 << 20)
 }
 
@@ -136,7 +137,7 @@ pub(crate) async fn checkpoint(node: &Node, group: &Group<Outcome>) {
     group.finish_checkpoint(mark).await.unwrap();
 }
 
-pub(crate) async fn found(group: &Group<Outcome>) {
+pub(crate) async fn bootstrap(group: &Group<Outcome>) {
     group.initialize([NODE]).await.unwrap();
     ready(group).await;
 }
@@ -144,19 +145,16 @@ pub(crate) async fn found(group: &Group<Outcome>) {
 pub(crate) async fn ready(group: &Group<Outcome>) {
     let mut leadership = group.watch_leadership();
     let ready = leadership.wait_for(|leadership| leadership.ready_to_serve);
-    tokio::time::timeout(PATIENCE, ready)
-        .await
-        .unwrap()
-        .unwrap();
+    tokio::time::timeout(TIMEOUT, ready).await.unwrap().unwrap();
 }
 
-pub(crate) async fn until(what: &str, condition: impl Fn() -> bool) {
+pub(crate) async fn wait_until(what: &str, condition: impl Fn() -> bool) {
     let wait = async {
         while !condition() {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, wait)
+    tokio::time::timeout(TIMEOUT, wait)
         .await
         .unwrap_or_else(|_| panic!("timed out waiting for {what}"));
 }

@@ -13,7 +13,8 @@ use squorum_types::NodeId;
 use tokio::time::Instant;
 
 use crate::harness::{
-    GROUP, NODE, Node, PATIENCE, Proposed, alone, check, entry, found, propose_all, ready, until,
+    GROUP, NODE, Node, Proposed, TIMEOUT, bootstrap, check, entry, propose_all, ready,
+    standalone_transport, wait_until,
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -21,7 +22,7 @@ async fn every_proposal_is_applied_once_and_survives_a_crash() {
     let mut node = Node::new();
     let group = node.start().await;
     assert!(!group.is_initialized().await);
-    found(&group).await;
+    bootstrap(&group).await;
     assert_eq!(
         group.initialize([NODE]).await,
         Err(InitializeError::AlreadyInitialized)
@@ -49,10 +50,10 @@ async fn every_proposal_is_applied_once_and_survives_a_crash() {
 }
 
 #[tokio::test]
-async fn calls_of_one_caller_keep_their_order() {
+async fn proposals_from_one_caller_keep_their_order() {
     let node = Node::new();
     let group = node.start().await;
-    found(&group).await;
+    bootstrap(&group).await;
     // Create all futures before polling any of them, then poll them in reverse order.
     let mut proposals: Vec<_> = (0..500)
         .map(|number| group.propose(entry(number)))
@@ -68,12 +69,12 @@ async fn calls_of_one_caller_keep_their_order() {
 }
 
 #[tokio::test]
-async fn a_group_that_was_not_bootstrapped_says_so() {
+async fn a_group_rejects_requests_before_bootstrap() {
     let node = Node::new();
     let group = node.start().await;
     let outcome = group.propose(entry(0)).await;
     assert_eq!(outcome, Err(ProposeError::NotLeader { leader: None }));
-    let read = group.confirm_leadership(Instant::now() + PATIENCE).await;
+    let read = group.confirm_leadership(Instant::now() + TIMEOUT).await;
     assert_eq!(read, Err(ReadError::NotLeader { leader: None }));
     assert!(!group.can_serve_locally());
     assert!(!group.leadership().ready_to_serve);
@@ -88,31 +89,31 @@ async fn a_group_that_was_not_bootstrapped_says_so() {
 async fn a_leader_serves_from_its_own_state() {
     let node = Node::new();
     let group = node.start().await;
-    found(&group).await;
+    bootstrap(&group).await;
     assert!(group.can_serve_locally());
     assert_eq!(group.leadership().leader, Some(NODE));
     let outcome = group.propose(entry(1)).await.unwrap();
     let read = group
-        .confirm_leadership(Instant::now() + PATIENCE)
+        .confirm_leadership(Instant::now() + TIMEOUT)
         .await
         .unwrap();
     assert!(read >= outcome.index);
     let handle = group.clone();
     group.shutdown().await;
-    until("the leadership to end", || {
+    wait_until("the leadership to end", || {
         handle.leadership().leader.is_none()
     })
     .await;
     assert!(!handle.can_serve_locally());
     assert_eq!(handle.propose(entry(2)).await, Err(ProposeError::Stopped));
     assert_eq!(
-        handle.confirm_leadership(Instant::now() + PATIENCE).await,
+        handle.confirm_leadership(Instant::now() + TIMEOUT).await,
         Err(ReadError::Stopped)
     );
 }
 
 #[tokio::test]
-async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
+async fn pending_proposals_are_bounded_and_fail_on_shutdown() {
     let node = Node::new();
     let mut options = node.options();
     options.proposals_max = 4;
@@ -131,7 +132,7 @@ async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
     let proposals: Vec<_> = (0..4).map(|number| group.propose(entry(number))).collect();
     let rejected = group.propose(entry(4)).now_or_never();
     assert_eq!(rejected, Some(Err(ProposeError::Overloaded)));
-    until("the append", || log.held() > 0).await;
+    wait_until("the append", || log.held() > 0).await;
     log.release();
     assert!(join_all(proposals).await.iter().all(Proposed::is_ok));
 
@@ -146,14 +147,14 @@ async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
     let rejected = group.propose(entry(4)).now_or_never();
     assert_eq!(rejected, Some(Err(ProposeError::Overloaded)));
     log.release();
-    until("the entries", || {
+    wait_until("the entries", || {
         group.applied_index() >= applied.map(|index| index + 4)
     })
     .await;
 
     log.hold();
     let lost = group.propose(entry(5));
-    until("the append", || log.held() > 0).await;
+    wait_until("the append", || log.held() > 0).await;
     group.shutdown().await;
     let reason = UnknownReason::Stopped;
     assert_eq!(lost.await, Err(ProposeError::OutcomeUnknown { reason }));
@@ -161,20 +162,20 @@ async fn outstanding_proposals_are_bounded_and_end_with_the_group() {
 }
 
 #[tokio::test]
-async fn a_state_that_the_log_does_not_explain_is_refused() {
+async fn a_state_ahead_of_the_log_is_rejected() {
     let node = Node::new();
     let group = node.start().await;
-    found(&group).await;
+    bootstrap(&group).await;
     group.propose(entry(0)).await.unwrap();
     group.shutdown().await;
     let empty = Node::new();
-    let forgetful = Node {
+    let without_log = Node {
         store: node.store.clone(),
         ..empty
     };
-    let log = Arc::new(forgetful.log.clone());
-    let error = forgetful
-        .try_start(forgetful.options(), log)
+    let log = Arc::new(without_log.log.clone());
+    let error = without_log
+        .try_start(without_log.options(), log)
         .await
         .unwrap_err();
     assert!(
@@ -184,23 +185,23 @@ async fn a_state_that_the_log_does_not_explain_is_refused() {
 }
 
 /// Starts the group and returns a counter that holds the last index passed to `committed`.
-async fn start_told(node: &Node) -> (Group<Outcome>, Arc<AtomicU64>) {
+async fn start_observed(node: &Node) -> (Group<Outcome>, Arc<AtomicU64>) {
     let ledger = node.ledger();
-    let told = ledger.told();
+    let committed_index = ledger.committed_index();
     let (log, store) = (Arc::new(node.log.clone()), node.store.clone());
-    let (transport, on_fatal) = (alone(NODE), node.on_fatal());
+    let (transport, on_fatal) = (standalone_transport(NODE), node.on_fatal());
     let start = Group::start(node.options(), log, store, ledger, transport, on_fatal);
-    (start.await.unwrap(), told)
+    (start.await.unwrap(), committed_index)
 }
 
 #[tokio::test]
-async fn effects_are_published_before_a_proposer_hears() {
+async fn effects_are_published_before_the_proposal_completes() {
     let node = Node::new();
-    let (group, told) = start_told(&node).await;
-    found(&group).await;
+    let (group, committed_index) = start_observed(&node).await;
+    bootstrap(&group).await;
     for number in 0..50 {
         let outcome = group.propose(entry(number)).await.unwrap();
-        assert!(told.load(Ordering::Acquire) >= outcome.index);
+        assert!(committed_index.load(Ordering::Acquire) >= outcome.index);
         assert_eq!(node.ledger().summary(), (outcome.entries, outcome.digest));
     }
 }
@@ -208,14 +209,14 @@ async fn effects_are_published_before_a_proposer_hears() {
 /// The state that exists at startup must be published as well, because no later entry would publish
 /// it.
 #[tokio::test]
-async fn rows_that_a_group_starts_with_are_published() {
+async fn the_initial_state_is_published() {
     let node = Node::new();
     let group = node.start().await;
-    found(&group).await;
+    bootstrap(&group).await;
     let outcome = group.propose(entry(0)).await.unwrap();
     group.shutdown().await;
     node.store.flush().unwrap();
-    let (group, told) = start_told(&node).await;
-    assert!(told.load(Ordering::Acquire) >= outcome.index);
+    let (group, committed_index) = start_observed(&node).await;
+    assert!(committed_index.load(Ordering::Acquire) >= outcome.index);
     group.shutdown().await;
 }

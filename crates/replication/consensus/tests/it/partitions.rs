@@ -12,8 +12,8 @@ use squorum_consensus::{Group, ProposeError};
 use squorum_store::{Cursor, View};
 use tokio::task::JoinSet;
 
-use crate::cluster::{Cluster, IDS, LeaseWatch, PATIENT_LEASE, patient};
-use crate::harness::{GROUP, Node, PATIENCE, entry, until};
+use crate::cluster::{Cluster, IDS, LONG_LEASE, LeaseWatch, long_timeouts};
+use crate::harness::{GROUP, Node, TIMEOUT, entry, wait_until};
 
 /// A background workload that continuously proposes entries on every member.
 pub(crate) struct Load {
@@ -46,7 +46,7 @@ impl Load {
     pub(crate) async fn progress(&self) {
         let before = self.acknowledged.load(Ordering::Relaxed);
         let acknowledged = || self.acknowledged.load(Ordering::Relaxed);
-        until("acknowledgements", || acknowledged() > before + 20).await;
+        wait_until("acknowledgements", || acknowledged() > before + 20).await;
     }
 
     /// Stops the workload and returns the log index and entry number of each acknowledged proposal.
@@ -91,7 +91,7 @@ async fn call(
 }
 
 /// Asserts that `node` has every acknowledged entry at the index that was returned to its proposer.
-pub(crate) fn assert_kept(node: &Node, acknowledged: &[(u64, u64)]) {
+pub(crate) fn assert_has_entries(node: &Node, acknowledged: &[(u64, u64)]) {
     let range = squorum_consensus::group_key_range(GROUP);
     let view = node.store.clone();
     let mut cursor = view.scan(&range.start..&range.end).unwrap();
@@ -115,7 +115,7 @@ async fn finish(cluster: Cluster, leases: LeaseWatch, load: Load) {
     cluster.converge().await;
     leases.end().await;
     for member in cluster.members.values() {
-        assert_kept(&member.node, &acknowledged);
+        assert_has_entries(&member.node, &acknowledged);
     }
     cluster.shutdown().await;
 }
@@ -131,7 +131,7 @@ async fn an_isolated_leader_stops_serving_before_another_begins() {
         cluster.links.isolate(old, IDS);
         let cut = Instant::now();
         let lost = cluster.group(old).propose(entry(1));
-        let new = cluster.leader_but(Some(old)).await;
+        let new = cluster.leader_except(Some(old)).await;
         println!(
             "{new} became the leader {:?} after {old} was isolated",
             cut.elapsed()
@@ -141,7 +141,7 @@ async fn an_isolated_leader_stops_serving_before_another_begins() {
         cluster.links.heal();
         // The entry never reached a quorum. It was either overwritten or rejected before it was
         // appended.
-        let lost = tokio::time::timeout(PATIENCE, lost).await.unwrap();
+        let lost = tokio::time::timeout(TIMEOUT, lost).await.unwrap();
         assert!(lost.is_err(), "{lost:?}");
         cluster.catch_up().await;
     }
@@ -151,21 +151,25 @@ async fn an_isolated_leader_stops_serving_before_another_begins() {
 /// A leader that can send but not receive must not block elections, and a leader that can receive
 /// but not send must be replaced. In both cases, the group must recover once the partition heals.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_way_cuts_of_the_leader() {
+async fn a_leader_behind_a_one_way_partition_is_replaced() {
     let cluster = Cluster::new().await;
     let leases = LeaseWatch::start(&cluster);
     let load = Load::start(&cluster, 100);
-    for hears in [false, true] {
+    for can_receive in [false, true] {
         load.progress().await;
         let old = cluster.leader().await;
         for other in IDS.into_iter().filter(|id| *id != old) {
-            let (from, to) = if hears { (old, other) } else { (other, old) };
+            let (from, to) = if can_receive {
+                (old, other)
+            } else {
+                (other, old)
+            };
             cluster.links.cut(from, to);
         }
         let cut = Instant::now();
-        let new = cluster.leader_but(Some(old)).await;
+        let new = cluster.leader_except(Some(old)).await;
         println!(
-            "{new} became the leader {:?} after {old} was cut off (can receive: {hears})",
+            "{new} became the leader {:?} after {old} was cut off (can receive: {can_receive})",
             cut.elapsed()
         );
         load.progress().await;
@@ -178,8 +182,8 @@ async fn one_way_cuts_of_the_leader() {
 /// A lease starts at the send time of the acknowledged message. Messages sent while the response
 /// was in flight must not extend it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_late_answer_makes_no_lease_longer() {
-    let cluster = Cluster::with(patient).await;
+async fn a_late_response_does_not_extend_the_lease() {
+    let cluster = Cluster::with(long_timeouts).await;
     let leader = cluster.leader().await;
     // Let the election's writes finish, so that only the next entry is held.
     cluster.catch_up().await;
@@ -189,18 +193,18 @@ async fn a_late_answer_makes_no_lease_longer() {
     }
     let committed = cluster.group(leader).propose(entry(1));
     for other in &others {
-        until("the entry to arrive", || cluster.log(*other).held() > 0).await;
+        wait_until("the entry to arrive", || cluster.log(*other).held() > 0).await;
         cluster.links.cut(leader, *other);
     }
     let cut = Instant::now();
-    tokio::time::sleep(PATIENT_LEASE / 3).await;
+    tokio::time::sleep(LONG_LEASE / 3).await;
     cluster.log(others[0]).release();
     committed.await.unwrap();
     // By now the leader has sent the commit notification to the second follower, but the link is
     // cut.
-    tokio::time::sleep(PATIENT_LEASE / 10).await;
+    tokio::time::sleep(LONG_LEASE / 10).await;
     cluster.log(others[1]).release();
-    tokio::time::sleep(PATIENT_LEASE.saturating_sub(cut.elapsed())).await;
+    tokio::time::sleep(LONG_LEASE.saturating_sub(cut.elapsed())).await;
     assert!(!cluster.group(leader).can_serve_locally());
     cluster.links.heal();
     cluster.shutdown().await;
@@ -209,18 +213,18 @@ async fn a_late_answer_makes_no_lease_longer() {
 /// A partitioned follower must not depose the leader when it reconnects, regardless of which
 /// directions were cut.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cuts_of_a_follower_do_not_cost_the_leader_its_place() {
+async fn a_partitioned_follower_does_not_depose_the_leader() {
     let cluster = Cluster::new().await;
     let leases = LeaseWatch::start(&cluster);
     let load = Load::start(&cluster, 100);
     let leader = cluster.leader().await;
     let follower = IDS.into_iter().find(|id| *id != leader).unwrap();
-    for way in 0..3 {
+    for direction in 0..3 {
         for other in IDS.into_iter().filter(|id| *id != follower) {
-            if way != 0 {
+            if direction != 0 {
                 cluster.links.cut(follower, other);
             }
-            if way != 1 {
+            if direction != 1 {
                 cluster.links.cut(other, follower);
             }
         }

@@ -5,8 +5,8 @@ use std::time::Instant;
 use squorum_consensus::{GroupOptions, SleepWatch};
 use squorum_types::{Clock, Timestamp};
 
-use crate::cluster::{Cluster, patient};
-use crate::harness::until;
+use crate::cluster::{Cluster, long_timeouts};
+use crate::harness::wait_until;
 
 /// The simulated suspend time, shared by all members.
 static SLEPT_MS: AtomicU64 = AtomicU64::new(0);
@@ -25,8 +25,8 @@ impl Clock for SteadyClock {
     }
 }
 
-fn sleepy(options: &mut GroupOptions) {
-    patient(options);
+fn with_sleep_watch(options: &mut GroupOptions) {
+    long_timeouts(options);
     let began = Instant::now();
     options.sleep = Some(SleepWatch::new(Arc::new(SteadyClock { began })));
 }
@@ -34,12 +34,12 @@ fn sleepy(options: &mut GroupOptions) {
 /// Another leader may have been elected during the suspend, while the clock that measures the lease
 /// was stopped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_wakes_up_serves_nothing_before_it_is_heard() {
-    let cluster = Cluster::with(sleepy).await;
+async fn a_resumed_leader_must_renew_its_lease_before_serving() {
+    let cluster = Cluster::with(with_sleep_watch).await;
     let leader = cluster.group(cluster.leader().await);
-    until("the leader to serve", || leader.can_serve_locally()).await;
+    wait_until("the leader to serve", || leader.can_serve_locally()).await;
     SLEPT_MS.store(60_000, Ordering::Relaxed);
     assert!(!leader.can_serve_locally());
-    until("the leader to serve again", || leader.can_serve_locally()).await;
+    wait_until("the leader to serve again", || leader.can_serve_locally()).await;
     cluster.shutdown().await;
 }

@@ -8,9 +8,9 @@ use squorum_proto::raft::install_snapshot_request::Part;
 use squorum_proto::raft::raft_client::RaftClient;
 use squorum_types::NodeId;
 
-use crate::cluster::{Cluster, IDS, PATIENT_LEASE, inline, patient};
-use crate::harness::{GROUP, PATIENCE, entry, until};
-use crate::partitions::{Load, assert_kept};
+use crate::cluster::{Cluster, IDS, LONG_LEASE, inline, long_timeouts};
+use crate::harness::{GROUP, TIMEOUT, entry, wait_until};
+use crate::partitions::{Load, assert_has_entries};
 
 fn follower_of(leader: u64) -> u64 {
     IDS.into_iter().find(|id| *id != leader).unwrap()
@@ -18,7 +18,7 @@ fn follower_of(leader: u64) -> u64 {
 
 /// Kills a follower, appends `entries` entries of 10 kB each, and purges the log on the other
 /// members. Returns the IDs of the leader and the follower.
-async fn leave_behind(cluster: &mut Cluster, entries: u64) -> (u64, u64) {
+async fn make_follower_lag(cluster: &mut Cluster, entries: u64) -> (u64, u64) {
     let leader = cluster.leader().await;
     let follower = follower_of(leader);
     cluster.kill(follower).await;
@@ -39,27 +39,27 @@ async fn leave_behind(cluster: &mut Cluster, entries: u64) -> (u64, u64) {
     for id in IDS.into_iter().filter(|id| *id != follower) {
         cluster.checkpoint(id).await;
         let node = &cluster.members[&id].node;
-        until("the purge", || node.purged_index() >= Some(missing)).await;
+        wait_until("the purge", || node.purged_index() >= Some(missing)).await;
     }
     (leader, follower)
 }
 
-async fn comes_back_by_snapshot(tweak: fn(&mut GroupOptions)) {
-    let mut cluster = Cluster::with(tweak).await;
+async fn catches_up_by_snapshot(configure: fn(&mut GroupOptions)) {
+    let mut cluster = Cluster::with(configure).await;
     for number in 0..20 {
         cluster.propose(&entry(number), None).await;
     }
-    let (_, follower) = leave_behind(&mut cluster, 300).await;
+    let (_, follower) = make_follower_lag(&mut cluster, 300).await;
     let load = Load::start(&cluster, 500);
     load.progress().await;
     cluster.start(follower).await;
     let snapshot = || cluster.group(follower).applied_index() >= Some(300);
-    until("the snapshot", snapshot).await;
+    wait_until("the snapshot", snapshot).await;
     load.progress().await;
     let acknowledged = load.end().await;
     let summary = cluster.converge().await;
     assert!(summary.0 >= 320 + acknowledged.len() as u64);
-    assert_kept(&cluster.members[&follower].node, &acknowledged);
+    assert_has_entries(&cluster.members[&follower].node, &acknowledged);
     let installed = cluster.transport(follower).snapshots();
     assert!(installed.installed >= 1);
     assert!(installed.installed_bytes > 3_000_000);
@@ -72,30 +72,30 @@ async fn comes_back_by_snapshot(tweak: fn(&mut GroupOptions)) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_away_too_long_comes_back_by_snapshot_under_load() {
-    comes_back_by_snapshot(|_| {}).await;
+async fn a_lagging_follower_catches_up_by_snapshot_under_load() {
+    catches_up_by_snapshot(|_| {}).await;
 }
 
 #[tokio::test]
-async fn the_same_without_threads() {
-    comes_back_by_snapshot(inline).await;
+async fn a_lagging_follower_catches_up_by_snapshot_without_threads() {
+    catches_up_by_snapshot(inline).await;
 }
 
 /// The leader is killed before the follower has finished building table files from the snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_takes_in_a_snapshot_votes_meanwhile() {
-    let mut cluster = Cluster::with(patient).await;
-    let (leader, follower) = leave_behind(&mut cluster, 300).await;
+async fn a_follower_can_vote_while_receiving_a_snapshot() {
+    let mut cluster = Cluster::with(long_timeouts).await;
+    let (leader, follower) = make_follower_lag(&mut cluster, 300).await;
     let store = cluster.members[&follower].node.store.clone();
     store.hold_preparing(true);
     cluster.start(follower).await;
     let sent = || cluster.transport(leader).snapshots().sent_bytes > 3_000_000;
-    until("all chunks to be sent", sent).await;
+    wait_until("all chunks to be sent", sent).await;
     cluster.kill(leader).await;
     let other = cluster.running().find(|id| *id != follower).unwrap();
     let group = cluster.group(other);
     let elected = || group.leadership().leader == Some(NodeId(other));
-    until("the follower's vote", elected).await;
+    wait_until("the follower's vote", elected).await;
     assert_eq!(cluster.transport(follower).snapshots().installed, 0);
     store.hold_preparing(false);
     cluster.propose(&entry(1), None).await;
@@ -105,7 +105,7 @@ async fn who_takes_in_a_snapshot_votes_meanwhile() {
 
 /// A follower that stays offline must not make the leader's log grow.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_log_is_bounded_although_a_follower_is_away() {
+async fn the_log_stays_bounded_while_a_follower_is_offline() {
     let mut cluster = Cluster::with(|options| options.log_bytes_kept = 300_000).await;
     let leader = cluster.leader().await;
     cluster.kill(follower_of(leader)).await;
@@ -118,7 +118,7 @@ async fn the_log_is_bounded_although_a_follower_is_away() {
         cluster.checkpoint(leader).await;
         let node = &cluster.members[&leader].node;
         let last = cluster.group(leader).last_log_index().unwrap();
-        until("the purge", || node.purged_index() >= Some(last - 50)).await;
+        wait_until("the purge", || node.purged_index() >= Some(last - 50)).await;
         assert!(node.purged_index() <= Some(last - 29));
     }
     cluster.shutdown().await;
@@ -126,9 +126,9 @@ async fn the_log_is_bounded_although_a_follower_is_away() {
 
 /// If the entries were purged, the follower would need one snapshot after another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entries_after_a_snapshot_stay_until_its_follower_has_it() {
+async fn entries_after_a_snapshot_are_retained_during_the_transfer() {
     let mut cluster = Cluster::with(|options| options.log_bytes_kept = 300_000).await;
-    let (_, follower) = leave_behind(&mut cluster, 300).await;
+    let (_, follower) = make_follower_lag(&mut cluster, 300).await;
     let leader = cluster.leader().await;
     // With this delay, the 3 MB snapshot takes about ten seconds to send.
     cluster.links.set(leader, follower, |link| {
@@ -136,7 +136,7 @@ async fn entries_after_a_snapshot_stay_until_its_follower_has_it() {
     });
     cluster.start(follower).await;
     let sending = || cluster.transport(leader).snapshots().sent_bytes > 0;
-    until("the snapshot to begin", sending).await;
+    wait_until("the snapshot to begin", sending).await;
     let begun = cluster.group(leader).last_log_index();
     for number in 0..100 {
         let mut body = entry(number).to_vec();
@@ -157,17 +157,17 @@ async fn entries_after_a_snapshot_stay_until_its_follower_has_it() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_that_is_interrupted_is_sent_again() {
     let mut cluster = Cluster::new().await;
-    let (leader, follower) = leave_behind(&mut cluster, 800).await;
+    let (leader, follower) = make_follower_lag(&mut cluster, 800).await;
     // The snapshot is 8 MB, so each connection is closed halfway through.
     cluster
         .links
         .set(leader, follower, |link| link.bytes_max = Some(4_000_000));
     cluster.start(follower).await;
     let links = std::sync::Arc::clone(&cluster.links);
-    until("connections to break", || links.broken() >= 3).await;
+    wait_until("connections to break", || links.broken() >= 3).await;
     assert!(cluster.group(follower).applied_index() < Some(800));
     cluster.links.heal();
-    until("the snapshot", || {
+    wait_until("the snapshot", || {
         cluster.group(follower).applied_index() >= Some(800)
     })
     .await;
@@ -178,7 +178,7 @@ async fn a_snapshot_that_is_interrupted_is_sent_again() {
     cluster.shutdown().await;
 }
 
-async fn offer(cluster: &Cluster, to: u64, parts: Vec<Part>) -> Result<(), tonic::Status> {
+async fn send_snapshot(cluster: &Cluster, to: u64, parts: Vec<Part>) -> Result<(), tonic::Status> {
     let connection = cluster
         .peers(1)
         .connection(NodeId(to), Lane::Snapshot)
@@ -187,9 +187,9 @@ async fn offer(cluster: &Cluster, to: u64, parts: Vec<Part>) -> Result<(), tonic
     let requests = parts
         .into_iter()
         .map(|part| wire::InstallSnapshotRequest { part: Some(part) });
-    let answer = client.install_snapshot(tokio_stream::iter(requests.collect::<Vec<_>>()));
-    let answer = tokio::time::timeout(PATIENCE, answer).await.unwrap();
-    answer.map(drop)
+    let response = client.install_snapshot(tokio_stream::iter(requests.collect::<Vec<_>>()));
+    let response = tokio::time::timeout(TIMEOUT, response).await.unwrap();
+    response.map(drop)
 }
 
 /// Returns an opening message with a very high term, so that the snapshot can only be rejected
@@ -219,7 +219,7 @@ fn chunk(kind: u8, body: &[u8]) -> Bytes {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_snapshot_is_refused_and_changes_nothing() {
+async fn a_corrupt_snapshot_is_rejected_and_changes_nothing() {
     let cluster = Cluster::new().await;
     cluster.propose(&entry(1), None).await;
     let summary = cluster.converge().await;
@@ -245,13 +245,13 @@ async fn a_damaged_snapshot_is_refused_and_changes_nothing() {
         vec![],
     ];
     for (case, parts) in cases.into_iter().enumerate() {
-        let status = offer(&cluster, 2, parts).await.unwrap_err();
+        let status = send_snapshot(&cluster, 2, parts).await.unwrap_err();
         println!("case {case}: {status}");
-        let is_refusal = matches!(
+        let is_rejection = matches!(
             status.code(),
             tonic::Code::DataLoss | tonic::Code::InvalidArgument
         );
-        assert!(is_refusal, "case {case}: {status}");
+        assert!(is_rejection, "case {case}: {status}");
     }
     assert_eq!(cluster.converge().await, summary);
     cluster.shutdown().await;
@@ -260,8 +260,8 @@ async fn a_damaged_snapshot_is_refused_and_changes_nothing() {
 /// openraft does not persist the leases that it grants, so a restarted node must wait before it
 /// votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
-    let mut cluster = Cluster::with(patient).await;
+async fn a_restarted_node_does_not_vote_until_the_lease_expires() {
+    let mut cluster = Cluster::with(long_timeouts).await;
     cluster.propose(&entry(1), None).await;
     cluster.converge().await;
     let leader = cluster.leader().await;
@@ -279,7 +279,7 @@ async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
         .peers(candidate)
         .connection(NodeId(follower), Lane::Control)
         .unwrap();
-    let ask = async || {
+    let request_pre_vote = async || {
         let request = wire::VoteRequest {
             group: GROUP.0,
             vote: Some(wire::Vote {
@@ -294,12 +294,12 @@ async fn who_restarts_does_not_vote_while_a_lease_may_hold() {
             leadership_transfer: false,
         };
         let mut client = RaftClient::new(connection.clone());
-        call(&connection, PATIENCE, client.pre_vote(request)).await
+        call(&connection, TIMEOUT, client.pre_vote(request)).await
     };
-    let rejection = ask().await.unwrap_err().to_string();
+    let rejection = request_pre_vote().await.unwrap_err().to_string();
     assert!(rejection.contains("restarted recently"), "{rejection}");
-    tokio::time::sleep(PATIENT_LEASE).await;
-    assert!(ask().await.unwrap().granted);
+    tokio::time::sleep(LONG_LEASE).await;
+    assert!(request_pre_vote().await.unwrap().granted);
     cluster.links.heal();
     cluster.converge().await;
     cluster.shutdown().await;

@@ -2,41 +2,41 @@
 
 use std::path::{Path, PathBuf};
 
-use super::drive::{DIRECTORY, Drive};
+use super::driver::{DIRECTORY, Driver};
 use super::model::Model;
 use crate::sim::SimDisk;
 use crate::{Log, OpenError, Options};
 
-impl Drive {
+impl Driver {
     /// Corrupts a copy of the disk. The log must then either fail to open or still contain every
     /// record that the marker covers.
     pub(super) fn damage(&mut self) -> Result<(), String> {
         let disk = self.disk.fork();
-        let Some(what) = self.strike(&disk) else {
+        let Some(what) = self.corrupt_random_file(&disk) else {
             return Ok(());
         };
-        self.tally.damaged += 1;
+        self.stats.damaged += 1;
         let open = |options: &Options| Log::open_stepped(disk.boot(), DIRECTORY, options.clone());
         match open(&self.options) {
             Ok((log, stepper)) => {
-                self.tally.damage_harmless += 1;
+                self.stats.damage_harmless += 1;
                 let context = |error| format!("after {what}: {error}");
                 let observed = Model::observe(&log, 10_000).map_err(context)?;
                 let k = self.oracle.survivors(&observed, true).map_err(context)?;
                 drop((log, stepper));
-                self.comes_back_the_same(&disk, &observed)
+                self.check_recovery_is_stable(&disk, &observed)
                     .map_err(context)?;
                 if k < self.oracle.acknowledged() {
                     // Damage after the last marked record cannot be distinguished from a torn
                     // write, so this loss is expected.
-                    self.tally.lost_acts += 1;
+                    self.stats.lost_actions += 1;
                 }
                 Ok(())
             }
             Err(error) if error.is_amnesia() => {
-                self.tally.damage_refused += 1;
-                let marker_is_whole = !matches!(error, OpenError::Marker { .. });
-                self.accept_loss(&disk, marker_is_whole)
+                self.stats.damage_detected += 1;
+                let marker_is_intact = !matches!(error, OpenError::Marker { .. });
+                self.accept_loss(&disk, marker_is_intact)
                     .map_err(|error| format!("after {what}: {error}"))
             }
             Err(OpenError::Unsupported { .. }) => Ok(()),
@@ -45,7 +45,7 @@ impl Drive {
     }
 
     /// Checks that repeated recovery yields the same state, so truncated records never reappear.
-    fn comes_back_the_same(&mut self, disk: &SimDisk, expected: &Model) -> Result<(), String> {
+    fn check_recovery_is_stable(&mut self, disk: &SimDisk, expected: &Model) -> Result<(), String> {
         for _ in 0..2 {
             disk.power_cut();
             let opened = Log::open_stepped(disk.boot(), DIRECTORY, self.options.clone());
@@ -61,7 +61,7 @@ impl Drive {
         Ok(())
     }
 
-    fn accept_loss(&mut self, disk: &SimDisk, marker_is_whole: bool) -> Result<(), String> {
+    fn accept_loss(&mut self, disk: &SimDisk, marker_is_intact: bool) -> Result<(), String> {
         let options = Options {
             accept_loss: true,
             ..self.options.clone()
@@ -69,17 +69,17 @@ impl Drive {
         let opened = Log::open_stepped(disk.boot(), DIRECTORY, options);
         let (log, stepper) =
             opened.map_err(|error| format!("recovery with accept_loss failed: {error}"))?;
-        self.tally.losses_accepted += 1;
+        self.stats.losses_accepted += 1;
         let observed = Model::observe(&log, 10_000)?;
-        if marker_is_whole && !self.oracle.votes_are_kept(&observed) {
+        if marker_is_intact && !self.oracle.votes_are_preserved(&observed) {
             return Err(format!("a vote was rolled back: {observed:#?}"));
         }
         drop((log, stepper));
-        self.comes_back_the_same(disk, &observed)
+        self.check_recovery_is_stable(disk, &observed)
     }
 
     /// Corrupts a randomly chosen file and returns a description of the damage.
-    fn strike(&mut self, disk: &SimDisk) -> Option<String> {
+    fn corrupt_random_file(&mut self, disk: &SimDisk) -> Option<String> {
         let files: Vec<(PathBuf, u64)> = disk.files();
         let kind = self.random.below(10);
         let wanted = |path: &Path| {

@@ -11,16 +11,16 @@
 #![allow(clippy::unwrap_used)]
 
 mod damage;
-mod drive;
+mod driver;
 mod model;
 mod oracle;
-mod tally;
+mod stats;
 mod workload;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use drive::Drive;
-use tally::Tally;
+use driver::Driver;
+use stats::Stats;
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable)
@@ -29,9 +29,9 @@ fn number(variable: &str) -> Option<u64> {
 }
 
 /// Runs one seed. Invariant violations and panics are returned as errors.
-fn run(seed: u64, damages: bool) -> Result<Tally, String> {
-    let drive = || Drive::new(seed, damages).run();
-    catch_unwind(AssertUnwindSafe(drive)).unwrap_or_else(|panic| {
+fn run(seed: u64, corrupts_data: bool) -> Result<Stats, String> {
+    let driver = || Driver::new(seed, corrupts_data).run();
+    catch_unwind(AssertUnwindSafe(driver)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
         Err(format!("panicked: {}", text.unwrap_or_default()))
@@ -40,7 +40,7 @@ fn run(seed: u64, damages: bool) -> Result<Tally, String> {
 
 /// Runs the seeds selected by the environment, or `default` seeds if none are selected. Panics at
 /// the first failure.
-fn run_seeds(default: u64, damages: bool) -> Tally {
+fn run_seeds(default: u64, corrupts_data: bool) -> Stats {
     let default = if number("SQUORUM_LONG") == Some(1) {
         20 * default
     } else {
@@ -48,10 +48,10 @@ fn run_seeds(default: u64, damages: bool) -> Tally {
     };
     let seeds = number("SQUORUM_SEEDS").unwrap_or(default);
     let range = number("SQUORUM_SEED").map_or(0..seeds, |seed| seed..seed + 1);
-    let mut total = Tally::default();
+    let mut total = Stats::default();
     for seed in range {
-        match run(seed, damages) {
-            Ok(tally) => total.add(&tally),
+        match run(seed, corrupts_data) {
+            Ok(stats) => total.add(&stats),
             Err(violation) => panic!("SQUORUM_SEED={seed}: {violation}"),
         }
     }
@@ -63,7 +63,7 @@ fn run_seeds(default: u64, damages: bool) -> Tally {
 fn nothing_synced_is_lost_unnoticed() {
     let total = run_seeds(500, true);
     if number("SQUORUM_SEEDS").is_none() && number("SQUORUM_SEED").is_none() {
-        total.assert_everything_happened();
+        total.assert_all_nonzero();
     }
 }
 

@@ -8,7 +8,7 @@ use crate::{Entry, GroupId, Log, LogId};
 
 /// A change that corresponds to a single log record.
 #[derive(Clone, Debug)]
-pub(super) enum Act {
+pub(super) enum Action {
     Append(GroupId, Entry),
     Vote(GroupId, Bytes),
     Committed(GroupId, LogId),
@@ -51,23 +51,23 @@ impl std::fmt::Debug for ModelGroup {
 pub(super) struct Model(pub(super) BTreeMap<GroupId, ModelGroup>);
 
 impl Model {
-    pub(super) fn apply(&mut self, act: &Act) {
-        match act {
-            Act::Append(group, entry) => {
+    pub(super) fn apply(&mut self, action: &Action) {
+        match action {
+            Action::Append(group, entry) => {
                 self.group(*group)
                     .entries
                     .insert(entry.id.index, entry.clone());
             }
-            Act::Vote(group, vote) => self.group(*group).vote = Some(vote.clone()),
-            Act::Committed(group, id) => self.group(*group).committed = Some(*id),
-            Act::TruncateAfter(group, kept) => {
+            Action::Vote(group, vote) => self.group(*group).vote = Some(vote.clone()),
+            Action::Committed(group, id) => self.group(*group).committed = Some(*id),
+            Action::TruncateAfter(group, kept) => {
                 let kept = kept.map(|kept| kept.index);
                 let group = self.group(*group);
                 group
                     .entries
                     .retain(|index, _| kept.is_some_and(|kept| *index <= kept));
             }
-            Act::Purge(group, upto) => {
+            Action::Purge(group, upto) => {
                 let group = self.group(*group);
                 if group.purged.is_none_or(|purged| purged.index < upto.index) {
                     group.purged = Some(*upto);
@@ -86,7 +86,7 @@ impl Model {
     }
 
     /// Removes groups that have no state.
-    pub(super) fn tidy(mut self) -> Model {
+    pub(super) fn without_empty_groups(mut self) -> Model {
         self.0.retain(|_, group| *group != ModelGroup::default());
         self
     }
@@ -124,6 +124,6 @@ impl Model {
             }
             model.0.insert(group, observed);
         }
-        Ok(model.tidy())
+        Ok(model.without_empty_groups())
     }
 }

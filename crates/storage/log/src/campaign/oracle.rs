@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::model::{Act, Model};
+use super::model::{Action, Model};
 use crate::{Completion, LogError};
 
 #[derive(Debug, Default)]
 struct Acknowledged {
     /// The number of actions that are known to be durable.
-    acts: usize,
+    actions: usize,
     /// The number of actions that the marker must cover.
     marked: usize,
     failed: bool,
@@ -24,7 +24,7 @@ struct Acknowledged {
 #[derive(Debug)]
 pub(super) struct Oracle {
     base: Model,
-    pub(super) acts: Vec<Act>,
+    pub(super) actions: Vec<Action>,
     /// The state of the model after all submitted actions.
     pub(super) now: Model,
     acknowledged: Arc<Mutex<Acknowledged>>,
@@ -34,20 +34,20 @@ impl Oracle {
     pub(super) fn new() -> Oracle {
         Oracle {
             base: Model::default(),
-            acts: Vec::new(),
+            actions: Vec::new(),
             now: Model::default(),
             acknowledged: Arc::default(),
         }
     }
 
-    pub(super) fn submit(&mut self, act: Act) {
-        self.now.apply(&act);
-        self.acts.push(act);
+    pub(super) fn submit(&mut self, action: Action) {
+        self.now.apply(&action);
+        self.actions.push(action);
     }
 
     /// Returns a completion that acknowledges all actions submitted so far.
     pub(super) fn completion(&self, is_vote: bool) -> Completion {
-        let acts = self.acts.len();
+        let actions = self.actions.len();
         let acknowledged = Arc::clone(&self.acknowledged);
         Box::new(move |result: Result<(), LogError>| {
             let mut known = acknowledged.lock();
@@ -55,13 +55,13 @@ impl Oracle {
                 Ok(()) if known.failed => {
                     known.violation = Some("acknowledged after a failure".to_owned());
                 }
-                Ok(()) if acts < known.acts => {
+                Ok(()) if actions < known.actions => {
                     known.violation = Some("acknowledged out of order".to_owned());
                 }
                 Ok(()) => {
-                    known.acts = acts;
+                    known.actions = actions;
                     if is_vote {
-                        known.marked = acts;
+                        known.marked = actions;
                     }
                 }
                 Err(_) => known.failed = true,
@@ -70,13 +70,13 @@ impl Oracle {
     }
 
     pub(super) fn acknowledged(&self) -> usize {
-        self.acknowledged.lock().acts
+        self.acknowledged.lock().actions
     }
 
     /// Records that the marker has been written and now covers every acknowledged action.
     pub(super) fn marked(&self) {
         let mut known = self.acknowledged.lock();
-        known.marked = known.acts;
+        known.marked = known.actions;
     }
 
     pub(super) fn check_completions(&self) -> Result<(), String> {
@@ -91,41 +91,41 @@ impl Oracle {
     /// lost. If `damaged` is set, only the actions covered by the marker have to survive.
     pub(super) fn survivors(&self, observed: &Model, damaged: bool) -> Result<usize, String> {
         let known = self.acknowledged.lock();
-        let least = if damaged { known.marked } else { known.acts };
+        let least = if damaged { known.marked } else { known.actions };
         let mut model = self.base.clone();
         let mut nearest = None;
-        for k in 0..=self.acts.len() {
-            if model.clone().tidy() == *observed {
+        for k in 0..=self.actions.len() {
+            if model.clone().without_empty_groups() == *observed {
                 if k >= least {
                     return Ok(k);
                 }
                 nearest = Some(k);
             }
-            if let Some(act) = self.acts.get(k) {
-                model.apply(act);
+            if let Some(action) = self.actions.get(k) {
+                model.apply(action);
             }
         }
         Err(match nearest {
             Some(k) => format!(
                 "only {k} of {} actions survived, but {least} were synced",
-                self.acts.len()
+                self.actions.len()
             ),
             None => format!(
                 "the recovered log is not a prefix ({least} of {} actions synced): \
                  {observed:#?}\nsubmitted: {:#?}",
-                self.acts.len(),
+                self.actions.len(),
                 self.now
             ),
         })
     }
 
     /// Returns `true` if no group's vote is older than the vote it had at the last marked action.
-    pub(super) fn votes_are_kept(&self, observed: &Model) -> bool {
+    pub(super) fn votes_are_preserved(&self, observed: &Model) -> bool {
         let least = self.acknowledged.lock().marked;
         let mut models = vec![self.base.clone()];
-        for act in &self.acts {
+        for action in &self.actions {
             let mut next = models.last().unwrap().clone();
-            next.apply(act);
+            next.apply(action);
             models.push(next);
         }
         let groups = self.now.0.keys();
@@ -139,10 +139,10 @@ impl Oracle {
 
     /// Resets the oracle after the log recovered the first `k` actions. Returns the actions that
     /// were lost.
-    pub(super) fn recovered(&mut self, k: usize) -> Vec<Act> {
-        let lost = self.acts.split_off(k);
-        for act in self.acts.drain(..) {
-            self.base.apply(&act);
+    pub(super) fn recovered(&mut self, k: usize) -> Vec<Action> {
+        let lost = self.actions.split_off(k);
+        for action in self.actions.drain(..) {
+            self.base.apply(&action);
         }
         self.now = self.base.clone();
         self.acknowledged = Arc::default();

@@ -3,19 +3,19 @@
 use bytes::Bytes;
 use squorum_types::Random;
 
-use super::model::{Act, Model};
+use super::model::{Action, Model};
 use crate::{Entry, GroupId, LogId};
 
 const GROUPS: u64 = 5;
 
 /// Returns the actions of one random operation. Only an append can consist of more than one action.
-pub(super) fn operation(random: &mut Random, now: &Model, payload_max: u64) -> Vec<Act> {
+pub(super) fn operation(random: &mut Random, now: &Model, payload_max: u64) -> Vec<Action> {
     let group = GroupId(random.below(GROUPS) as u32);
     match random.below(100) {
         0..60 => append(random, now, group, payload_max),
         60..70 => {
             let length = 1 + random.below(crate::Options::VOTE_BYTES_MAX as u64);
-            vec![Act::Vote(group, bytes(random, length))]
+            vec![Action::Vote(group, bytes(random, length))]
         }
         70..77 => committed(now, group),
         77..84 => truncate(random, now, group),
@@ -33,12 +33,12 @@ fn bytes(random: &mut Random, length: u64) -> Bytes {
     Bytes::from(bytes)
 }
 
-fn append(random: &mut Random, now: &Model, group: GroupId, payload_max: u64) -> Vec<Act> {
+fn append(random: &mut Random, now: &Model, group: GroupId, payload_max: u64) -> Vec<Action> {
     let known = now.get(group);
     let last = known.last();
     let first = last.map_or_else(|| random.below(3), |last| last.index + 1);
     let mut term = last.map_or(1, |last| last.term);
-    let mut acts = Vec::new();
+    let mut actions = Vec::new();
     for index in first..first + 1 + random.below(4) {
         term += u64::from(random.percent(5));
         let length = match random.below(20) {
@@ -48,7 +48,7 @@ fn append(random: &mut Random, now: &Model, group: GroupId, payload_max: u64) ->
             _ => random.below(400),
         };
         let payload = bytes(random, length.min(payload_max));
-        acts.push(Act::Append(
+        actions.push(Action::Append(
             group,
             Entry {
                 id: LogId { term, index },
@@ -56,18 +56,18 @@ fn append(random: &mut Random, now: &Model, group: GroupId, payload_max: u64) ->
             },
         ));
     }
-    acts
+    actions
 }
 
-fn committed(now: &Model, group: GroupId) -> Vec<Act> {
+fn committed(now: &Model, group: GroupId) -> Vec<Action> {
     now.get(group)
         .last()
-        .map(|last| Act::Committed(group, last))
+        .map(|last| Action::Committed(group, last))
         .into_iter()
         .collect()
 }
 
-fn truncate(random: &mut Random, now: &Model, group: GroupId) -> Vec<Act> {
+fn truncate(random: &mut Random, now: &Model, group: GroupId) -> Vec<Action> {
     let known = now.get(group);
     let ids: Vec<LogId> = known.entries.values().map(|entry| entry.id).collect();
     let kept = match ids.len() as u64 {
@@ -75,17 +75,17 @@ fn truncate(random: &mut Random, now: &Model, group: GroupId) -> Vec<Act> {
         _ if random.percent(10) => None,
         count => Some(ids[(count - 1 - random.below(count.min(6))) as usize]),
     };
-    vec![Act::TruncateAfter(group, kept)]
+    vec![Action::TruncateAfter(group, kept)]
 }
 
-fn purge(random: &mut Random, now: &Model, group: GroupId) -> Vec<Act> {
+fn purge(random: &mut Random, now: &Model, group: GroupId) -> Vec<Action> {
     let known = now.get(group);
     let Some(last) = known.last() else {
         return Vec::new();
     };
     if random.percent(5) {
         let index = last.index + random.below(4);
-        return vec![Act::Purge(
+        return vec![Action::Purge(
             group,
             LogId {
                 term: last.term,
@@ -96,6 +96,6 @@ fn purge(random: &mut Random, now: &Model, group: GroupId) -> Vec<Act> {
     let ids: Vec<LogId> = known.entries.values().map(|entry| entry.id).collect();
     match ids.len() as u64 {
         0 => Vec::new(),
-        count => vec![Act::Purge(group, ids[random.below(count) as usize])],
+        count => vec![Action::Purge(group, ids[random.below(count) as usize])],
     }
 }

@@ -37,19 +37,19 @@ impl Replay {
                     return Err("an entry is not consecutive with the previous one");
                 }
                 record.append(header.id);
-                self.place(group, header.id.index, offset);
+                self.index_entry(group, header.id.index, offset);
             }
         }
         Ok(())
     }
 
-    fn place(&mut self, group: GroupId, index: u64, offset: u64) {
+    fn index_entry(&mut self, group: GroupId, index: u64, offset: u64) {
         let segment = self
             .segments
             .last_mut()
             .expect("records are only applied while reading a segment");
         segment.append(group, index);
-        if self.sampler.takes(group, segment.number, offset) {
+        if self.sampler.should_index(group, segment.number, offset) {
             let position = Position {
                 index,
                 segment: segment.number,
@@ -100,8 +100,9 @@ impl Replay {
     /// Discards all entries of any group that is missing some of its live entries.
     pub(super) fn drop_uncovered(&mut self) {
         let all = self.groups.iter();
-        let holed = all.filter(|(group, record)| self.check_coverage(**group, record).is_err());
-        for group in holed.map(|(group, _)| *group).collect::<Vec<_>>() {
+        let incomplete =
+            all.filter(|(group, record)| self.check_coverage(**group, record).is_err());
+        for group in incomplete.map(|(group, _)| *group).collect::<Vec<_>>() {
             self.groups.entry(group).or_default().truncate_after(None);
             self.segments
                 .iter_mut()

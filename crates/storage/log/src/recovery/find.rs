@@ -8,7 +8,7 @@ use crate::format::segment_header::{Decoded, HEADER_BYTES, SegmentHeader};
 use crate::fs::File;
 
 #[derive(Debug)]
-pub(super) struct FoundSegment {
+pub(super) struct SegmentFile {
     pub(super) header: SegmentHeader,
     pub(super) seed: u32,
     pub(super) file: Arc<dyn File>,
@@ -16,23 +16,23 @@ pub(super) struct FoundSegment {
 }
 
 #[derive(Debug)]
-pub(super) struct Found {
+pub(super) struct DirectoryScan {
     pub(super) names: Vec<String>,
     /// Segments whose header is valid and matches their file name, oldest first.
-    pub(super) segments: Vec<FoundSegment>,
+    pub(super) segments: Vec<SegmentFile>,
     /// Numbers of the segment files that lack a valid header, because they were never synced or are
     /// corrupt.
-    pub(super) headless: Vec<u64>,
+    pub(super) without_header: Vec<u64>,
     /// The highest number used in any file name.
     pub(super) number_max: u64,
 }
 
-pub(super) fn find(directory: &Directory) -> Result<Found, OpenError> {
+pub(super) fn find(directory: &Directory) -> Result<DirectoryScan, OpenError> {
     let names = directory.list()?;
-    let mut found = Found {
+    let mut found = DirectoryScan {
         names,
         segments: Vec::new(),
-        headless: Vec::new(),
+        without_header: Vec::new(),
         number_max: 0,
     };
     let mut numbers = Vec::new();
@@ -51,13 +51,13 @@ pub(super) fn find(directory: &Directory) -> Result<Found, OpenError> {
     for number in numbers {
         match open_segment(directory, number)? {
             Some(segment) => found.segments.push(segment),
-            None => found.headless.push(number),
+            None => found.without_header.push(number),
         }
     }
     Ok(found)
 }
 
-fn open_segment(directory: &Directory, number: u64) -> Result<Option<FoundSegment>, OpenError> {
+fn open_segment(directory: &Directory, number: u64) -> Result<Option<SegmentFile>, OpenError> {
     let name = segment_name(number);
     let file = directory.open(&name)?;
     let file_bytes = file
@@ -70,7 +70,7 @@ fn open_segment(directory: &Directory, number: u64) -> Result<Option<FoundSegmen
     file.read_exact_at(&mut raw, 0)
         .map_err(directory.failure("read", &name))?;
     match SegmentHeader::decode(&raw) {
-        Decoded::Valid(header, seed) if header.number == number => Ok(Some(FoundSegment {
+        Decoded::Valid(header, seed) if header.number == number => Ok(Some(SegmentFile {
             header,
             seed,
             file,

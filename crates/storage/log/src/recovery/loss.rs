@@ -1,6 +1,6 @@
 //! Salvages a log that has lost synced data. See `Options::accept_loss`.
 
-use super::find::Found;
+use super::find::DirectoryScan;
 use super::replay::Replay;
 use crate::error::OpenError;
 use crate::format::marker::Marker;
@@ -9,7 +9,7 @@ use crate::options::Options;
 /// Recovers the longest intact history that starts at the oldest readable segment. If the marker is
 /// ahead of that history, its votes are used, so that no vote is ever rolled back.
 pub(super) fn accept(
-    found: &Found,
+    found: &DirectoryScan,
     marker: &Marker,
     options: &Options,
     error: &OpenError,
@@ -20,24 +20,24 @@ pub(super) fn accept(
     let mut segments = found.segments.iter();
     for segment in segments.by_ref() {
         if !replay.segments.is_empty() && !replay.continues(segment) {
-            if replay.based {
+            if replay.has_head {
                 replay.lost.push(segment.header.number);
                 break;
             }
             // The earlier segments contained nothing usable, so the history starts at this segment.
-            set_aside(&mut replay);
+            mark_all_lost(&mut replay);
         }
         replay.read(segment, None)?;
     }
     replay
         .lost
         .extend(segments.map(|segment| segment.header.number));
-    replay.lost.extend(&found.headless);
-    if !replay.based {
-        set_aside(&mut replay);
+    replay.lost.extend(&found.without_header);
+    if !replay.has_head {
+        mark_all_lost(&mut replay);
     }
     replay.drop_uncovered();
-    if replay.sequence < marker.sequence || !replay.based {
+    if replay.sequence < marker.sequence || !replay.has_head {
         for (group, vote) in &marker.votes {
             replay.groups.entry(*group).or_default().vote = Some(vote.clone());
         }
@@ -46,7 +46,7 @@ pub(super) fn accept(
 }
 
 /// Marks all segments read so far as lost, because none of them were usable.
-fn set_aside(replay: &mut Replay) {
+fn mark_all_lost(replay: &mut Replay) {
     let unreadable = replay.segments.drain(..);
     replay.lost.extend(unreadable.map(|segment| segment.number));
 }

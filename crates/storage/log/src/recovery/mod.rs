@@ -43,7 +43,7 @@ mod find;
 mod loss;
 mod replay;
 
-use find::Found;
+use find::DirectoryScan;
 use replay::Replay;
 
 /// The result of recovery, consisting of the writer and the initial state for readers.
@@ -78,7 +78,7 @@ pub(crate) fn open(
 
 fn open_marker(
     directory: &Directory,
-    found: &Found,
+    found: &DirectoryScan,
     options: &Options,
 ) -> Result<MarkerFile, OpenError> {
     let opened = match MarkerFile::open(directory, &found.names) {
@@ -102,7 +102,7 @@ fn start(
     directory: Directory,
     options: Options,
     lock: Box<dyn DirectoryLock>,
-    found: Found,
+    found: DirectoryScan,
     marker: MarkerFile,
     mut replay: Replay,
 ) -> Result<Recovered, OpenError> {
@@ -148,17 +148,17 @@ fn start(
         marker,
         _lock: lock,
     };
-    let mut clearing = Clearing {
+    let mut cleanup = Cleanup {
         found: &found,
         lost: &replay.lost,
         leftovers: &replay.leftovers,
-        shortened: writer.segments.back().map(|segment| segment.number),
+        last_segment: writer.segments.back().map(|segment| segment.number),
         end_offset: replay.end_offset,
         is_done: false,
     };
-    begin_after(&last, &mut writer, &mut clearing)?;
-    clearing.clear(&mut writer)?;
-    writer.keep_reserve();
+    begin_after(&last, &mut writer, &mut cleanup)?;
+    cleanup.clear(&mut writer)?;
+    writer.ensure_reserve();
 
     Ok(recovered(writer, replay.positions))
 }
@@ -179,48 +179,48 @@ struct LastRecord {
 fn begin_after(
     last: &LastRecord,
     writer: &mut Writer,
-    clearing: &mut Clearing<'_>,
+    cleanup: &mut Cleanup<'_>,
 ) -> Result<(), IoFailure> {
     let begin = |writer: &mut Writer| writer.begin_segment(last.sequence, last.checksum, 0);
     match begin(writer) {
-        Err(Blocked::NoRoom(failure)) if !last.has_loss => {
+        Err(Blocked::NoSpace(failure)) if !last.has_loss => {
             tracing::warn!(%failure, "the disk is full; removing unneeded log files");
             writer.write_marker()?;
-            clearing.clear(writer)?;
+            cleanup.clear(writer)?;
             match begin(writer) {
-                Err(Blocked::NoRoom(failure)) => {
+                Err(Blocked::NoSpace(failure)) => {
                     tracing::warn!(%failure, "the disk is full; the log cannot be written until space is freed");
                     writer.close_segment();
                     return Ok(());
                 }
-                begun => begun?,
+                result => result?,
             }
         }
-        begun => begun?,
+        result => result?,
     }
     writer.flush()?;
     writer.write_marker()
 }
 
 /// Reclaims the disk space that recovery found to be unneeded.
-struct Clearing<'a> {
-    found: &'a Found,
+struct Cleanup<'a> {
+    found: &'a DirectoryScan,
     lost: &'a [u64],
     leftovers: &'a [u64],
     /// The number of the last recovered segment, which is truncated to `end_offset`.
-    shortened: Option<u64>,
+    last_segment: Option<u64>,
     end_offset: u64,
     is_done: bool,
 }
 
-impl Clearing<'_> {
+impl Cleanup<'_> {
     /// Removes leftover files on the first call. Every call also frees unused segments, because
     /// more of them may have become free.
     fn clear(&mut self, writer: &mut Writer) -> Result<(), IoFailure> {
         if !std::mem::replace(&mut self.is_done, true) {
             remove_leftovers(writer, self.found, self.lost, self.leftovers)?;
             if self.lost.is_empty() {
-                shorten(writer, self.shortened, self.end_offset)?;
+                truncate_last_segment(writer, self.last_segment, self.end_offset)?;
             }
         }
         writer.free_segments()
@@ -277,7 +277,7 @@ fn rewrite_beyond_marker(directory: &Directory, replay: &Replay) -> Result<(), I
 
 fn open_spares(
     directory: &Directory,
-    found: &Found,
+    found: &DirectoryScan,
     options: &Options,
 ) -> Result<Vec<Spare>, OpenError> {
     let mut spares = Vec::new();
@@ -306,13 +306,13 @@ fn open_spares(
 /// If any segments were lost, unreadable files are kept.
 fn remove_leftovers(
     writer: &mut Writer,
-    found: &Found,
+    found: &DirectoryScan,
     lost: &[u64],
     leftovers: &[u64],
 ) -> Result<(), IoFailure> {
     let mut remove = leftovers.to_vec();
     if lost.is_empty() {
-        remove.extend(&found.headless);
+        remove.extend(&found.without_header);
     }
     for number in remove {
         writer.directory.remove(&segment_name(number))?;
@@ -330,7 +330,11 @@ fn remove_leftovers(
 
 /// Truncates the last recovered segment to release its torn tail and unused preallocated space.
 /// Without this, every restart would waste up to a full segment.
-fn shorten(writer: &mut Writer, number: Option<u64>, end: u64) -> Result<(), IoFailure> {
+fn truncate_last_segment(
+    writer: &mut Writer,
+    number: Option<u64>,
+    end: u64,
+) -> Result<(), IoFailure> {
     const BLOCK_BYTES: u64 = 4096;
     let used = end.next_multiple_of(BLOCK_BYTES);
     let segment = writer

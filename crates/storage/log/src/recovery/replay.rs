@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use squorum_types::GroupId;
 
-use super::find::{Found, FoundSegment};
+use super::find::{DirectoryScan, SegmentFile};
 use super::votes_agree;
 use crate::error::OpenError;
 use crate::format::marker::Marker;
@@ -40,12 +40,12 @@ pub(super) struct Replay {
     /// Whether data loss was accepted during this recovery.
     pub(super) has_loss: bool,
     /// Whether a head record has been read, which establishes the state of all groups.
-    pub(super) based: bool,
+    pub(super) has_head: bool,
 }
 
 /// Replays all segments and verifies that no synced data is missing.
 pub(super) fn complete(
-    found: &Found,
+    found: &DirectoryScan,
     marker: &Marker,
     options: &Options,
 ) -> Result<Replay, OpenError> {
@@ -64,7 +64,7 @@ pub(super) fn complete(
             offset: replay.end_offset,
         });
     }
-    if !replay.based && marker.sequence > 0 {
+    if !replay.has_head && marker.sequence > 0 {
         return Err(OpenError::Corrupt {
             detail: "no segment has a valid head record".to_owned(),
         });
@@ -89,12 +89,12 @@ impl Replay {
             leftovers: Vec::new(),
             lost: Vec::new(),
             has_loss: false,
-            based: false,
+            has_head: false,
         }
     }
 
     /// Returns `true` if `segment` directly follows the last record read.
-    pub(super) fn continues(&self, segment: &FoundSegment) -> bool {
+    pub(super) fn continues(&self, segment: &SegmentFile) -> bool {
         let header = &segment.header;
         (header.previous_sequence, header.previous_checksum) == (self.sequence, self.checksum)
     }
@@ -106,23 +106,23 @@ impl Replay {
             .extend(self.segments.drain(..).map(|segment| segment.number));
         self.groups.clear();
         self.positions.clear();
-        self.based = false;
+        self.has_head = false;
     }
 
     /// Replays a segment, stopping at the first record that does not continue the checksum chain.
     pub(super) fn read(
         &mut self,
-        found: &FoundSegment,
+        found: &SegmentFile,
         marker: Option<&Marker>,
     ) -> Result<(), OpenError> {
         let number = found.header.number;
-        let links = self.continues(found) && self.based;
+        let links = self.continues(found) && self.has_head;
         let link = match (
             links,
             found.header.first_sequence - found.header.previous_sequence,
         ) {
             (false, _) => Link::None,
-            (true, 1) => Link::Whole,
+            (true, 1) => Link::Contiguous,
             (true, _) => Link::AfterLoss,
         };
         self.segments
@@ -154,7 +154,7 @@ impl Replay {
             if at_head {
                 self.read_head(payload, link)
                     .map_err(|detail| corrupt(number, cursor.offset(), detail))?;
-            } else if self.based {
+            } else if self.has_head {
                 self.apply(kind, &header, payload, cursor.offset())
                     .map_err(|detail| corrupt(number, cursor.offset(), detail))?;
             }
@@ -168,7 +168,7 @@ impl Replay {
             self.checksum = chain.checksum;
             self.end_offset = cursor.offset();
             if let Some(marker) = marker {
-                self.compare(marker, number)?;
+                self.check_marker(marker, number)?;
             }
         }
         Ok(())
@@ -207,7 +207,7 @@ impl Replay {
 
     fn read_head(&mut self, payload: Bytes, link: Link) -> Result<(), &'static str> {
         let groups = head::decode(payload).map_err(|_| "malformed head record")?;
-        if link == Link::Whole && groups != self.groups {
+        if link == Link::Contiguous && groups != self.groups {
             return Err("the head record does not match the preceding records");
         }
         if link == Link::AfterLoss {
@@ -220,13 +220,13 @@ impl Replay {
             }
         }
         self.groups = groups;
-        self.based = true;
+        self.has_head = true;
         Ok(())
     }
 
     /// Tracks progress towards the marker's record. On reaching that record, verifies its checksum
     /// and the votes.
-    fn compare(&mut self, marker: &Marker, number: u64) -> Result<(), OpenError> {
+    fn check_marker(&mut self, marker: &Marker, number: u64) -> Result<(), OpenError> {
         if self.sequence > marker.sequence {
             return Ok(());
         }
@@ -241,7 +241,7 @@ impl Replay {
                 "the record does not match the marker file",
             ));
         }
-        if self.based && !votes_agree(&self.groups, marker) {
+        if self.has_head && !votes_agree(&self.groups, marker) {
             return Err(corrupt(
                 number,
                 self.end_offset,
@@ -257,7 +257,7 @@ impl Replay {
 enum Link {
     /// The segment does not continue its predecessor, so replay restarts from its head record.
     None,
-    Whole,
+    Contiguous,
     /// The segment follows a gap in the sequence numbers, where data loss was accepted. Its head
     /// record describes the entries that survived.
     AfterLoss,

@@ -83,7 +83,7 @@ impl SimDisk {
         state.boot += 1;
         state.powered = true;
         state.locks.clear();
-        state.forget_nameless();
+        state.drop_unlinked_inodes();
         Arc::new(SimFileSystem::new(self.clone(), state.boot))
     }
 
@@ -221,7 +221,9 @@ impl State {
 
     fn used_bytes(&self) -> u64 {
         let inodes = self.names.values();
-        inodes.map(|inode| self.inodes[inode].taken_bytes()).sum()
+        inodes
+            .map(|inode| self.inodes[inode].allocated_bytes())
+            .sum()
     }
 
     /// Returns the free space in bytes. The result is zero if the capacity has been reduced below
@@ -242,8 +244,8 @@ impl State {
 
     /// Returns `true` if there is enough free space for the file to grow to a total of `bytes`
     /// bytes.
-    pub(super) fn has_room(&self, inode: u64, bytes: u64) -> bool {
-        let taken = self.inodes.get(&inode).map_or(0, Inode::taken_bytes);
+    pub(super) fn has_space(&self, inode: u64, bytes: u64) -> bool {
+        let taken = self.inodes.get(&inode).map_or(0, Inode::allocated_bytes);
         bytes <= taken || bytes - taken <= self.free_bytes()
     }
 
@@ -260,12 +262,12 @@ impl State {
         for inode in self.inodes.values_mut() {
             inode.lose_power(random);
         }
-        self.forget_nameless();
+        self.drop_unlinked_inodes();
     }
 
     /// Drops inodes that have no directory entry. This must only be called when no process has
     /// files open.
-    fn forget_nameless(&mut self) {
+    fn drop_unlinked_inodes(&mut self) {
         let names = self.names.values().chain(self.durable_names.values());
         // Also keep files whose creation is unsynced, because a power cut may persist the creation
         // but not the removal.

@@ -215,20 +215,20 @@ impl File for SimFile {
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.with(|state, file, fault| {
             // A failed write may still have written some of the bytes.
-            let has_room = state.has_room(file, offset + bytes.len() as u64);
+            let has_space = state.has_space(file, offset + bytes.len() as u64);
             let written = match fault {
                 Some(Fault::Io | Fault::NoSpace) => state.random.below(bytes.len() as u64 + 1),
-                _ if !has_room => 0,
+                _ if !has_space => 0,
                 _ => bytes.len() as u64,
             };
             inode(state, file)?.write(offset, &bytes[..written as usize]);
-            has_room.then_some(()).ok_or_else(|| fail(Fault::NoSpace))
+            has_space.then_some(()).ok_or_else(|| fail(Fault::NoSpace))
         })
     }
 
     fn preallocate(&self, length_bytes: u64) -> io::Result<()> {
         self.with(|state, file, fault| {
-            if !state.has_room(file, length_bytes) {
+            if !state.has_space(file, length_bytes) {
                 return Err(fail(Fault::NoSpace));
             }
             let inode = inode(state, file)?;
@@ -243,7 +243,7 @@ impl File for SimFile {
 
     fn reserve(&self, bytes: u64) -> io::Result<()> {
         self.with(|state, file, fault| {
-            if !state.has_room(file, bytes) {
+            if !state.has_space(file, bytes) {
                 return Err(fail(Fault::NoSpace));
             }
             if fault.is_none() {

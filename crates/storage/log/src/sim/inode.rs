@@ -25,7 +25,7 @@ impl Inode {
     }
 
     /// Returns the disk space used by the file, including reserved space.
-    pub(super) fn taken_bytes(&self) -> u64 {
+    pub(super) fn allocated_bytes(&self) -> u64 {
         self.reserved_bytes.max(self.cache.len() as u64)
     }
 

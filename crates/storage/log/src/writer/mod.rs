@@ -33,8 +33,8 @@ use crate::queue::Batch;
 use crate::segment::Segment;
 
 mod next_file;
-mod room;
 mod segments;
+mod space;
 
 pub(crate) use next_file::NextFile;
 pub(crate) use segments::Spare;
@@ -54,7 +54,7 @@ pub(crate) enum Event {
 pub(crate) enum Blocked {
     /// There is not enough disk space for a new segment. Everything written so far has been synced,
     /// and the next call to `step` resumes from that point.
-    NoRoom(IoFailure),
+    NoSpace(IoFailure),
     Failed(IoFailure),
 }
 
@@ -66,7 +66,7 @@ impl From<IoFailure> for Blocked {
 
 impl From<Blocked> for IoFailure {
     fn from(blocked: Blocked) -> IoFailure {
-        let (Blocked::NoRoom(failure) | Blocked::Failed(failure)) = blocked;
+        let (Blocked::NoSpace(failure) | Blocked::Failed(failure)) = blocked;
         failure
     }
 }
@@ -206,9 +206,9 @@ impl Writer {
         let segment = self
             .segments
             .back_mut()
-            .expect("the log always has an active segment");
+            .expect("a segment is always active");
         segment.append(group, id.index);
-        if self.sampler.takes(group, segment.number, offset) {
+        if self.sampler.should_index(group, segment.number, offset) {
             let position = Position {
                 index: id.index,
                 segment: segment.number,
@@ -261,10 +261,7 @@ impl Writer {
             return Ok(());
         }
         self.write_buffer()?;
-        let segment = self
-            .segments
-            .back()
-            .expect("the log always has an active segment");
+        let segment = self.segments.back().expect("a segment is always active");
         let failure = self
             .directory
             .failure("sync", &segment_name(segment.number));
@@ -274,10 +271,7 @@ impl Writer {
     }
 
     pub(super) fn write_buffer(&mut self) -> Result<(), IoFailure> {
-        let segment = self
-            .segments
-            .back()
-            .expect("the log always has an active segment");
+        let segment = self.segments.back().expect("a segment is always active");
         segment
             .file
             .write_all_at(&self.buffer, self.position)
@@ -287,7 +281,7 @@ impl Writer {
             )?;
         let from = self.position;
         self.position += self.buffer.len() as u64;
-        self.look_ahead(from);
+        self.advance_preallocation(from);
         self.written_bytes += self.buffer.len() as u64;
         self.buffer.clear();
         // Release the excess memory after an unusually large batch.

@@ -113,11 +113,11 @@ fn fill(directory: &Directory, lengths: &Receiver<u64>) -> Result<Spare, IoFailu
 impl Writer {
     /// Advances preallocation after a write that started at offset `from`. Preallocation starts
     /// when the active segment is one eighth full and completes when it is seven eighths full.
-    pub(super) fn look_ahead(&mut self, from: u64) {
+    pub(super) fn advance_preallocation(&mut self, from: u64) {
         let eighth = self.end.div_ceil(8);
         let is_time = (from..self.position).contains(&eighth);
         let is_needed = self.spares.is_empty() && self.next_file.is_none();
-        if self.options.fills_ahead && is_time && is_needed && self.has_room_ahead() {
+        if self.options.fills_ahead && is_time && is_needed && self.has_space_to_preallocate() {
             let bytes = self.options.segment_bytes;
             self.next_file = Some(NextFile::begin(self.directory.clone(), bytes));
         }
@@ -127,7 +127,7 @@ impl Writer {
         }
     }
 
-    pub(super) fn has_room_ahead(&self) -> bool {
+    pub(super) fn has_space_to_preallocate(&self) -> bool {
         self.directory.free_bytes() / FREE_SEGMENTS_MIN >= self.options.segment_bytes
     }
 }

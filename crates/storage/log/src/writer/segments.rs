@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::room::{is_large, may_wait, segment_file_bytes};
+use super::space::{is_large_enough, may_keep_spare, segment_file_bytes};
 use super::{Blocked, Event, Writer};
 use crate::directory::{Directory, IoFailure, segment_name, spare_name};
 use crate::entry::LogId;
@@ -88,7 +88,7 @@ impl Writer {
         // read.
         let idle = self.spares.iter().position(|spare| {
             let is_idle = Arc::strong_count(&spare.file) == 1;
-            is_idle && spare.file_bytes >= needed_bytes && is_large(spare.file_bytes, bytes)
+            is_idle && spare.file_bytes >= needed_bytes && is_large_enough(spare.file_bytes, bytes)
         });
         let spare = idle.map(|at| self.spares.remove(at));
         if let Some(spare) = spare.or_else(|| self.next_file.take()?.finish()) {
@@ -101,11 +101,11 @@ impl Writer {
             }
         }
         let failure = match self.allocate(&name, bytes, |directory| directory.create(&name)) {
-            Err(Blocked::NoRoom(failure)) => failure,
+            Err(Blocked::NoSpace(failure)) => failure,
             allocated => return Ok((allocated?, bytes)),
         };
         let Some(reserve) = self.take_reserve(needed_bytes) else {
-            return Err(Blocked::NoRoom(failure));
+            return Err(Blocked::NoSpace(failure));
         };
         tracing::warn!(%failure, "the disk is full; the write-ahead log is using its reserved space");
         let bytes = reserve.file_bytes;
@@ -137,7 +137,7 @@ impl Writer {
         match self.directory.remove(name) {
             Err(error) if !error.is_not_found() => Err(Blocked::Failed(error)),
             // It is safe to retry, because no records were written to the file.
-            _ if failure.is_no_space() => Err(Blocked::NoRoom(failure)),
+            _ if failure.is_no_space() => Err(Blocked::NoSpace(failure)),
             _ => Err(Blocked::Failed(failure)),
         }
     }
@@ -162,7 +162,7 @@ impl Writer {
             self.retire(segment)?;
         }
         self.directory.sync()?;
-        self.keep_reserve();
+        self.ensure_reserve();
         Ok(())
     }
 
@@ -175,7 +175,8 @@ impl Writer {
         let name = segment_name(segment.number);
         let free_bytes = self.directory.free_bytes();
         let bytes = segment_file_bytes(&self.options, free_bytes, 0);
-        let fits = is_large(segment.file_bytes, bytes) && may_wait(segment.file_bytes, free_bytes);
+        let fits = is_large_enough(segment.file_bytes, bytes)
+            && may_keep_spare(segment.file_bytes, free_bytes);
         if !fits || self.spares.len() >= self.options.spare_segments {
             return self.directory.remove(&name);
         }

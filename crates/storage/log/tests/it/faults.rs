@@ -54,7 +54,7 @@ fn newest_segment(disk: &SimDisk) -> std::path::PathBuf {
 }
 
 #[test]
-fn lost_memory_is_refused_with_the_reason() {
+fn losing_synced_records_fails_recovery() {
     let disk = ten_entries(1);
     let path = newest_segment(&disk);
     disk.zero_from(&path, 5_000);
@@ -77,7 +77,7 @@ fn lost_memory_is_refused_with_the_reason() {
 /// Even if the first record is unreadable, the vote is restored from the marker and the corrupt
 /// file is preserved.
 #[test]
-fn votes_outlive_the_whole_log() {
+fn votes_survive_the_loss_of_all_segments() {
     let disk = SimDisk::new(8);
     let (log, mut stepper) = open(&disk).unwrap();
     log.save_vote(
@@ -104,7 +104,7 @@ fn votes_outlive_the_whole_log() {
 }
 
 #[test]
-fn a_missing_marker_is_refused() {
+fn a_missing_marker_fails_recovery() {
     let disk = ten_entries(2);
     disk.lose_file(Path::new("/log/marker"));
     let error = open(&disk).unwrap_err();
@@ -131,8 +131,8 @@ fn damage_after_opening_is_found_by_the_reader() {
 fn a_failed_sync_poisons_the_log() {
     for fault in [Fault::Io, Fault::NoSpace] {
         let disk = SimDisk::new(4);
-        let told = Arc::new(AtomicUsize::new(0));
-        let counter = Arc::clone(&told);
+        let fatal_calls = Arc::new(AtomicUsize::new(0));
+        let counter = Arc::clone(&fatal_calls);
         let options = Options {
             marker_interval_ms: 3_600_000,
             on_fatal: Some(Arc::new(move |_| {
@@ -147,7 +147,7 @@ fn a_failed_sync_poisons_the_log() {
         disk.fault_after(1, fault);
         let error = append(&log, GROUP, vec![entry(1, 1, "lost")]).unwrap_err();
         assert!(matches!(error, LogError::Poisoned { .. }), "{error}");
-        assert_eq!(told.load(Ordering::SeqCst), 1);
+        assert_eq!(fatal_calls.load(Ordering::SeqCst), 1);
         let error = wait(|done| log.save_vote(GROUP, Bytes::new(), done)).unwrap_err();
         assert!(matches!(error, LogError::Poisoned { .. }), "{error}");
         assert!(log.health().failure.is_some());
@@ -156,7 +156,7 @@ fn a_failed_sync_poisons_the_log() {
         assert_eq!(synced, 1, "a failed sync must not be recorded");
         assert_eq!(log.state(GROUP).synced_index, Some(0));
         log.close().unwrap_err();
-        assert_eq!(told.load(Ordering::SeqCst), 1);
+        assert_eq!(fatal_calls.load(Ordering::SeqCst), 1);
 
         disk.power_cut();
         let (log, _stepper) = open(&disk).unwrap();
@@ -167,7 +167,7 @@ fn a_failed_sync_poisons_the_log() {
 /// An idle group's vote is copied into each new head record, so it does not prevent old segments
 /// from being freed.
 #[test]
-fn an_idle_group_pins_nothing() {
+fn an_idle_group_does_not_pin_segments() {
     let disk = SimDisk::new(5);
     let (log, mut stepper) = open(&disk).unwrap();
     let idle = GroupId(9);
@@ -199,7 +199,7 @@ fn an_idle_group_pins_nothing() {
 /// An entry that replaces a synced but truncated entry must not be reported as synced until it has
 /// been written.
 #[test]
-fn a_truncated_entry_does_not_lend_its_sync() {
+fn a_replacement_entry_needs_its_own_sync() {
     let disk = SimDisk::new(6);
     let (log, mut stepper) = open(&disk).unwrap();
     (0..5).for_each(|index| submit(&log, index));
@@ -218,7 +218,7 @@ fn a_truncated_entry_does_not_lend_its_sync() {
 
 #[test]
 #[should_panic(expected = "does not follow")]
-fn a_hole_is_a_bug() {
+fn appending_with_a_gap_panics() {
     let (log, _stepper) = open(&SimDisk::new(7)).unwrap();
     submit(&log, 0);
     submit(&log, 2);

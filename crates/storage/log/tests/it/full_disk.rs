@@ -40,7 +40,7 @@ fn write(stepper: &mut Stepper) {
 }
 
 #[test]
-fn the_log_waits_for_room_and_loses_nothing() {
+fn the_log_waits_for_disk_space_without_losing_data() {
     let (disk, durable) = (SimDisk::new(1), Arc::default());
     let (log, mut stepper) = open(&disk);
     disk.set_capacity(disk.used_bytes());
@@ -62,7 +62,7 @@ fn the_log_waits_for_room_and_loses_nothing() {
 
 /// A purge frees disk space, but the purge record itself must be written first.
 #[test]
-fn the_reserve_brings_the_purge_to_the_disk() {
+fn the_reserve_allows_purging_on_a_full_disk() {
     let (disk, durable) = (SimDisk::new(2), Arc::default());
     let (log, mut stepper) = open(&disk);
     append(&log, 0..15, &durable);
@@ -119,7 +119,7 @@ fn a_log_on_a_full_disk_opens() {
 
 /// Each restart starts a new segment, until both the free space and the reserve are exhausted.
 #[test]
-fn a_log_opens_as_often_as_it_likes_on_a_disk_that_stays_full() {
+fn a_log_can_be_reopened_repeatedly_on_a_full_disk() {
     let (disk, durable) = (SimDisk::new(4), Arc::default());
     let (log, mut stepper) = open(&disk);
     append(&log, 0..15, &durable);

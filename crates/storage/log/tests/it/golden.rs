@@ -133,21 +133,21 @@ fn the_first_version_is_written_and_read() {
 
 /// Files from a newer version must be reported as unsupported rather than corrupt.
 #[test]
-fn a_newer_version_is_refused() {
-    let seal = |bytes: &mut [u8], checksummed: std::ops::Range<usize>, at: usize| {
+fn a_newer_version_is_rejected() {
+    let set_checksum = |bytes: &mut [u8], checksummed: std::ops::Range<usize>, at: usize| {
         let checksum = crc32c::crc32c(&bytes[checksummed]);
         bytes[at..at + 4].copy_from_slice(&checksum.to_le_bytes());
     };
     let segment = golden_disk(|name, bytes| {
         if name != "marker" {
             bytes[8] = 2;
-            seal(bytes, 0..60, 60);
+            set_checksum(bytes, 0..60, 60);
         }
     });
     let record = golden_disk(|name, bytes| {
         if name != "marker" {
             bytes[64 + 12] = 2;
-            seal(bytes, 68..64 + 48 + 4, 64);
+            set_checksum(bytes, 68..64 + 48 + 4, 64);
         }
     });
     for disk in [segment, record] {

@@ -106,7 +106,7 @@ fn write_group(log: &Log, group: GroupId, entries: u64) {
 }
 
 #[test]
-fn entries_of_several_mebibytes_and_their_limit() {
+fn large_entries_are_accepted_up_to_the_limit() {
     let directory = tempfile::tempdir().unwrap();
     let log = open(
         directory.path(),
@@ -141,7 +141,7 @@ fn entries_of_several_mebibytes_and_their_limit() {
 }
 
 #[test]
-fn a_directory_has_one_owner() {
+fn a_directory_cannot_be_opened_twice() {
     let directory = tempfile::tempdir().unwrap();
     let log = open(directory.path(), small()).unwrap();
     let second = open(directory.path(), small());
@@ -151,7 +151,7 @@ fn a_directory_has_one_owner() {
 }
 
 #[test]
-fn restarts_cost_no_segment_and_an_idle_log_marks_itself() {
+fn restarts_waste_no_space_and_an_idle_log_updates_its_marker() {
     let directory = tempfile::tempdir().unwrap();
     let options = Options {
         marker_interval_ms: 5,
@@ -162,9 +162,9 @@ fn restarts_cost_no_segment_and_an_idle_log_marks_itself() {
         let marker = std::fs::read(directory.path().join("marker")).unwrap();
         append(&log, GROUP, vec![entry(1, index, "x")]).unwrap();
         // The marker must catch up even though nothing else is submitted.
-        let patience = Instant::now() + Duration::from_secs(20);
+        let deadline = Instant::now() + Duration::from_secs(20);
         while std::fs::read(directory.path().join("marker")).unwrap() == marker {
-            assert!(Instant::now() < patience, "the marker was not updated");
+            assert!(Instant::now() < deadline, "the marker was not updated");
             thread::sleep(Duration::from_millis(5));
         }
         log.close().unwrap();
@@ -266,7 +266,7 @@ fn filling_ahead() -> Options {
 }
 
 #[test]
-fn the_next_file_is_made_ahead_and_leaves_nothing_behind() {
+fn the_next_segment_is_preallocated_and_cleaned_up() {
     let directory = tempfile::tempdir().unwrap();
     let next = directory.path().join("next.tmp");
     let log = open(directory.path(), filling_ahead()).unwrap();
@@ -288,7 +288,7 @@ fn the_next_file_is_made_ahead_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn the_log_goes_on_where_no_file_can_be_made_ahead() {
+fn the_log_keeps_working_if_preallocation_fails() {
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("next.tmp")).unwrap();
     let log = open(directory.path(), filling_ahead()).unwrap();

@@ -2,7 +2,7 @@ use squorum_store::{Store, WriteBatch};
 use squorum_store_rocksdb::{Options, RocksStore};
 
 #[test]
-fn a_flush_that_failed_is_told_without_a_commit() {
+fn a_failed_flush_is_reported_without_a_commit() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("db");
     let store = RocksStore::open(&path, &Options::default()).unwrap();

@@ -39,7 +39,8 @@ fn a_killed_process_leaves_a_prefix() {
     let mut replaced = 0;
     for round in 0..crate::size(12, 300) {
         // Mix in short lifetimes, so that some kills occur during opening and recovery.
-        let life = Duration::from_millis(1 + random.below(if round % 4 == 0 { 40 } else { 400 }));
+        let lifetime =
+            Duration::from_millis(1 + random.below(if round % 4 == 0 { 40 } else { 400 }));
         let mut child = Command::new(std::env::current_exe().unwrap())
             .args(["kill::child", "--exact", "--nocapture"])
             .env(DIRECTORY, directory.path())
@@ -47,9 +48,9 @@ fn a_killed_process_leaves_a_prefix() {
             .spawn()
             .unwrap();
         if round == 1 {
-            until_all_is_acknowledged(directory.path());
+            wait_for_acknowledgements(directory.path());
         }
-        std::thread::sleep(life);
+        std::thread::sleep(lifetime);
         child.kill().unwrap();
         let status = child.wait().unwrap();
         assert!(
@@ -86,7 +87,7 @@ fn a_killed_process_leaves_a_prefix() {
 
 /// Waits until the child has flushed a batch from every thread and replaced the range at least
 /// once. On a slow disk, the random lifetimes might otherwise all be too short.
-fn until_all_is_acknowledged(directory: &Path) {
+fn wait_for_acknowledgements(directory: &Path) {
     let started = Instant::now();
     loop {
         let (flushed, replaced) = read_acknowledged(directory);
@@ -176,14 +177,14 @@ fn child() {
     std::thread::scope(|scope| {
         for thread in 0..THREADS {
             let (store, committed) = (&store, &committed);
-            scope.spawn(move || commit_for_ever(store, committed, thread));
+            scope.spawn(move || commit_forever(store, committed, thread));
         }
-        scope.spawn(|| replace_for_ever(&store, directory));
-        flush_for_ever(&store, &committed, directory);
+        scope.spawn(|| replace_forever(&store, directory));
+        flush_forever(&store, &committed, directory);
     });
 }
 
-fn commit_for_ever(store: &RocksStore, committed: &[AtomicU64; THREADS], thread: usize) {
+fn commit_forever(store: &RocksStore, committed: &[AtomicU64; THREADS], thread: usize) {
     let mut number = committed[thread].load(Ordering::SeqCst);
     loop {
         number += 1;
@@ -205,7 +206,7 @@ fn commit_for_ever(store: &RocksStore, committed: &[AtomicU64; THREADS], thread:
     }
 }
 
-fn flush_for_ever(store: &RocksStore, committed: &[AtomicU64; THREADS], directory: &Path) {
+fn flush_forever(store: &RocksStore, committed: &[AtomicU64; THREADS], directory: &Path) {
     let mut file = appended(&directory.join("flushed"));
     loop {
         let mut numbers = [0; THREADS];
@@ -220,7 +221,7 @@ fn flush_for_ever(store: &RocksStore, committed: &[AtomicU64; THREADS], director
     }
 }
 
-fn replace_for_ever(store: &RocksStore, directory: &Path) {
+fn replace_forever(store: &RocksStore, directory: &Path) {
     let mut file = appended(&directory.join("replaced"));
     let mut generation = check_replaced(store);
     loop {

@@ -16,7 +16,7 @@ fn memory_stays_within_the_budget() {
     };
     let store = RocksStore::open(directory.path(), &options).unwrap();
     let mut random = Random::new(crate::seed());
-    let mut most = 0;
+    let mut peak = 0;
     let batches = crate::size(1_000, 20_000) as u64;
     for batch_number in 0..batches {
         let mut batch = WriteBatch::new();
@@ -32,14 +32,14 @@ fn memory_stays_within_the_budget() {
             let key = random.below((batch_number + 1) * 100).to_be_bytes();
             assert_eq!(store.get(&key).unwrap().unwrap().len(), 1_024);
         }
-        most = most.max(store.memory_bytes() as usize);
+        peak = peak.max(store.memory_bytes() as usize);
     }
     let budget = options.memtable_bytes + options.block_cache_bytes;
     println!(
-        "at most {most} of {budget} bytes for {} MiB of rows",
+        "at most {peak} of {budget} bytes for {} MiB of rows",
         batches / 10
     );
     // Allow some slack, because a memtable is only switched after it is full, and table readers and
     // pinned blocks use extra memory.
-    assert!(most <= budget + 3 * MIB, "{most} of {budget} bytes");
+    assert!(peak <= budget + 3 * MIB, "{peak} of {budget} bytes");
 }

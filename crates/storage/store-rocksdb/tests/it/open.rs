@@ -21,7 +21,7 @@ fn names(path: &std::path::Path, part: &str) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
-fn a_second_handle_on_the_directory_is_refused() {
+fn a_directory_cannot_be_opened_twice() {
     let directory = tempfile::tempdir().unwrap();
     let first = RocksStore::open(directory.path(), &small()).unwrap();
     let error = RocksStore::open(directory.path(), &small()).unwrap_err();
@@ -34,7 +34,7 @@ fn a_second_handle_on_the_directory_is_refused() {
 }
 
 #[test]
-fn damage_is_refused_and_nothing_is_deleted() {
+fn a_missing_file_fails_the_open_and_nothing_is_deleted() {
     for damaged in ["CURRENT", "MANIFEST", ".sst"] {
         let directory = tempfile::tempdir().unwrap();
         filled(directory.path());
@@ -62,7 +62,7 @@ fn damage_is_refused_and_nothing_is_deleted() {
 /// Simulates a crash after the files of a range replacement were linked into the database but
 /// before the manifest was updated.
 #[test]
-fn tables_that_the_manifest_does_not_name_are_deleted() {
+fn sst_files_missing_from_the_manifest_are_deleted() {
     let directory = tempfile::tempdir().unwrap();
     filled(directory.path());
     let tables = names(directory.path(), ".sst");

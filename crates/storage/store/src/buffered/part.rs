@@ -18,14 +18,14 @@ pub(super) type BufferedCursor<C> = LayerCursor<Arc<Layer>, LayerCursor<Arc<Laye
 #[derive(Clone, Debug, Default)]
 pub(super) struct Part {
     /// The writes committed since the last spill started.
-    pub(super) young: Arc<Layer>,
+    pub(super) active: Arc<Layer>,
     /// The writes of the last spill, which have been or are being committed to the base store.
     pub(super) spilled: Arc<Layer>,
 }
 
 impl Part {
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
-        self.young.get(key).or_else(|| self.spilled.get(key))
+        self.active.get(key).or_else(|| self.spilled.get(key))
     }
 }
 
@@ -44,7 +44,10 @@ pub(super) fn parts_of(range: &Range<&[u8]>) -> RangeInclusive<usize> {
 /// Returns a cursor that merges the writes in `parts` with `base`, which must be a newly opened
 /// cursor over `range`.
 pub(super) fn cursor<C>(base: C, parts: &[Part], range: &Range<&[u8]>) -> BufferedCursor<C> {
-    let layers = parts.iter().cloned().map(|part| (part.spilled, part.young));
-    let (spilled, young) = layers.unzip();
-    LayerCursor::new(LayerCursor::new(base, spilled, range), young, range)
+    let layers = parts
+        .iter()
+        .cloned()
+        .map(|part| (part.spilled, part.active));
+    let (spilled, active) = layers.unzip();
+    LayerCursor::new(LayerCursor::new(base, spilled, range), active, range)
 }

@@ -106,20 +106,20 @@ impl Failures {
 /// Commits the active layers of `parts` to `base`. If the disk is full, returns the parts so that
 /// the commit can be retried.
 fn commit<S: Store>(base: &S, parts: Vec<Part>, failures: &Failures) -> Postponed {
-    let rows = parts.iter().map(|part| part.young.len()).sum();
+    let rows = parts.iter().map(|part| part.active.len()).sum();
     if rows == 0 {
         return None;
     }
     let mut batch = WriteBatch::with_capacity(rows);
     for part in &parts {
-        batch.extend(part.young.sorted_writes());
+        batch.extend(part.active.sorted_writes());
     }
     // Release the previously spilled layers now, because the commit does not need them.
-    let young = parts.into_iter().map(|part| Part {
-        young: part.young,
+    let active = parts.into_iter().map(|part| Part {
+        active: part.active,
         ..Part::default()
     });
-    let parts = young.collect();
+    let parts = active.collect();
     match base.commit(batch) {
         Ok(()) => *failures.no_space.lock() = None,
         Err(error @ StoreError::NoSpace(_)) => {

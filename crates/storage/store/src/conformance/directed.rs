@@ -12,7 +12,7 @@ const ALL: Range<&[u8]> = &[]..&[0xff; 16];
 
 /// Checks that a concurrent reader never sees a partial batch, either in a snapshot or in a scan of
 /// the store.
-pub fn batches_are_seen_whole<S: Subject>(subject: &S, steps: usize) {
+pub fn batches_are_atomic<S: Subject>(subject: &S, steps: usize) {
     const KEYS: u8 = 8;
     let store = subject.store();
     let done = AtomicBool::new(false);

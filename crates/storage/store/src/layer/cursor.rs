@@ -10,7 +10,7 @@ use crate::{Change, Cursor, Key, Row, StoreError, Write};
 
 /// The source of the current row of a [`LayerCursor`].
 #[derive(Debug)]
-enum At {
+enum Position {
     Start,
     Base,
     Layer(Key, Bytes),
@@ -20,8 +20,8 @@ enum At {
 /// A cursor that applies layered changes to the rows of a base cursor. A put overrides the base
 /// row, and a delete hides it.
 ///
-/// After the first call to `advance`, the base cursor is positioned on the current row if `at` is
-/// `Base`, and on its first unconsumed row otherwise.
+/// After the first call to `advance`, the base cursor points to the current row if `position` is
+/// `Base`, and to its first unconsumed row otherwise.
 #[derive(Debug)]
 pub struct LayerCursor<L, C> {
     base: C,
@@ -30,7 +30,7 @@ pub struct LayerCursor<L, C> {
     /// The next change that has not been consumed yet.
     next: Option<Write>,
     end: Key,
-    at: At,
+    position: Position,
 }
 
 impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
@@ -41,7 +41,7 @@ impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
             layers,
             next: None,
             end: range.end.into(),
-            at: At::Start,
+            position: Position::Start,
         };
         cursor.seek(Bound::Included(&range.start.into()));
         cursor
@@ -55,12 +55,12 @@ impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
 
 impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
     fn advance(&mut self) -> Result<bool, StoreError> {
-        match self.at {
-            At::Start | At::Base => {
+        match self.position {
+            Position::Start | Position::Base => {
                 self.base.advance()?;
             }
-            At::Layer(..) => {}
-            At::End => return Ok(false),
+            Position::Layer(..) => {}
+            Position::End => return Ok(false),
         }
         // The loop terminates because each iteration either returns or consumes a change.
         loop {
@@ -70,7 +70,11 @@ impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
                 (None, _) => Ordering::Greater,
             };
             let Some(Write { key, change }) = self.next.take_if(|_| order.is_ge()) else {
-                self.at = if order.is_lt() { At::Base } else { At::End };
+                self.position = if order.is_lt() {
+                    Position::Base
+                } else {
+                    Position::End
+                };
                 return Ok(order.is_lt());
             };
             if order.is_eq() {
@@ -78,25 +82,25 @@ impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
             }
             self.seek(Bound::Excluded(&key));
             if let Change::Put(value) | Change::Insert(value) = change {
-                self.at = At::Layer(key, value);
+                self.position = Position::Layer(key, value);
                 return Ok(true);
             }
         }
     }
 
     fn row(&self) -> Option<Row<'_>> {
-        match &self.at {
-            At::Base => self.base.row(),
-            At::Layer(key, value) => Some((key, value)),
-            At::Start | At::End => None,
+        match &self.position {
+            Position::Base => self.base.row(),
+            Position::Layer(key, value) => Some((key, value)),
+            Position::Start | Position::End => None,
         }
     }
 
     fn value_bytes(&self) -> Option<Bytes> {
-        match &self.at {
-            At::Base => self.base.value_bytes(),
-            At::Layer(_, value) => Some(value.clone()),
-            At::Start | At::End => None,
+        match &self.position {
+            Position::Base => self.base.value_bytes(),
+            Position::Layer(_, value) => Some(value.clone()),
+            Position::Start | Position::End => None,
         }
     }
 }

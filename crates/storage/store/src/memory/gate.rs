@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A gate that blocks callers of [`pass`](Self::pass) while it is closed.
 #[derive(Debug, Default)]
@@ -21,6 +21,6 @@ impl Gate {
         let mut is_closed = self.is_closed.lock();
         // Use a timeout so that a failing test does not hang.
         self.opened
-            .wait_while_for(&mut is_closed, |is_closed| *is_closed, PATIENCE);
+            .wait_while_for(&mut is_closed, |is_closed| *is_closed, WAIT_TIMEOUT);
     }
 }

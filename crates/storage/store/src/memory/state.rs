@@ -58,7 +58,7 @@ impl State {
         if self.is_full {
             return Err(StoreError::NoSpace("injected fault".to_owned()));
         }
-        let strikes = match &mut self.fault {
+        let triggered = match &mut self.fault {
             Some(fault) if fault.operation == operation && fault.after == 0 => self.fault.take(),
             Some(fault) if fault.operation == operation => {
                 fault.after -= 1;
@@ -66,10 +66,10 @@ impl State {
             }
             _ => None,
         };
-        if strikes.is_none_or(|fault| fault.takes_effect) {
+        if triggered.is_none_or(|fault| fault.takes_effect) {
             effect(self);
         }
-        match strikes {
+        match triggered {
             Some(fault) => Err(StoreError::Io(format!("injected fault: {fault:?}"))),
             None => Ok(()),
         }

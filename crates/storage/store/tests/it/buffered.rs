@@ -8,12 +8,12 @@ use squorum_store::memory::{Fault, MemoryStore, Operation};
 use squorum_store::{Buffered, Change, Cursor, Key, SpillOn, Store, View, Write, WriteBatch};
 use squorum_types::Random;
 
-struct BufferedTwin {
+struct BufferedSubject {
     store: Buffered<MemoryStore>,
     spill_bytes: usize,
 }
 
-impl Subject for BufferedTwin {
+impl Subject for BufferedSubject {
     type Store = Buffered<MemoryStore>;
 
     fn store(&self) -> &Self::Store {
@@ -61,7 +61,7 @@ fn conforms() {
     for seed in crate::seed()..crate::seed() + crate::size(2, 200) as u64 {
         println!("SQUORUM_SEED={seed}");
         for spill_bytes in [0, 4_000, 1 << 20] {
-            let make = || BufferedTwin {
+            let make = || BufferedSubject {
                 store: buffered(spill_bytes),
                 spill_bytes,
             };
@@ -72,7 +72,7 @@ fn conforms() {
 }
 
 #[test]
-fn rows_that_come_and_go_leave_nothing() {
+fn short_lived_rows_never_reach_the_base() {
     let store = buffered(1_000);
     for number in 0..1_000 {
         let changed = Change::Put(Bytes::from_static(b"another value"));
@@ -86,7 +86,7 @@ fn rows_that_come_and_go_leave_nothing() {
 }
 
 #[test]
-fn rows_that_stay_go_to_the_base() {
+fn long_lived_rows_are_spilled_to_the_base() {
     let store = buffered(10_000);
     let base = store.base().clone();
     for number in 0..1_000 {
@@ -100,7 +100,7 @@ fn rows_that_stay_go_to_the_base() {
 }
 
 #[test]
-fn nothing_follows_a_spill_that_failed() {
+fn a_failed_spill_fails_all_later_writes() {
     for on in [SpillOn::Caller, SpillOn::OwnThread] {
         let store = Buffered::new(MemoryStore::new(), 0, on);
         store.base().inject(Fault {
@@ -117,7 +117,7 @@ fn nothing_follows_a_spill_that_failed() {
 }
 
 #[test]
-fn a_flush_waits_for_the_spill_that_is_under_way() {
+fn a_flush_waits_for_a_pending_spill() {
     for seed in 0..200 {
         let store = Buffered::new(MemoryStore::new(), 0, SpillOn::OwnThread);
         store.commit(batch([insert(key(1, 1))])).unwrap();
@@ -139,7 +139,7 @@ fn many_small_rows_fill_the_buffer() {
 /// Each batch replaces its group's only row with a row under a new key, so a consistent view always
 /// has exactly one row per group.
 #[test]
-fn readers_see_one_moment_while_groups_commit_and_spill() {
+fn readers_see_a_consistent_view_during_commits_and_spills() {
     let store = &Buffered::new(MemoryStore::new(), 900, SpillOn::OwnThread);
     let groups = [0, 1, 1_000];
     let first = groups.map(|group| insert(key(group, 0)));
@@ -191,7 +191,7 @@ fn scans_between_writes_see_all_tables_in_order() {
 }
 
 #[test]
-fn commits_go_on_while_the_disk_is_full_and_reach_it_afterwards() {
+fn commits_are_buffered_while_the_disk_is_full() {
     for on in [SpillOn::Caller, SpillOn::OwnThread] {
         let store = Buffered::new(MemoryStore::new(), 0, on);
         store.base().set_full(true);

@@ -4,8 +4,8 @@
 
 mod buffered;
 mod flawed;
+mod memory;
 mod overlay;
-mod twin;
 
 /// Returns `long` if `SQUORUM_LONG` is set, and `short` otherwise.
 fn size(short: usize, long: usize) -> usize {

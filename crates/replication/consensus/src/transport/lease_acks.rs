@@ -15,26 +15,26 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 #[derive(Debug, Default)]
-pub(crate) struct Promises(watch::Sender<Taken>);
+pub(crate) struct LeaseAcks(watch::Sender<AckTimes>);
 
 /// The send time of the latest message that each follower has acknowledged. Only the most recent
 /// term with an acknowledgement is tracked.
 #[derive(Debug, Default)]
-struct Taken {
+struct AckTimes {
     term: u64,
     sent_at: BTreeMap<u64, Instant>,
 }
 
-impl Promises {
+impl LeaseAcks {
     /// Records that `follower` acknowledged a message that the leader of `term` sent at `sent_at`.
-    pub(super) fn taken(&self, follower: NodeId, term: u64, sent_at: Instant) {
+    pub(super) fn record_ack(&self, follower: NodeId, term: u64, sent_at: Instant) {
         self.0
-            .send_modify(|taken| taken.note(follower.0, term, sent_at));
+            .send_modify(|acks| acks.record(follower.0, term, sent_at));
     }
 
     /// Returns the start of `leader`'s lease in `term`. This is the latest time such that a quorum
     /// has acknowledged messages sent at or after it.
-    pub(crate) fn of_quorum(
+    pub(crate) fn quorum_ack_time(
         &self,
         (leader, term): (NodeId, u64),
         configs: &[BTreeSet<u64>],
@@ -43,17 +43,17 @@ impl Promises {
     }
 
     /// Waits until a quorum has acknowledged messages that `leader` sent in its term at or after
-    /// `moment`.
-    pub(crate) async fn of_quorum_after(
+    /// `since`.
+    pub(crate) async fn wait_for_quorum_after(
         &self,
-        moment: Instant,
+        since: Instant,
         leader: (NodeId, u64),
         configs: impl Fn() -> Vec<BTreeSet<u64>>,
     ) {
         let mut changes = self.0.subscribe();
         while self
-            .of_quorum(leader, &configs())
-            .is_none_or(|sent_at| sent_at < moment)
+            .quorum_ack_time(leader, &configs())
+            .is_none_or(|sent_at| sent_at < since)
         {
             // `changed` cannot fail, because `self` owns the sender.
             let _ = changes.changed().await;
@@ -61,8 +61,8 @@ impl Promises {
     }
 }
 
-impl Taken {
-    fn note(&mut self, follower: u64, term: u64, sent_at: Instant) {
+impl AckTimes {
+    fn record(&mut self, follower: u64, term: u64, sent_at: Instant) {
         if term > self.term {
             self.term = term;
             self.sent_at.clear();
@@ -105,71 +105,77 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_quorum_has_promised_what_its_slowest_member_has() {
+    async fn the_lease_starts_at_the_oldest_ack_in_the_quorum() {
         let began = Instant::now();
         let at = |milliseconds| began + Duration::from_millis(milliseconds);
         tokio::time::advance(Duration::from_millis(100)).await;
-        let promises = Promises::default();
+        let lease_acks = LeaseAcks::default();
         let three = [voters([1, 2, 3])];
         let five = [voters([1, 2, 3, 4, 5])];
-        assert_eq!(promises.of_quorum(LEADER, &three), None);
-        promises.taken(NodeId(2), 7, at(30));
-        assert_eq!(promises.of_quorum(LEADER, &three), Some(at(30)));
-        assert_eq!(promises.of_quorum(LEADER, &five), None);
-        promises.taken(NodeId(4), 7, at(10));
-        assert_eq!(promises.of_quorum(LEADER, &five), Some(at(10)));
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &three), None);
+        lease_acks.record_ack(NodeId(2), 7, at(30));
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &three), Some(at(30)));
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &five), None);
+        lease_acks.record_ack(NodeId(4), 7, at(10));
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &five), Some(at(10)));
         // Responses may arrive out of order.
-        promises.taken(NodeId(2), 7, at(20));
-        assert_eq!(promises.of_quorum(LEADER, &three), Some(at(30)));
-        assert_eq!(promises.of_quorum(LEADER, &[voters([1])]), Some(at(100)));
-        assert_eq!(promises.of_quorum(LEADER, &[]), None);
+        lease_acks.record_ack(NodeId(2), 7, at(20));
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &three), Some(at(30)));
+        assert_eq!(
+            lease_acks.quorum_ack_time(LEADER, &[voters([1])]),
+            Some(at(100))
+        );
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &[]), None);
         // A leader that is not a voter needs a majority of the voters without counting itself.
         assert_eq!(
-            promises.of_quorum(LEADER, &[voters([2, 3, 4])]),
+            lease_acks.quorum_ack_time(LEADER, &[voters([2, 3, 4])]),
             Some(at(10))
         );
     }
 
     #[tokio::test(start_paused = true)]
-    async fn both_configs_count_while_members_change() {
-        let promises = Promises::default();
+    async fn joint_consensus_requires_both_majorities() {
+        let lease_acks = LeaseAcks::default();
         let now = Instant::now();
-        promises.taken(NodeId(2), 7, now);
+        lease_acks.record_ack(NodeId(2), 7, now);
         let (old, new) = (voters([1, 2, 3]), voters([1, 4, 5]));
         assert_eq!(
-            promises.of_quorum(LEADER, &[old.clone(), new.clone()]),
+            lease_acks.quorum_ack_time(LEADER, &[old.clone(), new.clone()]),
             None
         );
-        promises.taken(NodeId(5), 7, now);
-        assert_eq!(promises.of_quorum(LEADER, &[old, new]), Some(now));
+        lease_acks.record_ack(NodeId(5), 7, now);
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &[old, new]), Some(now));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_promise_is_for_one_term() {
-        let promises = Promises::default();
+    async fn acks_only_apply_to_their_own_term() {
+        let lease_acks = LeaseAcks::default();
         let now = Instant::now();
         let three = [voters([1, 2, 3])];
-        promises.taken(NodeId(2), 6, now);
-        assert_eq!(promises.of_quorum(LEADER, &three), None);
-        promises.taken(NodeId(3), 7, now);
-        promises.taken(NodeId(2), 6, now);
-        assert_eq!(promises.of_quorum(LEADER, &[voters([1, 2, 4])]), None);
-        assert_eq!(promises.of_quorum(LEADER, &three), Some(now));
+        lease_acks.record_ack(NodeId(2), 6, now);
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &three), None);
+        lease_acks.record_ack(NodeId(3), 7, now);
+        lease_acks.record_ack(NodeId(2), 6, now);
+        assert_eq!(
+            lease_acks.quorum_ack_time(LEADER, &[voters([1, 2, 4])]),
+            None
+        );
+        assert_eq!(lease_acks.quorum_ack_time(LEADER, &three), Some(now));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_waits_for_a_quorum_is_told() {
-        let promises = Promises::default();
+    async fn a_quorum_ack_wakes_the_waiter() {
+        let lease_acks = LeaseAcks::default();
         let before = Instant::now();
-        promises.taken(NodeId(2), 7, before);
+        lease_acks.record_ack(NodeId(2), 7, before);
         tokio::time::advance(Duration::from_millis(1)).await;
-        let moment = Instant::now();
-        let wait = promises.of_quorum_after(moment, LEADER, || vec![voters([1, 2, 3])]);
-        let answer = async {
+        let since = Instant::now();
+        let wait = lease_acks.wait_for_quorum_after(since, LEADER, || vec![voters([1, 2, 3])]);
+        let ack = async {
             tokio::time::sleep(Duration::from_millis(5)).await;
-            promises.taken(NodeId(3), 7, moment);
+            lease_acks.record_ack(NodeId(3), 7, since);
         };
-        tokio::join!(wait, answer);
-        assert_eq!(moment.elapsed(), Duration::from_millis(5));
+        tokio::join!(wait, ack);
+        assert_eq!(since.elapsed(), Duration::from_millis(5));
     }
 }

@@ -11,34 +11,34 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
-pub(super) struct SnapshotPace {
-    turns: Arc<Semaphore>,
+pub(super) struct SnapshotThrottle {
+    permits: Arc<Semaphore>,
     bytes_per_second: u64,
     /// The earliest time at which the rate limit allows more bytes to be sent.
     free_at: Mutex<Option<Instant>>,
 }
 
 /// A permit to send one snapshot. It is released when dropped.
-pub(super) type Turn = OwnedSemaphorePermit;
+pub(super) type SendPermit = OwnedSemaphorePermit;
 
-impl SnapshotPace {
-    pub(super) fn new(bytes_per_second: u64) -> SnapshotPace {
-        SnapshotPace {
-            turns: Arc::new(Semaphore::new(1)),
+impl SnapshotThrottle {
+    pub(super) fn new(bytes_per_second: u64) -> SnapshotThrottle {
+        SnapshotThrottle {
+            permits: Arc::new(Semaphore::new(1)),
             bytes_per_second: bytes_per_second.max(1),
             free_at: Mutex::new(None),
         }
     }
 
     /// Acquires the permit, or returns `None` if another snapshot is being sent.
-    pub(super) fn try_turn(&self) -> Option<Turn> {
-        Arc::clone(&self.turns).try_acquire_owned().ok()
+    pub(super) fn try_acquire(&self) -> Option<SendPermit> {
+        Arc::clone(&self.permits).try_acquire_owned().ok()
     }
 
     /// Acquires the permit, waiting until no other snapshot is being sent.
-    pub(super) async fn turn(&self) -> Turn {
-        let turn = Arc::clone(&self.turns).acquire_owned().await;
-        turn.expect("the semaphore is never closed")
+    pub(super) async fn acquire(&self) -> SendPermit {
+        let permit = Arc::clone(&self.permits).acquire_owned().await;
+        permit.expect("the semaphore is never closed")
     }
 
     /// Waits until the rate limit allows another `bytes` bytes to be sent.
@@ -46,8 +46,8 @@ impl SnapshotPace {
         let at = {
             let (now, mut free_at) = (Instant::now(), self.free_at.lock());
             let at = free_at.map_or(now, |free_at| free_at.max(now));
-            let costs = bytes.saturating_mul(1_000_000) / self.bytes_per_second;
-            *free_at = Some(at + Duration::from_micros(costs));
+            let cost_us = bytes.saturating_mul(1_000_000) / self.bytes_per_second;
+            *free_at = Some(at + Duration::from_micros(cost_us));
             at
         };
         tokio::time::sleep_until(at).await;
@@ -59,10 +59,10 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn bytes_take_their_time() {
-        let (pace, began) = (SnapshotPace::new(1000), Instant::now());
+    async fn the_send_rate_is_limited() {
+        let (throttle, began) = (SnapshotThrottle::new(1000), Instant::now());
         for _ in 0..5 {
-            pace.pass(500).await;
+            throttle.pass(500).await;
         }
         // The fifth chunk only waits for the time budget of the first four.
         assert_eq!(began.elapsed(), Duration::from_secs(2));
@@ -70,19 +70,21 @@ mod tests {
         tokio::time::advance(Duration::from_secs(60)).await;
         let began = Instant::now();
         for _ in 0..3 {
-            pace.pass(500).await;
+            throttle.pass(500).await;
         }
         assert_eq!(began.elapsed(), Duration::from_secs(1));
     }
 
     #[tokio::test]
-    async fn snapshots_take_turns() {
-        let pace = SnapshotPace::new(1000);
-        let turn = pace.try_turn().expect("the permit should be available");
-        assert!(pace.try_turn().is_none());
-        let mut second = std::pin::pin!(pace.turn());
+    async fn only_one_snapshot_is_sent_at_a_time() {
+        let throttle = SnapshotThrottle::new(1000);
+        let permit = throttle
+            .try_acquire()
+            .expect("the permit should be available");
+        assert!(throttle.try_acquire().is_none());
+        let mut second = std::pin::pin!(throttle.acquire());
         assert!(futures::poll!(&mut second).is_pending());
-        drop(turn);
+        drop(permit);
         assert!(futures::poll!(second).is_ready());
     }
 }

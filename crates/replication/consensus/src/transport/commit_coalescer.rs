@@ -30,7 +30,7 @@ const BUSY_STREAK: u32 = 4;
 type Request = AppendEntriesRequest<TypeConfig>;
 
 #[derive(Default)]
-pub(super) struct CommitHold {
+pub(super) struct CommitCoalescer {
     held: Option<Request>,
     /// The time at which entries were last sent.
     sent_at: Option<Instant>,
@@ -41,7 +41,7 @@ pub(super) struct CommitHold {
     streak: u32,
 }
 
-impl CommitHold {
+impl CommitCoalescer {
     /// Returns `request` if it should be sent immediately, or `None` if it has been delayed.
     pub(super) fn admit(&mut self, request: Request, now: Instant) -> Option<Request> {
         // The new request supersedes the delayed one, because its commit index is at least as high.
@@ -65,7 +65,7 @@ impl CommitHold {
     }
 
     /// Waits until the delayed request is due. Never completes if no request is delayed.
-    pub(super) async fn waited(&self) {
+    pub(super) async fn wait_until_due(&self) {
         match self.until.filter(|_| self.held.is_some()) {
             Some(until) => tokio::time::sleep_until(until).await,
             None => std::future::pending().await,
@@ -100,49 +100,49 @@ mod tests {
         request?.leader_commit.map(|id| id.index)
     }
 
-    fn busy(now: Instant) -> CommitHold {
-        let mut hold = CommitHold::default();
+    fn busy(now: Instant) -> CommitCoalescer {
+        let mut coalescer = CommitCoalescer::default();
         for _ in 0..BUSY_STREAK {
-            assert_eq!(commit(hold.admit(request(1, false), now)), Some(1));
-            assert_eq!(commit(hold.admit(request(1, true), now)), Some(1));
+            assert_eq!(commit(coalescer.admit(request(1, false), now)), Some(1));
+            assert_eq!(commit(coalescer.admit(request(1, true), now)), Some(1));
         }
-        hold
+        coalescer
     }
 
     #[test]
-    fn commits_go_at_once_after_a_wait_in_vain() {
+    fn commits_are_sent_immediately_after_a_delay_expires() {
         let now = Instant::now();
-        let mut hold = busy(now);
-        assert_eq!(commit(hold.admit(request(2, false), now)), None);
-        assert_eq!(commit(hold.release()), Some(2));
+        let mut coalescer = busy(now);
+        assert_eq!(commit(coalescer.admit(request(2, false), now)), None);
+        assert_eq!(commit(coalescer.release()), Some(2));
         let later = now + 2 * DELAY_MIN;
-        assert_eq!(commit(hold.admit(request(3, false), later)), Some(3));
-        assert_eq!(commit(hold.admit(request(3, true), later)), Some(3));
-        assert_eq!(commit(hold.admit(request(4, false), later)), Some(4));
+        assert_eq!(commit(coalescer.admit(request(3, false), later)), Some(3));
+        assert_eq!(commit(coalescer.admit(request(3, true), later)), Some(3));
+        assert_eq!(commit(coalescer.admit(request(4, false), later)), Some(4));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_newest_commit_waits_as_long_as_the_first_would() {
+    async fn a_later_commit_keeps_the_original_deadline() {
         for (took_ms, waits_ms) in [(0, 1), (2, 6), (500, 10)] {
-            let mut hold = busy(Instant::now());
+            let mut coalescer = busy(Instant::now());
             tokio::time::advance(Duration::from_millis(took_ms)).await;
             let began = Instant::now();
-            assert!(hold.admit(request(2, false), began).is_none());
+            assert!(coalescer.admit(request(2, false), began).is_none());
             let later = began + DELAY_MIN / 2;
-            assert!(hold.admit(request(3, false), later).is_none());
-            hold.waited().await;
+            assert!(coalescer.admit(request(3, false), later).is_none());
+            coalescer.wait_until_due().await;
             assert_eq!(began.elapsed(), Duration::from_millis(waits_ms));
-            assert_eq!(commit(hold.release()), Some(3));
-            assert_eq!(commit(hold.release()), None);
+            assert_eq!(commit(coalescer.release()), Some(3));
+            assert_eq!(commit(coalescer.release()), None);
         }
     }
 
     #[test]
-    fn entries_carry_what_waited() {
+    fn new_entries_supersede_a_delayed_commit() {
         let now = Instant::now();
-        let mut hold = busy(now);
-        assert!(hold.admit(request(2, false), now).is_none());
-        assert_eq!(commit(hold.admit(request(2, true), now)), Some(2));
-        assert_eq!(commit(hold.release()), None);
+        let mut coalescer = busy(now);
+        assert!(coalescer.admit(request(2, false), now).is_none());
+        assert_eq!(commit(coalescer.admit(request(2, true), now)), Some(2));
+        assert_eq!(commit(coalescer.release()), None);
     }
 }

@@ -32,31 +32,31 @@ const RESERVE_NUMBER: u64 = 0;
 pub(super) fn segment_file_bytes(options: &Options, free_bytes: u64, needed_bytes: u64) -> u64 {
     let nominal = options.segment_bytes;
     let share = free_bytes / SEGMENT_SHARE / BLOCK_BYTES * BLOCK_BYTES;
-    let least = SEGMENT_BYTES_SMALL.min(nominal);
-    share.clamp(least, nominal).max(needed_bytes)
+    let min_bytes = SEGMENT_BYTES_SMALL.min(nominal);
+    share.clamp(min_bytes, nominal).max(needed_bytes)
 }
 
 /// Returns `true` if a file of `file_bytes` bytes is small enough to keep as a spare.
-pub(super) fn may_wait(file_bytes: u64, free_bytes: u64) -> bool {
+pub(super) fn may_keep_spare(file_bytes: u64, free_bytes: u64) -> bool {
     file_bytes <= free_bytes / SPARE_SHARE
 }
 
 /// Returns `true` if a file of `file_bytes` bytes is large enough to reuse in place of a new file
 /// of `wanted_bytes` bytes.
-pub(super) fn is_large(file_bytes: u64, wanted_bytes: u64) -> bool {
+pub(super) fn is_large_enough(file_bytes: u64, wanted_bytes: u64) -> bool {
     file_bytes >= wanted_bytes / 2
 }
 
 impl Writer {
     /// Creates the reserve if it does not exist and there is enough free space. Errors are not
     /// fatal, because the log can operate without a reserve.
-    pub(crate) fn keep_reserve(&mut self) {
+    pub(crate) fn ensure_reserve(&mut self) {
         let bytes = RESERVE_BYTES.min(self.options.segment_bytes);
         if self.reserve.is_some() || bytes > self.directory.free_bytes() / 2 {
             return;
         }
         let name = spare_name(RESERVE_NUMBER);
-        let made = self.directory.create(&name).and_then(|file| {
+        let created = self.directory.create(&name).and_then(|file| {
             let reserved = file.reserve(bytes);
             reserved.map_err(self.directory.failure("reserve space for", &name))?;
             Ok(Spare {
@@ -65,7 +65,7 @@ impl Writer {
                 file_bytes: bytes,
             })
         });
-        match made {
+        match created {
             Ok(reserve) => self.reserve = Some(reserve),
             Err(error) => {
                 tracing::debug!(%error, "could not reserve disk space for the log");
@@ -84,11 +84,11 @@ impl Writer {
 
     /// Removes spare and preallocated files that are too large for the remaining free space.
     pub(super) fn trim_spares(&mut self) -> Result<(), IoFailure> {
-        if self.next_file.is_some() && !self.has_room_ahead() {
+        if self.next_file.is_some() && !self.has_space_to_preallocate() {
             self.next_file = None;
         }
         while let Some(spare) = self.spares.last()
-            && !may_wait(spare.file_bytes, self.directory.free_bytes())
+            && !may_keep_spare(spare.file_bytes, self.directory.free_bytes())
         {
             self.directory.remove(&spare.name)?;
             self.spares.pop();
@@ -104,7 +104,7 @@ mod tests {
     const MIB: u64 = 1 << 20;
 
     #[test]
-    fn segments_are_small_where_little_is_free() {
+    fn segments_shrink_when_disk_space_is_low() {
         let options = Options::default();
         let bytes = |free, needed| segment_file_bytes(&options, free, needed);
         assert_eq!(bytes(u64::MAX, 100), 64 * MIB);

@@ -1,8 +1,8 @@
 //! Runs a single seed, which opens, uses and crashes the log several times.
 
-use super::model::{Act, Model};
+use super::model::{Action, Model};
 use super::oracle::Oracle;
-use super::tally::Tally;
+use super::stats::Stats;
 use super::workload;
 use crate::sim::{Fault, SimDisk};
 use crate::{GroupId, Log, LogError, OpenError, Options, Stepper};
@@ -10,13 +10,13 @@ use squorum_types::Random;
 
 pub(super) const DIRECTORY: &str = "/log";
 
-pub(super) struct Drive {
+pub(super) struct Driver {
     pub(super) random: Random,
     pub(super) disk: SimDisk,
     pub(super) options: Options,
     pub(super) oracle: Oracle,
     /// Actions that were lost in the last crash and may be resubmitted unchanged.
-    to_repeat: Vec<Act>,
+    to_repeat: Vec<Action>,
     /// Committed log IDs that will be written with the next batch.
     committed: std::collections::BTreeMap<GroupId, crate::LogId>,
     /// Whether any operation has been submitted since the last step.
@@ -29,16 +29,16 @@ pub(super) struct Drive {
     /// that is waiting for space does not include the latest submissions either.
     has_small_disk: bool,
     /// Whether to corrupt synced data as well.
-    damages: bool,
-    pub(super) tally: Tally,
+    corrupts_data: bool,
+    pub(super) stats: Stats,
 }
 
 fn segment_bytes(random: &mut Random) -> u64 {
     [8 << 10, 16 << 10, 64 << 10][random.below(3) as usize]
 }
 
-impl Drive {
-    pub(super) fn new(seed: u64, damages: bool) -> Drive {
+impl Driver {
+    pub(super) fn new(seed: u64, corrupts_data: bool) -> Driver {
         let mut random = Random::new(seed);
         let has_small_batches = random.percent(30);
         let mut options = Options {
@@ -51,8 +51,8 @@ impl Drive {
         if has_small_batches {
             options.batch_bytes = 1 + random.below(4_000) as usize;
         }
-        Drive {
-            damages,
+        Driver {
+            corrupts_data,
             has_small_batches,
             has_small_disk: has_small_batches && random.percent(50),
             disk: SimDisk::new(random.next_u64()),
@@ -62,11 +62,11 @@ impl Drive {
             to_repeat: Vec::new(),
             committed: Default::default(),
             has_submitted: false,
-            tally: Tally::default(),
+            stats: Stats::default(),
         }
     }
 
-    pub(super) fn run(mut self) -> Result<Tally, String> {
+    pub(super) fn run(mut self) -> Result<Stats, String> {
         for _ in 0..3 + self.random.below(5) {
             if self.random.percent(20) {
                 self.options.segment_bytes = segment_bytes(&mut self.random);
@@ -77,14 +77,14 @@ impl Drive {
             self.oracle.check_completions()?;
             self.crash();
             for _ in 0..self.random.below(4) {
-                if !self.damages {
+                if !self.corrupts_data {
                     break;
                 }
                 self.damage()?;
             }
         }
-        self.tally.operations = self.disk.operations();
-        Ok(self.tally)
+        self.stats.operations = self.disk.operations();
+        Ok(self.stats)
     }
 
     fn fault(&mut self, within: u64) {
@@ -98,7 +98,7 @@ impl Drive {
     }
 
     /// Randomly sets the disk's free space to unlimited, zero or a small amount.
-    fn change_room(&mut self) {
+    fn change_free_space(&mut self) {
         let bytes = match self.random.below(3) {
             0 => u64::MAX,
             1 => self.disk.used_bytes(),
@@ -111,7 +111,7 @@ impl Drive {
     /// oracle.
     fn open(&mut self) -> Result<Option<(Log, Stepper)>, String> {
         if self.has_small_disk {
-            self.change_room();
+            self.change_free_space();
         }
         let is_full = self.disk.is_full();
         let faulty = self.random.percent(30);
@@ -124,23 +124,23 @@ impl Drive {
                 if !self.disk.is_powered() {
                     return Ok(None);
                 }
-                self.tally.opens += 1;
-                self.tally.opens_on_full_disk += u64::from(is_full);
+                self.stats.opens += 1;
+                self.stats.opens_on_full_disk += u64::from(is_full);
                 let observed = Model::observe(&opened.0, 1 + self.random.below(8_000) as usize)?;
                 let acknowledged = self.oracle.acknowledged();
                 let k = self.oracle.survivors(&observed, false)?;
-                self.tally.torn_acts += (k - acknowledged) as u64;
+                self.stats.torn_actions += (k - acknowledged) as u64;
                 self.to_repeat = self.oracle.recovered(k);
-                self.tally.lost_acts += self.to_repeat.len() as u64;
+                self.stats.lost_actions += self.to_repeat.len() as u64;
                 Ok(Some(opened))
             }
             // Opening only requires free space if the log is new or damaged.
             Err(OpenError::Io { source, .. })
                 if faulty
-                    || (self.tally.opens == 0 || self.damages)
+                    || (self.stats.opens == 0 || self.corrupts_data)
                         && source.kind() == std::io::ErrorKind::StorageFull =>
             {
-                self.tally.opens_failed_by_faults += 1;
+                self.stats.opens_failed_by_faults += 1;
                 Ok(None)
             }
             Err(error) => Err(format!("could not open an undamaged log: {error}")),
@@ -153,10 +153,10 @@ impl Drive {
         self.disk.set_capacity(u64::MAX);
         if !self.disk.is_powered() || self.random.percent(60) {
             self.disk.power_cut();
-            self.tally.power_cuts += 1;
+            self.stats.power_cuts += 1;
         } else {
             self.disk.kill();
-            self.tally.kills += 1;
+            self.stats.kills += 1;
         }
     }
 
@@ -170,11 +170,11 @@ impl Drive {
         for _ in 0..self.random.below(60) {
             for _ in 0..self.random.below(6) {
                 let payload_max = self.options.payload_bytes_max() as u64;
-                let acts = workload::operation(&mut self.random, &self.oracle.now, payload_max);
-                self.submit(&log, acts)?;
+                let actions = workload::operation(&mut self.random, &self.oracle.now, payload_max);
+                self.submit(&log, actions)?;
             }
             if self.has_small_disk && self.random.percent(20) {
-                self.change_room();
+                self.change_free_space();
             }
             if self.random.percent(80) {
                 self.step(&mut stepper);
@@ -186,14 +186,14 @@ impl Drive {
                 return Ok(());
             }
             if log.health().failure.is_some() {
-                self.tally.poisoned += 1;
+                self.stats.poisoned += 1;
                 return self.check_poisoned(&log, &mut stepper);
             }
             if self.random.percent(5) {
                 self.check_reads(&log)?;
             }
         }
-        self.tally.freed_segments += u64::from(log.health().segments < segments);
+        self.stats.freed_segments += u64::from(log.health().segments < segments);
         // Sometimes shut down cleanly.
         if self.random.percent(30) {
             self.disk.set_capacity(u64::MAX);
@@ -204,11 +204,11 @@ impl Drive {
         Ok(())
     }
 
-    fn submit(&mut self, log: &Log, acts: Vec<Act>) -> Result<(), String> {
+    fn submit(&mut self, log: &Log, actions: Vec<Action>) -> Result<(), String> {
         let mut entries = Vec::new();
         let mut result = Ok(());
-        for act in acts {
-            if let Act::Committed(group, id) = act {
+        for action in actions {
+            if let Action::Committed(group, id) = action {
                 if self.has_small_batches {
                     continue;
                 }
@@ -216,16 +216,18 @@ impl Drive {
                 self.committed.insert(group, id);
                 continue;
             }
-            self.oracle.submit(act.clone());
+            self.oracle.submit(action.clone());
             self.has_submitted = true;
-            self.tally.acts += 1;
-            let done = self.oracle.completion(matches!(act, Act::Vote(..)));
-            match act {
-                Act::Append(group, entry) => entries.push((group, entry)),
-                Act::Vote(group, vote) => result = log.save_vote(group, vote, done),
-                Act::TruncateAfter(group, kept) => result = log.truncate_after(group, kept, done),
-                Act::Purge(group, upto) => result = log.purge(group, upto, done),
-                Act::Committed(..) => {}
+            self.stats.actions += 1;
+            let done = self.oracle.completion(matches!(action, Action::Vote(..)));
+            match action {
+                Action::Append(group, entry) => entries.push((group, entry)),
+                Action::Vote(group, vote) => result = log.save_vote(group, vote, done),
+                Action::TruncateAfter(group, kept) => {
+                    result = log.truncate_after(group, kept, done)
+                }
+                Action::Purge(group, upto) => result = log.purge(group, upto, done),
+                Action::Committed(..) => {}
             }
         }
         if let Some((group, _)) = entries.first() {
@@ -244,37 +246,37 @@ impl Drive {
             return Ok(());
         }
         let count = self.random.below(lost.len() as u64 + 1) as usize;
-        for act in lost.into_iter().take(count) {
-            if let Act::Append(_, entry) = &act
+        for action in lost.into_iter().take(count) {
+            if let Action::Append(_, entry) = &action
                 && entry.payload.len() > self.options.payload_bytes_max()
             {
                 break;
             }
-            self.tally.repeated_acts += 1;
-            self.submit(log, vec![act])?;
+            self.stats.repeated_actions += 1;
+            self.submit(log, vec![action])?;
         }
         Ok(())
     }
 
     fn step(&mut self, stepper: &mut Stepper) {
         // The log writes committed IDs at the end of the batch, so the model does the same.
-        let ride_along = std::mem::take(&mut self.committed);
+        let pending_commits = std::mem::take(&mut self.committed);
         if !std::mem::take(&mut self.has_submitted) && !self.has_small_batches {
-            self.committed = ride_along;
+            self.committed = pending_commits;
             return;
         }
         let acknowledged = self.oracle.acknowledged();
-        for (group, id) in ride_along {
-            self.oracle.submit(Act::Committed(group, id));
+        for (group, id) in pending_commits {
+            self.oracle.submit(Action::Committed(group, id));
         }
-        if !stepper.step() && stepper.lacks_room() {
-            self.tally.waits_for_room += 1;
+        if !stepper.step() && stepper.is_out_of_space() {
+            self.stats.waits_for_space += 1;
             // An injected fault only fires once, so the retry can succeed.
             if !self.has_small_disk {
                 stepper.step();
             }
         }
-        self.tally.acknowledged += (self.oracle.acknowledged() - acknowledged) as u64;
+        self.stats.acknowledged += (self.oracle.acknowledged() - acknowledged) as u64;
     }
 
     fn sync_marker(&mut self, stepper: &mut Stepper, log: &Log) {
@@ -291,9 +293,9 @@ impl Drive {
         let observed = Model::observe(log, 1 + self.random.below(8_000) as usize)?;
         let mut expected = self.oracle.now.clone();
         for (group, id) in &self.committed {
-            expected.apply(&Act::Committed(*group, *id));
+            expected.apply(&Action::Committed(*group, *id));
         }
-        if observed != expected.clone().tidy() {
+        if observed != expected.clone().without_empty_groups() {
             return Err(format!("read {observed:#?}\nsubmitted {expected:#?}"));
         }
         if self.random.percent(50) {

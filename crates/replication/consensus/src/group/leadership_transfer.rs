@@ -32,34 +32,34 @@ const LAG_MAX: u64 = 4096;
 
 /// Tracks the terms in which this node must not serve local reads because of a leadership transfer.
 #[derive(Debug)]
-pub(super) struct Handover {
+pub(super) struct TransferFence {
     /// The highest fenced term. All lower terms are fenced as well.
-    barred: watch::Sender<u64>,
+    fenced_term: watch::Sender<u64>,
     pending: Mutex<()>,
 }
 
 /// A receiver that is notified when the highest fenced term changes.
 #[derive(Debug)]
-pub(super) struct HandoverWatch(watch::Receiver<u64>);
+pub(super) struct TransferFenceWatch(watch::Receiver<u64>);
 
-impl Handover {
-    pub(super) fn new() -> Handover {
-        Handover {
-            barred: watch::Sender::new(0),
+impl TransferFence {
+    pub(super) fn new() -> TransferFence {
+        TransferFence {
+            fenced_term: watch::Sender::new(0),
             pending: Mutex::new(()),
         }
     }
 
-    pub(super) fn watch(&self) -> HandoverWatch {
-        HandoverWatch(self.barred.subscribe())
+    pub(super) fn watch(&self) -> TransferFenceWatch {
+        TransferFenceWatch(self.fenced_term.subscribe())
     }
 
     pub(super) fn may_serve_in(&self, term: u64) -> bool {
-        *self.barred.borrow() < term
+        *self.fenced_term.borrow() < term
     }
 }
 
-impl HandoverWatch {
+impl TransferFenceWatch {
     pub(super) fn may_serve_in(&mut self, term: u64) -> bool {
         *self.0.borrow_and_update() < term
     }
@@ -83,23 +83,23 @@ impl<O: Send + 'static> Group<O> {
     }
 
     async fn transfer(&self, to: NodeId) -> Result<(), TransferError> {
-        let handover = &self.inner.handover;
-        let Ok(_only) = handover.pending.try_lock() else {
+        let transfer_fence = &self.inner.transfer_fence;
+        let Ok(_guard) = transfer_fence.pending.try_lock() else {
             return Err(TransferError::Pending);
         };
         self.check_successor(to)?;
-        let before = handover.barred.send_replace(u64::MAX);
-        let (begun, barred) = match self.begin_transfer(to).await {
-            Ok(Begun::InTerm(term)) => (true, term),
-            Ok(Begun::Never) => (false, before),
+        let before = transfer_fence.fenced_term.send_replace(u64::MAX);
+        let (started, fenced_term) = match self.begin_transfer(to).await {
+            Ok(TransferStart::InTerm(term)) => (true, term),
+            Ok(TransferStart::NotStarted) => (false, before),
             Err(_) => return Err(TransferError::Stopped),
         };
-        handover.barred.send_replace(barred);
-        if !begun {
+        transfer_fence.fenced_term.send_replace(fenced_term);
+        if !started {
             let leader = self.leadership().leader;
             return Err(TransferError::NotLeader { leader });
         }
-        self.wait_for_successor(to, barred).await
+        self.wait_for_successor(to, fenced_term).await
     }
 
     /// Checks that `to` is a voter that is caught up enough to take over immediately.
@@ -120,11 +120,13 @@ impl<O: Send + 'static> Group<O> {
         drop(metrics);
         let progress = self.replication();
         let successor = progress.iter().find(|progress| progress.node == to);
-        let is_near = successor.is_some_and(|progress| {
+        let is_caught_up = successor.is_some_and(|progress| {
             progress.matched_index.is_some_and(|m| m + LAG_MAX >= last)
                 && progress.heard_ago.is_some_and(|ago| ago < self.inner.lease)
         });
-        is_near.then_some(()).ok_or(TransferError::NotCaughtUp(to))
+        is_caught_up
+            .then_some(())
+            .ok_or(TransferError::NotCaughtUp(to))
     }
 
     /// Starts the transfer in openraft.
@@ -132,23 +134,23 @@ impl<O: Send + 'static> Group<O> {
     /// The core processes messages in order, so reading its term before and after the request
     /// reveals the term in which the transfer started. If this node won a new term in between, the
     /// request is sent again.
-    async fn begin_transfer(&self, to: NodeId) -> Result<Begun, Fatal<TypeConfig>> {
-        let (mut term, mut leads) = self.own_term().await?;
-        if !leads {
-            return Ok(Begun::Never);
+    async fn begin_transfer(&self, to: NodeId) -> Result<TransferStart, Fatal<TypeConfig>> {
+        let (mut term, mut is_leader) = self.own_term().await?;
+        if !is_leader {
+            return Ok(TransferStart::NotStarted);
         }
         // The loop only repeats if this node has won another election since the previous iteration.
         loop {
             self.inner.raft.trigger().transfer_leader(to.0).await?;
             let before = term;
-            (term, leads) = self.own_term().await?;
+            (term, is_leader) = self.own_term().await?;
             if term == before {
-                return Ok(Begun::InTerm(term));
+                return Ok(TransferStart::InTerm(term));
             }
-            if !leads {
+            if !is_leader {
                 // This node may still win the new term, but only after the transfer request was
                 // processed, so that term does not need to be fenced.
-                return Ok(Begun::InTerm(term - 1));
+                return Ok(TransferStart::InTerm(term - 1));
             }
         }
     }
@@ -158,15 +160,15 @@ impl<O: Send + 'static> Group<O> {
         let own_id = self.inner.node.0;
         let read = core_state(&self.inner.raft, move |state| {
             let vote = state.vote_ref();
-            let leads = vote.committed && vote.leader_id.voted_for == own_id;
-            (vote.leader_id.term, leads)
+            let is_leader = vote.committed && vote.leader_id.voted_for == own_id;
+            (vote.leader_id.term, is_leader)
         });
         read.await
     }
 
-    async fn wait_for_successor(&self, to: NodeId, barred: u64) -> Result<(), TransferError> {
+    async fn wait_for_successor(&self, to: NodeId, fenced_term: u64) -> Result<(), TransferError> {
         let mut leadership = self.watch_leadership();
-        let elected = leadership.wait_for(|now| now.term > barred && now.leader.is_some());
+        let elected = leadership.wait_for(|now| now.term > fenced_term && now.leader.is_some());
         match tokio::time::timeout(TIMEOUT, elected).await {
             Ok(Ok(now)) => match now.leader {
                 Some(leader) if leader != to => Err(TransferError::Elsewhere(leader)),
@@ -178,8 +180,8 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-enum Begun {
+enum TransferStart {
     /// The transfer started in the given term or an earlier one.
     InTerm(u64),
-    Never,
+    NotStarted,
 }

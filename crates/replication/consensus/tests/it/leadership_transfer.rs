@@ -3,13 +3,13 @@ use std::time::{Duration, Instant};
 use squorum_consensus::{ProposeError, Timings, TransferError};
 use squorum_types::NodeId;
 
-use crate::cluster::{Cluster, IDS, LeaseWatch, PATIENT_LEASE, patient};
-use crate::harness::{entry, until};
-use crate::partitions::{Load, assert_kept};
+use crate::cluster::{Cluster, IDS, LONG_LEASE, LeaseWatch, long_timeouts};
+use crate::harness::{entry, wait_until};
+use crate::partitions::{Load, assert_has_entries};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leadership_goes_where_it_is_sent() {
-    let cluster = Cluster::with(patient).await;
+async fn leadership_is_transferred_to_the_target() {
+    let cluster = Cluster::with(long_timeouts).await;
     let leases = LeaseWatch::start(&cluster);
     let load = Load::start(&cluster, 100);
     for round in 0..6 {
@@ -20,7 +20,7 @@ async fn the_leadership_goes_where_it_is_sent() {
         let group = cluster.group(old).clone();
         let transfer = tokio::spawn(async move { group.transfer_leadership(NodeId(to)).await });
         let group = cluster.group(old);
-        until("the old leader to stop serving", || {
+        wait_until("the old leader to stop serving", || {
             !group.leadership().ready_to_serve && !group.can_serve_locally()
         })
         .await;
@@ -36,7 +36,7 @@ async fn the_leadership_goes_where_it_is_sent() {
     cluster.converge().await;
     leases.end().await;
     for member in cluster.members.values() {
-        assert_kept(&member.node, &acknowledged);
+        assert_has_entries(&member.node, &acknowledged);
     }
     cluster.shutdown().await;
 }
@@ -71,8 +71,8 @@ async fn a_transfer_to_a_slow_disk_takes_one_election() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
-    let mut cluster = Cluster::with(patient).await;
+async fn invalid_transfers_are_rejected() {
+    let mut cluster = Cluster::with(long_timeouts).await;
     let leader = cluster.leader().await;
     let [follower, other] = IDS
         .into_iter()
@@ -101,10 +101,10 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
 
     cluster.kill(other).await;
     let group = cluster.group(leader).clone();
-    until("the leader to detect the unresponsive member", || {
+    wait_until("the leader to detect the unresponsive member", || {
         let progress = group.replication();
         let other = progress.iter().find(|p| p.node == NodeId(other)).unwrap();
-        other.heard_ago.is_none_or(|ago| ago > PATIENT_LEASE)
+        other.heard_ago.is_none_or(|ago| ago > LONG_LEASE)
     })
     .await;
     let rejected = group.transfer_leadership(NodeId(other)).await;
@@ -116,16 +116,16 @@ async fn only_a_leader_hands_over_and_only_to_who_can_take_it() {
 /// If the transfer request is lost, the old leader must still not serve in the term in which it
 /// gave up its lease.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_handover_that_fails_leaves_nobody_serving_twice() {
+async fn a_failed_transfer_never_leaves_two_nodes_serving() {
     let cluster = Cluster::new().await;
     let leases = LeaseWatch::start(&cluster);
     for _ in 0..3 {
         let leader = cluster.leader().await;
         let to = IDS.into_iter().find(|id| *id != leader).unwrap();
         let group = cluster.group(leader).clone();
-        until("the followers to respond", || {
-            let heard = group.replication();
-            heard.iter().filter(|p| p.heard_ago.is_some()).count() == 2
+        wait_until("the followers to respond", || {
+            let progress = group.replication();
+            progress.iter().filter(|p| p.heard_ago.is_some()).count() == 2
         })
         .await;
         let term = group.leadership().term;

@@ -19,24 +19,24 @@ use super::registry::{Registry, RunningGroup};
 
 /// Triggers heartbeats every `period` until no groups are registered.
 pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
-    let mut beats = interval(period);
+    let mut ticks = interval(period);
     // After a stall, a single heartbeat is enough. There is no need to catch up on missed ticks.
-    beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        beats.tick().await;
+        ticks.tick().await;
         let Some(registry) = registry.upgrade() else {
             return;
         };
-        let Some(groups) = registry.pulse_groups() else {
+        let Some(groups) = registry.ticker_groups() else {
             return;
         };
         for group in groups {
-            beat(&group, &registry.contacts);
+            trigger_heartbeat(&group, &registry.contacts);
         }
     }
 }
 
-fn beat(group: &Arc<RunningGroup>, contacts: &Contacts) {
+fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts) {
     if leads_and_may_send(group, contacts) {
         let trigger = group.raft.trigger();
         let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
@@ -51,12 +51,12 @@ fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts) -> bool {
     let metrics = metrics.borrow_watched();
     let leads = metrics.state == ServerState::Leader;
     let now = Instant::now();
-    let Some(since) = group.led_since(leads.then_some(metrics.current_term), now) else {
+    let Some(since) = group.leader_since(leads.then_some(metrics.current_term), now) else {
         return false;
     };
     let voters = metrics.membership_config.voter_ids();
     let others = voters.filter(|voter| *voter != metrics.id).map(NodeId);
     contacts
-        .silent_since(others, since)
-        .is_none_or(|silent_since| may_send(now - silent_since, group.lease))
+        .last_quorum_contact(others, since)
+        .is_none_or(|last_quorum_contact| may_send(now - last_quorum_contact, group.lease))
 }

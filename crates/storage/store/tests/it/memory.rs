@@ -4,9 +4,9 @@ use squorum_store::conformance::{self, Subject};
 use squorum_store::memory::{Fault, MemoryStore, Operation};
 use squorum_store::{Store, StoreError, View, WriteBatch};
 
-struct Twin(MemoryStore);
+struct MemorySubject(MemoryStore);
 
-impl Subject for Twin {
+impl Subject for MemorySubject {
     type Store = MemoryStore;
 
     fn store(&self) -> &MemoryStore {
@@ -26,8 +26,12 @@ impl Subject for Twin {
 fn conforms() {
     for seed in crate::seed()..crate::seed() + crate::size(4, 200) as u64 {
         println!("SQUORUM_SEED={seed}");
-        conformance::test_all(|| Twin(MemoryStore::new()), seed, 2_000);
-        conformance::test_all(|| Twin(MemoryStore::with_memtable_bytes(2_000)), seed, 500);
+        conformance::test_all(|| MemorySubject(MemoryStore::new()), seed, 2_000);
+        conformance::test_all(
+            || MemorySubject(MemoryStore::with_memtable_bytes(2_000)),
+            seed,
+            500,
+        );
     }
 }
 
@@ -64,7 +68,7 @@ fn a_crash_leaves_any_prefix_and_closes_old_handles() {
 }
 
 #[test]
-fn faults_strike_once_with_or_without_effect() {
+fn faults_trigger_once_with_or_without_effect() {
     for takes_effect in [false, true] {
         let store = MemoryStore::new();
         store.inject(Fault {

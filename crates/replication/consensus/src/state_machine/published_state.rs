@@ -6,17 +6,17 @@ use crate::raft_types::term_index;
 
 /// The latest applied state of a group, published by the apply thread for other threads to read.
 #[derive(Debug)]
-pub(crate) struct Publication {
+pub(crate) struct PublishedState {
     applied: Mutex<AppliedState>,
     /// The term of the last applied entry. Once this equals a leader's own term, the leader has
     /// applied every entry committed in earlier terms.
     term: watch::Sender<u64>,
 }
 
-impl Publication {
-    pub(crate) fn new(applied: AppliedState) -> Publication {
+impl PublishedState {
+    pub(crate) fn new(applied: AppliedState) -> PublishedState {
         let term = watch::Sender::new(term_of(&applied));
-        Publication {
+        PublishedState {
             applied: Mutex::new(applied),
             term,
         }
