@@ -60,8 +60,8 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// Minimum wait timeout for a read. openraft interprets a timeout of zero as "use the lease
-/// duration".
+/// Minimum wait timeout for a read. With a timeout of zero, openraft fails the read immediately
+/// instead of waiting for a quorum.
 const MIN_WAIT: Duration = Duration::from_millis(1);
 
 fn from_read_error(
