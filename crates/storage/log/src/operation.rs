@@ -1,10 +1,18 @@
-//! What is submitted to the log, in the order in which it reaches the disk.
+//! The operations that can be submitted to the log, and their completions.
 
 use bytes::Bytes;
 use squorum_types::GroupId;
 
 use crate::entry::{Entry, LogId};
+use crate::error::LogError;
 use crate::format::record;
+
+/// A callback that receives the result of an operation. `Ok` means that the operation is durable.
+///
+/// Completions run on the writer thread in submission order, so they must return quickly. A
+/// completion must not submit another operation, because that could block the writer thread on
+/// itself.
+pub type Completion = Box<dyn FnOnce(Result<(), LogError>) + Send>;
 
 #[derive(Debug)]
 pub(crate) enum Operation {
@@ -16,7 +24,8 @@ pub(crate) enum Operation {
 }
 
 impl Operation {
-    /// Bytes on disk, and roughly in the queue.
+    /// Returns the size of the operation on disk, which also approximates its memory use in the
+    /// queue.
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Operation::Append { entries, .. } => entries

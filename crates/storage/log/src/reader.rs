@@ -1,4 +1,5 @@
-//! Reading entries: from the tail if they are there, else from disk, verified.
+//! Reads entries from the in-memory tail, falling back to disk. Entries read from disk are verified
+//! against their checksums.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -16,15 +17,17 @@ use crate::state::State;
 
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// A stretch of a segment in which a group's entries `next .. until` stand.
-struct Span {
+/// A region of a segment that starts at `offset` and contains a group's entries up to, but not
+/// including, index `until`.
+struct Region {
     file: Arc<dyn File>,
     segment: u64,
     offset: u64,
     until: u64,
 }
 
-/// Entries read so far, up to a number of bytes, but at least one.
+/// The entries read so far and the remaining byte budget. The first entry is accepted even if it
+/// exceeds the budget.
 struct Collected {
     next: u64,
     end: u64,
@@ -37,7 +40,7 @@ impl Collected {
         self.next >= self.end || (self.usable_bytes == 0 && !self.entries.is_empty())
     }
 
-    /// False if the entry has no room.
+    /// Adds an entry, or returns `false` if it would exceed the budget.
     fn add(&mut self, entry: Entry) -> bool {
         let bytes = entry.payload.len() + HEADER_BYTES;
         if bytes > self.usable_bytes && !self.entries.is_empty() {
@@ -51,7 +54,7 @@ impl Collected {
     }
 }
 
-/// The live entries of `range`, as many as fit into `max_bytes`.
+/// Reads the live entries in `range`, up to `max_bytes` bytes.
 pub(crate) fn read(
     shared: &Shared,
     group: GroupId,
@@ -84,19 +87,20 @@ pub(crate) fn read(
             }
             return Ok(collected.entries);
         }
-        let span = span(&state, group, from, tail_first)?;
+        let region = region(&state, group, from, tail_first)?;
         drop(state);
-        if let Err(error) = read_span(&span, group, &mut collected) {
-            // Purged and reused meanwhile? Then look again; else it is what it looks like.
-            if shared.state.lock().files.contains_key(&span.segment) {
+        if let Err(error) = read_region(&region, group, &mut collected) {
+            // The segment may have been purged and recycled during the read, in which case we
+            // retry. If the segment is still in use, the error is real.
+            if shared.state.lock().files.contains_key(&region.segment) {
                 return Err(error);
             }
         }
     }
 }
 
-/// Confines what is wanted to what is live. False if nothing is left, or there is now a gap
-/// between what was read and what is live.
+/// Restricts the requested range to the live entries. Returns `false` if nothing is left to read,
+/// or if a concurrent purge has left a gap after the entries already read.
 fn clamp(state: &State, group: GroupId, collected: &mut Collected) -> bool {
     let Some(group) = state.groups.get(&group) else {
         return false;
@@ -112,18 +116,18 @@ fn clamp(state: &State, group: GroupId, collected: &mut Collected) -> bool {
     collected.next < collected.end
 }
 
-fn span(
+fn region(
     state: &State,
     group: GroupId,
     index: u64,
     tail_first: Option<u64>,
-) -> Result<Span, LogError> {
+) -> Result<Region, LogError> {
     let positions = state.groups.get(&group).map(|group| &group.positions);
     let Some((position, next)) = positions.and_then(|positions| positions.floor(index)) else {
         return Err(LogError::Corrupt {
             segment: 0,
             offset: 0,
-            detail: "an entry has no place",
+            detail: "the entry is missing from the index",
         });
     };
     let Some(file) = state.files.get(&position.segment) else {
@@ -136,7 +140,7 @@ fn span(
     };
     let until = next.unwrap_or(u64::MAX).min(tail_first.unwrap_or(u64::MAX));
     let (segment, offset) = (position.segment, position.offset);
-    Ok(Span {
+    Ok(Region {
         file: Arc::clone(file),
         segment,
         offset,
@@ -144,24 +148,24 @@ fn span(
     })
 }
 
-fn read_span(span: &Span, group: GroupId, collected: &mut Collected) -> Result<(), LogError> {
-    let segment = span.segment;
+fn read_region(region: &Region, group: GroupId, collected: &mut Collected) -> Result<(), LogError> {
+    let segment = region.segment;
     let io = |source| LogError::Read {
         segment,
         source: Arc::new(source),
     };
-    let length = span.file.len().map_err(io)?;
-    let mut cursor = Cursor::new(&*span.file, length, span.offset, CHUNK_BYTES);
+    let length = region.file.len().map_err(io)?;
+    let mut cursor = Cursor::new(&*region.file, length, region.offset, CHUNK_BYTES);
     let mut sequence = None;
-    while !collected.is_complete() && collected.next < span.until {
+    while !collected.is_complete() && collected.next < region.until {
         let corrupt = |detail| LogError::Corrupt {
             segment,
             offset: cursor.offset(),
             detail,
         };
-        let missing = corrupt("the records end too early");
-        let out_of_order = corrupt("records are not in sequence");
-        let damaged = corrupt("a record does not match its checksum");
+        let missing = corrupt("unexpected end of segment");
+        let out_of_order = corrupt("records are out of sequence");
+        let damaged = corrupt("record checksum mismatch");
         let header = cursor.header().map_err(io)?.ok_or(missing)?;
         if sequence.is_some_and(|sequence| header.sequence != sequence + 1) {
             return Err(out_of_order);

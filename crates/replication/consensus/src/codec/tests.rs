@@ -1,4 +1,5 @@
-//! Golden bytes: what is on disk somewhere must stay readable for ever.
+//! Golden tests for the on-disk encodings. Data written by any earlier version must remain
+//! readable.
 #![allow(clippy::unwrap_used)]
 
 use bytes::Bytes;
@@ -68,7 +69,7 @@ fn applied_rows() {
 }
 
 #[test]
-fn what_is_not_known_is_refused() {
+fn invalid_encodings_are_rejected() {
     assert_eq!(decode_vote(b""), Err(CodecError::Empty { what: "vote" }));
     assert_eq!(
         decode_vote(b"\x02"),

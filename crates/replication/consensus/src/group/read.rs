@@ -11,11 +11,12 @@ use crate::error::ReadError;
 use crate::raft_types::term_index;
 
 impl<O: Send + 'static> Group<O> {
-    /// Confirms with a quorum that this node leads now, and waits until its state has everything
-    /// that was committed before the call (read index). Answers the index that the state has
-    /// reached at least.
+    /// Prepares a linearizable read using the ReadIndex protocol.
+    ///
+    /// Confirms with a quorum that this node is still the leader, then waits until every entry
+    /// committed before the call has been applied. Returns a lower bound on the applied index.
     pub async fn confirm_leadership(&self, deadline: Instant) -> Result<u64, ReadError> {
-        let asked_at = Instant::now();
+        let started_at = Instant::now();
         let confirm = async {
             let wait = deadline
                 .saturating_duration_since(Instant::now())
@@ -28,7 +29,7 @@ impl<O: Send + 'static> Group<O> {
                 .await
                 .map_err(from_read_error)?;
             let (term, index) = term_index(read.log_id());
-            self.heard_since(asked_at, term).await?;
+            self.wait_for_quorum_ack(started_at, term).await?;
             Ok(index)
         };
         tokio::time::timeout_at(deadline, confirm)
@@ -36,23 +37,31 @@ impl<O: Send + 'static> Group<O> {
             .unwrap_or(Err(ReadError::NoQuorum))
     }
 
-    /// Waits until a quorum has taken what this node sent as the leader of `term` after `moment`. openraft
-    /// has seen to that, but dates answers too late at times: see [`Promises`](crate::transport::Promises).
-    async fn heard_since(&self, moment: Instant, term: u64) -> Result<(), ReadError> {
+    /// Waits until a quorum has acknowledged a message that this node sent after `since` as the
+    /// leader of `term`.
+    ///
+    /// openraft performs the same check, but it sometimes attributes an acknowledgement to a later
+    /// request. See [`LeaseAcks`](crate::transport::LeaseAcks).
+    async fn wait_for_quorum_ack(&self, since: Instant, term: u64) -> Result<(), ReadError> {
         let configs = || {
             let metrics = self.inner.metrics.borrow_watched();
             let membership = metrics.membership_config.membership();
             membership.get_joint_config().clone()
         };
         let leader = (self.inner.node, term);
-        let heard = self.inner.promises.of_quorum_after(moment, leader, configs);
-        // A heartbeat is on the way. A node that is not heard for a lease does not lead.
-        let heard = tokio::time::timeout(self.inner.lease, heard).await;
-        heard.map_err(|_| ReadError::NoQuorum)
+        let acked = self
+            .inner
+            .lease_acks
+            .wait_for_quorum_after(since, leader, configs);
+        // A heartbeat is already in flight. If no quorum responds within one lease period, this
+        // node can no longer act as the leader.
+        let acked = tokio::time::timeout(self.inner.lease, acked).await;
+        acked.map_err(|_| ReadError::NoQuorum)
     }
 }
 
-/// openraft takes a wait of zero for "use the lease".
+/// Minimum wait timeout for a read. With a timeout of zero, openraft fails the read immediately
+/// instead of waiting for a quorum.
 const MIN_WAIT: Duration = Duration::from_millis(1);
 
 fn from_read_error(

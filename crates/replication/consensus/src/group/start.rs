@@ -11,9 +11,9 @@ use squorum_types::GroupId;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
 
-use super::elections::ElectionClock;
-use super::handover::Handover;
+use super::elections::ElectionTimer;
 use super::leadership::LeadershipWatch;
+use super::leadership_transfer::TransferFence;
 use super::{Group, Inner};
 use crate::campaign::Campaign;
 use crate::entry_log::{EntryLog, LogStorage, LogView, from_log};
@@ -22,19 +22,21 @@ use crate::options::{ApplyOn, GroupOptions};
 use crate::raft_types::LogId;
 use crate::rows::StoredState;
 use crate::snapshot::{GroupStore, SnapshotStore};
-use crate::state_machine::{Applier, Jobs, Publication, ReplicatedState, StateMachine, Worker};
-use crate::transport::{Ballots, Network, Promises, RaftTransport, RunningGroup};
+use crate::state_machine::{Applier, Jobs, PublishedState, ReplicatedState, StateMachine, Worker};
+use crate::transport::{Ballots, LeaseAcks, Network, RaftTransport, RunningGroup};
 
 impl<O: Send + 'static> Group<O> {
-    /// Starts a group on this node, which must be within a tokio runtime. `state` must be as the
-    /// store's rows have it. Returns when everything that this node knows to be committed is
-    /// applied again.
+    /// Starts a Raft group on this node. Returns once all entries known to be committed have been
+    /// reapplied.
     ///
-    /// A new group does nothing before it is founded ([`initialize`](Self::initialize)) or hears
-    /// of another member.
+    /// This must be called from within a Tokio runtime, and `state` must match the contents of
+    /// `store`.
+    ///
+    /// A new group stays idle until it is bootstrapped with [`initialize`](Self::initialize) or is
+    /// contacted by another member.
     #[allow(
         clippy::too_many_lines,
-        reason = "a list of parts and how they hang together"
+        reason = "straight-line code that wires the components together"
     )]
     pub async fn start<S, R>(
         options: GroupOptions,
@@ -51,25 +53,25 @@ impl<O: Send + 'static> Group<O> {
         let config = options.config()?;
         let (group, node) = (options.group, options.node);
         let stored = StoredState::read(&store, group)?;
-        check_log_explains_state(&options, &*log, &stored)?;
-        drop_overruled_tail(group, &*log, &stored)?;
+        check_state_not_ahead_of_log(&options, &*log, &stored)?;
+        discard_conflicting_log(group, &*log, &stored)?;
         let lease = Duration::from_millis(config.election_timeout_max);
         let heartbeat_interval = Duration::from_millis(options.timings.heartbeat_interval_ms);
         let entries = Arc::clone(&log);
         let parts = Parts::new(&options, log, store, state, stored)?;
         let flushed = Arc::clone(&parts.machine.flushed);
-        let publication = Arc::clone(&parts.machine.publication);
+        let published_state = Arc::clone(&parts.machine.published_state);
         let view = Arc::clone(&parts.machine.log);
         let snapshots = Arc::clone(&parts.machine.store);
-        let may_owe_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
+        let may_have_granted_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
         let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
-        let promises = Arc::<Promises>::default();
+        let lease_acks = Arc::<LeaseAcks>::default();
         let network = Network {
             transport: Arc::clone(&transport),
             group,
             holds: Arc::clone(&view.holds),
             ballots: Arc::clone(&ballots),
-            promises: Arc::clone(&promises),
+            lease_acks: Arc::clone(&lease_acks),
             apply_on: options.apply_on,
             heartbeat_interval,
         };
@@ -80,30 +82,34 @@ impl<O: Send + 'static> Group<O> {
                 group,
                 reason: error.to_string(),
             })?;
-        // Before it restarted, this node may have promised a lease to the leader that it followed, and
-        // openraft does not remember.
-        let owed = if may_owe_lease { lease } else { Duration::ZERO };
-        let votes_from = Instant::now() + owed;
-        let clock = ElectionClock::new(&raft, lease, Arc::clone(&ballots));
-        let elections = tokio::spawn(clock.run(votes_from));
+        // This node may have granted a lease to its leader before the restart. openraft does not
+        // persist leases, so wait for one lease period before voting.
+        let vote_delay = if may_have_granted_lease {
+            lease
+        } else {
+            Duration::ZERO
+        };
+        let may_vote_at = Instant::now() + vote_delay;
+        let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots));
+        let elections = tokio::spawn(timer.run(may_vote_at));
         let running = RunningGroup {
             id: group,
             raft: raft.clone(),
             store: snapshots,
             apply_on: options.apply_on,
-            votes_from,
+            may_vote_at,
             lease,
             ballots,
-            led: Mutex::new(None),
+            leader_term: Mutex::new(None),
             incoming: AtomicU64::new(0),
         };
         let registration = transport.registry().register(running, heartbeat_interval);
-        let handover = Handover::new();
+        let transfer_fence = TransferFence::new();
         let (watch, leadership) = LeadershipWatch::new(
             (group, node),
             &raft,
-            &publication,
-            &handover,
+            &published_state,
+            &transfer_fence,
             (registration, on_fatal),
         );
         tokio::spawn(watch.run());
@@ -113,8 +119,8 @@ impl<O: Send + 'static> Group<O> {
             metrics: raft.metrics(),
             raft,
             leadership,
-            handover,
-            publication,
+            transfer_fence,
+            published_state,
             entries,
             log: view,
             flushed,
@@ -122,10 +128,10 @@ impl<O: Send + 'static> Group<O> {
             entry_bytes_max: options.entry_bytes_max,
             log_bytes_kept: options.log_bytes_kept,
             lease,
-            promises,
+            lease_acks,
             sleep: options.sleep,
             elections: tokio::sync::Mutex::new(Some(elections)),
-            applier_ended: tokio::sync::Mutex::new(Some(parts.applier_ended)),
+            applier_exited: tokio::sync::Mutex::new(Some(parts.applier_exited)),
         };
         Ok(Group {
             inner: Arc::new(inner),
@@ -134,15 +140,16 @@ impl<O: Send + 'static> Group<O> {
     }
 }
 
-/// What openraft works on.
+/// The log storage and state machine that are passed to openraft.
 pub(crate) struct Parts {
     pub(crate) storage: LogStorage,
     pub(crate) machine: StateMachine,
-    pub(crate) applier_ended: oneshot::Receiver<()>,
+    pub(crate) applier_exited: oneshot::Receiver<()>,
 }
 
 impl Parts {
-    /// Starts the apply thread, which ends when the state machine is dropped.
+    /// Creates the storage adapters and starts the apply thread. The thread exits when the state
+    /// machine is dropped.
     pub(crate) fn new<S: Store, R: ReplicatedState<S>>(
         options: &GroupOptions,
         log: Arc<dyn EntryLog>,
@@ -154,11 +161,11 @@ impl Parts {
         if let Some(id) = &stored.applied.log_id {
             state.committed(id.index());
         }
-        // What an opened store holds is on disk: the log may be purged up to it, and it is a
-        // snapshot.
+        // Everything in a freshly opened store is on disk, so its applied state serves as the
+        // current snapshot and the log may be purged up to it.
         let view = Arc::new(LogView::open(&*log, group, stored.applied.log_id)?);
         let current = stored.applied.log_id.map(|_| stored.applied.clone());
-        let publication = Arc::new(Publication::new(stored.applied));
+        let published_state = Arc::new(PublishedState::new(stored.applied));
         let snapshots: Arc<dyn SnapshotStore> = Arc::new(GroupStore {
             store: store.clone(),
             group,
@@ -168,10 +175,10 @@ impl Parts {
             group,
             store,
             state,
-            publication: Arc::clone(&publication),
+            published_state: Arc::clone(&published_state),
             snapshots: Arc::clone(&snapshots),
         };
-        let (ended, applier_ended) = oneshot::channel();
+        let (ended, applier_exited) = oneshot::channel();
         let jobs = match options.apply_on {
             ApplyOn::OwnThread => spawn(group, Box::new(applier), ended)?,
             ApplyOn::Caller => Jobs::Inline {
@@ -182,7 +189,7 @@ impl Parts {
         let machine = StateMachine {
             jobs,
             apply_on: options.apply_on,
-            publication,
+            published_state,
             log: Arc::clone(&view),
             store: snapshots,
             flushed: Arc::new(Mutex::new(None)),
@@ -193,12 +200,12 @@ impl Parts {
         Ok(Parts {
             storage,
             machine,
-            applier_ended,
+            applier_exited,
         })
     }
 }
 
-/// Starts the thread that does the jobs. `ended` is dropped when it has ended.
+/// Spawns the apply thread. `ended` is dropped when the thread exits.
 fn spawn(
     group: GroupId,
     worker: Box<dyn Worker>,
@@ -206,10 +213,11 @@ fn spawn(
 ) -> Result<Jobs, StartError> {
     let (queue, jobs) = sync_channel(1);
     std::thread::Builder::new()
-        // Linux shows 15 characters.
+        // Linux truncates thread names to 15 characters.
         .name(format!("apply-{}", group.0))
         .spawn(move || {
-            // Locals are dropped in the reverse order, also by a panic: the worker first.
+            // Locals are dropped in reverse order, even during a panic, so the worker is dropped
+            // before the exit is signaled.
             let _ended = ended;
             let mut worker = worker;
             while let Ok(job) = jobs.recv()
@@ -220,9 +228,11 @@ fn spawn(
     Ok(Jobs::Thread(queue))
 }
 
-/// The state may lie beyond the log's end only if it came from a snapshot and the crash came before
-/// the log learned of it.
-fn check_log_explains_state(
+/// Checks that the applied state is not ahead of the log.
+///
+/// The only valid exception is a state that was installed from a snapshot, if the node crashed
+/// before the log was updated.
+fn check_state_not_ahead_of_log(
     options: &GroupOptions,
     log: &dyn EntryLog,
     stored: &StoredState,
@@ -231,19 +241,21 @@ fn check_log_explains_state(
     if stored.applied.log_id <= last || stored.applied.log_id == stored.installed.log_id {
         return Ok(());
     }
-    let show = |id: Option<LogId>| id.map_or_else(|| "nothing".to_string(), |id| id.to_string());
+    let describe = |id: Option<LogId>| id.map_or_else(|| "none".to_string(), |id| id.to_string());
     Err(StartError::StateBeyondLog {
         group: options.group,
-        state: show(stored.applied.log_id),
-        log: show(last),
+        state: describe(stored.applied.log_id),
+        log: describe(last),
     })
 }
 
-/// A snapshot is on disk when it replaces the rows; only later the log is told that it overrules the
-/// tail of a leader that was deposed. If the crash came between, the log still has that tail, under the
-/// indexes of what the rows hold. openraft refuses the two together, and purging up to the rows would
-/// leave the entries above them.
-fn drop_overruled_tail(
+/// Discards the log if it conflicts with an installed snapshot.
+///
+/// A snapshot is durable as soon as it is installed, but conflicting entries from a deposed leader
+/// are only truncated afterwards. A crash between these steps leaves stale entries at indexes that
+/// the snapshot covers. openraft refuses to start in that state, and purging up to the snapshot
+/// would leave the later stale entries in place.
+fn discard_conflicting_log(
     group: GroupId,
     log: &dyn EntryLog,
     stored: &StoredState,
@@ -253,8 +265,13 @@ fn drop_overruled_tail(
     if last >= applied || index(last) < index(applied) {
         return Ok(());
     }
-    tracing::warn!(?last, ?applied, "the log's tail is overruled by a snapshot");
-    // Drops the whole log: entries beyond the rows were overruled by what the rows hold.
+    tracing::warn!(
+        group = group.0,
+        last_index = index(last),
+        applied_index = index(applied),
+        "discarding log entries that conflict with an installed snapshot"
+    );
+    // Discard the whole log, because the entries after the snapshot conflict with it too.
     let dropped = log.truncate_after(group, None);
     dropped.map_err(|error| StartError::Raft {
         group,
@@ -274,7 +291,7 @@ mod tests {
     use crate::testing::small_log;
 
     #[test]
-    fn a_tail_that_a_snapshot_overruled_is_dropped() {
+    fn a_log_that_conflicts_with_a_snapshot_is_discarded() {
         const GROUP: GroupId = GroupId(1);
         let last_with = |term, index| {
             let directory = tempfile::tempdir().unwrap();
@@ -293,7 +310,7 @@ mod tests {
                 applied: installed.clone(),
                 installed,
             };
-            drop_overruled_tail(GROUP, &log, &stored).unwrap();
+            discard_conflicting_log(GROUP, &log, &stored).unwrap();
             log.state(GROUP).last.map(|last| last.index)
         };
         for index in [3, 5] {

@@ -4,81 +4,84 @@ use bytes::Bytes;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use super::on_disk::OnDisk;
+use super::on_disk::BackgroundDrop;
 use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotStore, chunk};
 use crate::options::ApplyOn;
 
-/// A snapshot that comes in, chunk by chunk. Meanwhile a thread of its own makes the store's tables
-/// from the chunks, so that little is left to do when all have come. The group goes on until then.
+/// A snapshot that is being received from the leader.
+///
+/// A background thread builds the store's table files as chunks arrive, so little work remains
+/// after the last chunk. The group keeps running during the transfer.
 pub(crate) struct IncomingSnapshot {
     store: Arc<dyn SnapshotStore>,
-    way: Way,
+    sink: Sink,
     is_complete: bool,
 }
 
-enum Way {
+enum Sink {
     Thread {
         chunks: mpsc::Sender<Bytes>,
         prepared: JoinHandle<Result<SnapshotData, SnapshotError>>,
     },
-    /// Keeps the chunks in memory where no threads may be used.
+    /// Buffers the chunks in memory. This is used in simulations, which cannot spawn threads.
     Memory(Vec<Bytes>),
 }
 
 impl IncomingSnapshot {
     pub(crate) fn begin(store: Arc<dyn SnapshotStore>, apply_on: ApplyOn) -> IncomingSnapshot {
-        let way = match apply_on {
+        let sink = match apply_on {
             ApplyOn::OwnThread => {
-                // What the thread has in hand, and one more.
+                // Buffer one chunk in addition to the chunk that the thread is processing.
                 let (chunks, incoming) = mpsc::channel(1);
                 let store = Arc::clone(&store);
-                let prepare = move || prepare(&*store, Box::new(Incoming(incoming)), apply_on);
+                let prepare = move || prepare(&*store, Box::new(ChannelChunks(incoming)), apply_on);
                 let prepared = tokio::task::spawn_blocking(prepare);
-                Way::Thread { chunks, prepared }
+                Sink::Thread { chunks, prepared }
             }
-            ApplyOn::Caller => Way::Memory(Vec::new()),
+            ApplyOn::Caller => Sink::Memory(Vec::new()),
         };
         IncomingSnapshot {
             store,
-            way,
+            sink,
             is_complete: false,
         }
     }
 
-    /// Whether the last chunk has come.
+    /// Returns `true` if the final chunk has been received.
     pub(crate) fn is_complete(&self) -> bool {
         self.is_complete
     }
 
-    /// Takes a chunk when there is room for it. Only [`finish`](Self::finish) tells whether it was
-    /// damaged.
+    /// Adds a chunk, waiting until the buffer has capacity for it. Corrupt chunks are not reported
+    /// until [`finish`](Self::finish) is called.
     pub(crate) async fn push(&mut self, bytes: Bytes) {
         self.is_complete = chunk::is_end(&bytes);
-        match &mut self.way {
-            Way::Thread { chunks, .. } => {
-                // The thread has ended early: the snapshot was damaged.
+        match &mut self.sink {
+            Sink::Thread { chunks, .. } => {
+                // The send only fails if the thread exited early because the snapshot is corrupt.
                 self.is_complete |= chunks.send(bytes).await.is_err();
             }
-            Way::Memory(chunks) => chunks.push(bytes),
+            Sink::Memory(chunks) => chunks.push(bytes),
         }
     }
 
-    /// The whole snapshot, ready to be installed. Fails if anything is damaged or missing.
+    /// Returns the complete snapshot, ready to be installed. Fails if any chunk is corrupt or
+    /// missing.
     pub(crate) async fn finish(self) -> Result<SnapshotData, SnapshotError> {
-        match self.way {
-            Way::Thread { chunks, prepared } => {
+        match self.sink {
+            Sink::Thread { chunks, prepared } => {
                 drop(chunks);
                 match prepared.await {
                     Ok(prepared) => prepared,
                     Err(error) => match error.try_into_panic() {
                         Ok(panic) => std::panic::resume_unwind(panic),
-                        // The runtime ends, and with it whoever waits here.
+                        // The runtime is shutting down and will drop this task as well.
                         Err(_) => std::future::pending().await,
                     },
                 }
             }
-            Way::Memory(chunks) => {
-                let chunks = Box::new(Kept(chunks.into_iter()));
+            Sink::Memory(chunks) => {
+                let chunks = Box::new(BufferedChunks(chunks.into_iter()));
                 prepare(&*self.store, chunks, ApplyOn::Caller)
             }
         }
@@ -91,22 +94,26 @@ fn prepare(
     apply_on: ApplyOn,
 ) -> Result<SnapshotData, SnapshotError> {
     let (header, rows) = store.prepare(SnapshotData::new(chunks)?)?;
-    // This leaves the last step little to flush of what others wrote meanwhile.
+    // Flush the writes that other groups made during the transfer now, so that the final
+    // installation step has little left to flush.
     store.flush()?;
-    Ok(SnapshotData::prepared(header, OnDisk::new(rows, apply_on)))
+    Ok(SnapshotData::prepared(
+        header,
+        BackgroundDrop::new(rows, apply_on),
+    ))
 }
 
-struct Incoming(mpsc::Receiver<Bytes>);
+struct ChannelChunks(mpsc::Receiver<Bytes>);
 
-impl ChunkSource for Incoming {
+impl ChunkSource for ChannelChunks {
     fn next_chunk(&mut self) -> Result<Option<Bytes>, SnapshotError> {
         Ok(self.0.blocking_recv())
     }
 }
 
-struct Kept(std::vec::IntoIter<Bytes>);
+struct BufferedChunks(std::vec::IntoIter<Bytes>);
 
-impl ChunkSource for Kept {
+impl ChunkSource for BufferedChunks {
     fn next_chunk(&mut self) -> Result<Option<Bytes>, SnapshotError> {
         Ok(self.0.next())
     }

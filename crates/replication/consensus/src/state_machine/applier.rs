@@ -1,12 +1,12 @@
-//! Applies a group's entries, on the group's own thread.
+//! Applies committed entries on the group's apply thread.
 //!
 //! Invariants:
-//! 1. A batch of entries becomes one [`Overlay`] and one commit, together with the row that says
-//!    how far it went.
-//! 2. Nobody hears of an entry before that commit: first [`ReplicatedState::committed`], then the
-//!    published index, then the proposers.
-//! 3. After the first failure nothing more is applied: the job is answered with it, and openraft
-//!    stops the group.
+//! 1. Each batch of entries is written through one [`Overlay`] and committed atomically, together
+//!    with the new applied state.
+//! 2. No effect of an entry is visible before that commit. Afterwards, the applier calls
+//!    [`ReplicatedState::committed`], publishes the applied index and responds to the proposers, in
+//!    that order.
+//! 3. No entry is applied after a failure. The job returns the error, and openraft stops the group.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use openraft::storage::ApplyResponder;
 use squorum_store::{Overlay, Store, StoreError, Txn};
 use squorum_types::GroupId;
 
-use super::{Committed, Job, Publication, ReplicatedState, Worker};
+use super::{Committed, Job, PublishedState, ReplicatedState, Worker};
 use crate::codec;
 use crate::codec::AppliedState;
 use crate::raft_types::{Reply, StoredMembership, TypeConfig};
@@ -26,25 +26,25 @@ pub(crate) struct Applier<S, R> {
     pub(crate) group: GroupId,
     pub(crate) store: S,
     pub(crate) state: R,
-    pub(crate) publication: Arc<Publication>,
+    pub(crate) published_state: Arc<PublishedState>,
     pub(crate) snapshots: Arc<dyn SnapshotStore>,
 }
 
 impl<S: Store, R: ReplicatedState<S>> Worker for Applier<S, R> {
     fn work(&mut self, job: Job) -> bool {
-        // Nobody waits for the answer if the group was shut down meanwhile.
+        // Send errors are ignored, because the receiver is dropped when the group shuts down.
         match job {
             Job::Apply { batch, done } => {
                 let result = self.apply(batch);
-                let is_well = result.is_ok();
+                let succeeded = result.is_ok();
                 let _ = done.send(result);
-                is_well
+                succeeded
             }
             Job::Install { snapshot, done } => {
                 let result = self.install(snapshot);
-                let is_well = result.is_ok();
+                let succeeded = result.is_ok();
                 let _ = done.send(result);
-                is_well
+                succeeded
             }
         }
     }
@@ -58,10 +58,10 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
         let last = last.log_id;
         let mut applied = AppliedState {
             log_id: Some(last),
-            ..self.publication.applied()
+            ..self.published_state.applied()
         };
         let mut txn = Overlay::new(&self.store);
-        let mut answers: Vec<(ApplyResponder<TypeConfig>, Reply)> = Vec::with_capacity(batch.len());
+        let mut replies: Vec<(ApplyResponder<TypeConfig>, Reply)> = Vec::with_capacity(batch.len());
         for (entry, responder) in batch {
             let reply = match entry.payload {
                 EntryPayload::Blank => Reply::none(),
@@ -72,7 +72,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
                 EntryPayload::Normal(command) => {
                     let body = codec::entry::body(&command);
                     let wants_outcome = responder.is_some();
-                    Reply::of(self.state.apply(
+                    Reply::new(self.state.apply(
                         entry.log_id.index(),
                         &body,
                         wants_outcome,
@@ -81,21 +81,21 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
                 }
             };
             if let Some(responder) = responder {
-                answers.push((responder, reply));
+                replies.push((responder, reply));
             }
         }
         self.state.committing(&txn)?;
         txn.put_bytes(applied_key(self.group), codec::encode_applied(&applied));
         txn.commit()?;
         self.state.committed(last.index());
-        self.publication.publish(applied);
-        for (responder, reply) in answers {
+        self.published_state.publish(applied);
+        for (responder, reply) in replies {
             responder.send(reply);
         }
         Ok(())
     }
 
-    /// Replaces all of the group's rows, the rows that say how far they go included, in one step.
+    /// Atomically replaces all of the group's rows, including its applied state, with the snapshot.
     fn install(&mut self, snapshot: SnapshotData) -> Result<(), SnapshotError> {
         let (header, rows) = self.snapshots.prepare(snapshot)?;
         rows.replace()?;
@@ -103,7 +103,7 @@ impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
         if let Some(id) = &header.applied.log_id {
             self.state.committed(id.index());
         }
-        self.publication.publish(header.applied);
+        self.published_state.publish(header.applied);
         Ok(())
     }
 }

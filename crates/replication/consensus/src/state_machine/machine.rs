@@ -9,29 +9,29 @@ use openraft::type_config::alias::SnapshotOf;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::{Committed, Job, Jobs, Publication};
+use super::{Committed, Job, Jobs, PublishedState};
 use crate::codec::AppliedState;
 use crate::entry_log::{LogView, READ_BYTES_MAX};
 use crate::options::ApplyOn;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
 use crate::snapshot::{SnapshotBuilder, SnapshotData, SnapshotStore};
 
-/// Most entries in one batch of `apply`, and so in one commit.
+/// Maximum number of entries that are applied in one batch, and therefore in one store commit.
 const BATCH_ENTRIES_MAX: usize = 1024;
 
-/// A checkpoint that the store has on disk and openraft not yet as its snapshot.
+/// A checkpoint that has been flushed to disk but has not yet become openraft's snapshot.
 pub(crate) type Flushed = Arc<Mutex<Option<AppliedState>>>;
 
-/// openraft's view of a group's state.
+/// Implements openraft's `RaftStateMachine` for one group.
 ///
 /// Invariants:
-/// 1. A batch is applied only when this node's own log is synced through its last entry.
-/// 2. `current`, the snapshot that openraft knows and purges by, never goes beyond what the store
-///    has on disk: it is set by a checkpoint whose mark was taken before its flush began.
+/// 1. A batch is applied only after the local log has been synced up to the batch's last entry.
+/// 2. `current`, the snapshot that limits how far openraft purges the log, is never ahead of the
+///    flushed state. This holds because a checkpoint takes its mark before it starts the flush.
 pub(crate) struct StateMachine {
     pub(crate) jobs: Jobs,
     pub(crate) apply_on: ApplyOn,
-    pub(crate) publication: Arc<Publication>,
+    pub(crate) published_state: Arc<PublishedState>,
     pub(crate) log: Arc<LogView>,
     pub(crate) store: Arc<dyn SnapshotStore>,
     pub(crate) flushed: Flushed,
@@ -39,15 +39,15 @@ pub(crate) struct StateMachine {
 }
 
 impl StateMachine {
-    /// Applies what openraft says is committed.
+    /// Applies a batch of committed entries once they have been synced to the local log.
     async fn apply_batch(&self, batch: Vec<Committed>) -> io::Result<()> {
         let Some((last, _)) = batch.last() else {
             return Ok(());
         };
         self.log.progress.synced(last.log_id.index()).await?;
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         self.jobs.submit(Job::Apply { batch, done });
-        answer
+        result
             .await
             .map_err(|_| stopped())?
             .map_err(io::Error::other)
@@ -57,7 +57,7 @@ impl StateMachine {
 impl fmt::Debug for StateMachine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("StateMachine")
-            .field("applied", &self.publication.index())
+            .field("applied", &self.published_state.index())
             .finish_non_exhaustive()
     }
 }
@@ -67,7 +67,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = SnapshotBuilder;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let applied = self.publication.applied();
+        let applied = self.published_state.applied();
         Ok((applied.log_id, applied.membership))
     }
 
@@ -93,8 +93,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         SnapshotBuilder {
-            // Read before a flush that is still to come.
-            applied: self.publication.applied(),
+            // Read the applied state before the builder flushes, so that the flush covers it.
+            applied: self.published_state.applied(),
             flushed: self.flushed.lock().take(),
             apply_on: self.apply_on,
             log: Arc::clone(&self.log),
@@ -110,12 +110,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     ) -> io::Result<()> {
         if snapshot.meta() != *meta {
             return Err(io::Error::other(
-                "the snapshot's rows are not those of its metadata",
+                "the snapshot's contents do not match its metadata",
             ));
         }
-        let (done, answer) = oneshot::channel();
+        let (done, result) = oneshot::channel();
         self.jobs.submit(Job::Install { snapshot, done });
-        answer
+        result
             .await
             .map_err(|_| stopped())?
             .map_err(io::Error::other)?;

@@ -1,4 +1,4 @@
-//! Heartbeats of all groups of a node, gathered per peer.
+//! Batches the heartbeats of all groups on a node into one message per peer.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,14 +18,14 @@ use super::client::{raft_client, rpc_error};
 use super::{RaftTransport, messages};
 use crate::raft_types::TypeConfig;
 
-/// How long a heartbeat waits for those of other groups. Small against the interval at which
-/// heartbeats are sent, and to be counted in every lease.
+/// Time for which a heartbeat waits for those of other groups. This should be small relative to
+/// the heartbeat interval, because the delay reduces the usable part of every lease.
 const WINDOW: Duration = Duration::from_millis(3);
 
 type HeartbeatResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
-/// What waits to be sent, per peer. A group has one heartbeat under way at a time, so the number of
-/// groups bounds it.
+/// The heartbeats waiting to be sent to each peer. A group has at most one pending heartbeat per
+/// peer, so the size of a batch is bounded by the number of groups.
 #[derive(Default)]
 pub(super) struct Heartbeats {
     waiting: Mutex<BTreeMap<NodeId, Batch>>,
@@ -34,25 +34,26 @@ pub(super) struct Heartbeats {
 #[derive(Default)]
 struct Batch {
     heartbeats: Vec<wire::Heartbeat>,
-    answers: Vec<oneshot::Sender<HeartbeatResult>>,
+    senders: Vec<oneshot::Sender<HeartbeatResult>>,
     timeout: Duration,
 }
 
-/// Sends a heartbeat within the next [`WINDOW`], together with all others to the same peer.
+/// Sends a heartbeat within the next [`WINDOW`], batched with any other heartbeats to the same
+/// peer.
 pub(super) async fn send(
     transport: Arc<RaftTransport>,
     peer: NodeId,
     heartbeat: wire::Heartbeat,
     timeout: Duration,
 ) -> HeartbeatResult {
-    let (sender, answer) = oneshot::channel();
+    let (sender, receiver) = oneshot::channel();
     let is_first = {
         let mut waiting = transport.heartbeats.waiting.lock();
         let batch = waiting.entry(peer).or_default();
         batch.heartbeats.push(heartbeat);
-        batch.answers.push(sender);
+        batch.senders.push(sender);
         batch.timeout = batch.timeout.max(timeout);
-        batch.answers.len() == 1
+        batch.senders.len() == 1
     };
     if is_first {
         tokio::spawn(async move {
@@ -63,21 +64,21 @@ pub(super) async fn send(
             }
         });
     }
-    answer.await.unwrap_or_else(|_| Err(unanswered()))
+    receiver.await.unwrap_or_else(|_| Err(no_response_error()))
 }
 
-fn unanswered() -> RPCError<TypeConfig> {
-    Unreachable::from_string("the heartbeat was not answered").into()
+fn no_response_error() -> RPCError<TypeConfig> {
+    Unreachable::from_string("no response to the heartbeat").into()
 }
 
 impl Batch {
     async fn send(self, transport: &RaftTransport, peer: NodeId) {
         let Batch {
             heartbeats,
-            answers,
+            senders,
             timeout,
         } = self;
-        let mut answers: Vec<_> = answers.into_iter().map(Some).collect();
+        let mut senders: Vec<_> = senders.into_iter().map(Some).collect();
         let sent_at = Instant::now();
         let deadline = sent_at + timeout;
         let sent = async {
@@ -86,15 +87,15 @@ impl Batch {
         };
         match sent.await {
             Ok(responses) => {
-                transport.registry.contacts.arrived(peer, sent_at);
-                let results = forward(responses, &mut answers);
-                // The connection works, or there would be no responses. A heartbeat without an
-                // answer in time delays its own group alone.
+                transport.registry.contacts.record_delivery(peer, sent_at);
+                let results = forward(responses, &mut senders);
+                // The response stream is open, so the connection is healthy. A heartbeat that times
+                // out now only affects its own group.
                 let _ = tokio::time::timeout_at(deadline, results).await;
             }
             Err(error) => {
-                for answer in answers.into_iter().flatten() {
-                    let _ = answer.send(Err(error.clone()));
+                for sender in senders.into_iter().flatten() {
+                    let _ = sender.send(Err(error.clone()));
                 }
             }
         }
@@ -113,17 +114,18 @@ async fn begin(
         .map_err(|error| rpc_error(&error))
 }
 
-/// Passes each result to the group that waits for it, until the peer has answered all.
+/// Forwards each heartbeat result to the group that is waiting for it, until the response stream
+/// ends.
 async fn forward(
     mut responses: Streaming<wire::HeartbeatResponse>,
-    answers: &mut [Option<oneshot::Sender<HeartbeatResult>>],
+    senders: &mut [Option<oneshot::Sender<HeartbeatResult>>],
 ) {
     while let Ok(Some(response)) = responses.message().await {
         for result in response.results {
             let position = usize::try_from(result.position).unwrap_or(usize::MAX);
-            if let Some(answer) = answers.get_mut(position).and_then(Option::take) {
+            if let Some(sender) = senders.get_mut(position).and_then(Option::take) {
                 let result = messages::to_append_result(result.result);
-                let _ = answer.send(result.map_err(|_| unanswered()));
+                let _ = sender.send(result.map_err(|_| no_response_error()));
             }
         }
     }

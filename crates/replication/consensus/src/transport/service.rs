@@ -22,7 +22,7 @@ use super::{inbound_append, inbound_snapshot, messages};
 use crate::core_state::core_state;
 use crate::raft_types::TypeConfig;
 
-/// Answers what peers ask of the groups that run on this node.
+/// The gRPC service that handles Raft RPCs for the groups running on this node.
 pub struct RaftService {
     registry: Arc<Registry>,
 }
@@ -41,53 +41,58 @@ impl RaftService {
     ) -> wire::HeartbeatResult {
         let result = async {
             let group = registry.get(heartbeat.group)?;
-            promise(&group, messages::to_heartbeat(heartbeat)?).await
+            handle_heartbeat(&group, messages::to_heartbeat(heartbeat)?).await
         };
         wire::HeartbeatResult {
-            // One message has far fewer heartbeats.
+            // A batch never contains anywhere near `u32::MAX` heartbeats.
             position: u32::try_from(position).unwrap_or(u32::MAX),
             result: result.await.ok().as_ref().map(messages::append_result),
         }
     }
 
-    /// The group, if this node may vote in it already.
-    fn voter(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
+    /// Returns the group that `request` addresses, or an error if this node may not vote in it yet.
+    fn group_for_vote(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
         let group = self.registry.get(request.group)?;
-        // A leader that hands over has given up its lease.
-        if !request.leadership_transfer && Instant::now() < group.votes_from {
-            return Err(Status::unavailable("restarted a moment ago"));
+        // There is no need to wait during a leadership transfer, because the old leader has given
+        // up its lease.
+        if !request.leadership_transfer && Instant::now() < group.may_vote_at {
+            return Err(Status::unavailable(
+                "this node restarted recently and cannot vote yet",
+            ));
         }
         Ok(group)
     }
 }
 
-/// An answer that takes longer waits for the disk.
-const PROMPT: Duration = Duration::from_millis(5);
+/// If a heartbeat response takes longer than this, we assume that it is waiting for a disk sync.
+const SLOW_RESPONSE_THRESHOLD: Duration = Duration::from_millis(5);
 
-/// Answers a heartbeat: the leader may count on this node for a lease.
+/// Handles a heartbeat. A successful response extends the leader's lease.
 ///
-/// openraft answers when all is synced that came before. The promise needs no disk, and a leader that
-/// had to wait for it could neither read from its own state nor take entries on a slow one.
-async fn promise(
+/// openraft only responds after all earlier writes have been synced, but granting a lease requires
+/// no disk I/O. This function therefore responds early if the disk is slow. Otherwise the leader's
+/// lease would expire, and it could neither serve local reads nor accept proposals.
+async fn handle_heartbeat(
     group: &RunningGroup,
     heartbeat: AppendEntriesRequest<TypeConfig>,
 ) -> Result<StreamAppendResult<TypeConfig>, Status> {
     let (leader, previous) = (heartbeat.vote, heartbeat.prev_log_id);
-    let mut answer = pin!(append(group, heartbeat));
-    if let Ok(answer) = tokio::time::timeout(PROMPT, answer.as_mut()).await {
-        return answer;
+    let mut response = pin!(append(group, heartbeat));
+    if let Ok(response) = tokio::time::timeout(SLOW_RESPONSE_THRESHOLD, response.as_mut()).await {
+        return response;
     }
-    // The core takes one after the other, so it has seen the heartbeat when it says this.
+    // The core processes messages in order, so it has handled the heartbeat by the time this query
+    // returns.
     let vote = core_state(&group.raft, |state| *state.vote_ref()).await;
-    let is_promised = vote.map_err(stopped)? == leader;
-    match answer.as_mut().now_or_never() {
-        Some(answer) => answer,
-        None if is_promised => Ok(Ok(previous)),
-        None => answer.await,
+    let is_acknowledged = vote.map_err(stopped)? == leader;
+    match response.as_mut().now_or_never() {
+        Some(response) => response,
+        None if is_acknowledged => Ok(Ok(previous)),
+        None => response.await,
     }
 }
 
-/// One append that waits for its own answer.
+/// Submits a single AppendEntries request to the core and waits for the response.
 async fn append(
     group: &RunningGroup,
     request: AppendEntriesRequest<TypeConfig>,
@@ -95,16 +100,20 @@ async fn append(
     let previous = request.prev_log_id;
     let response = group.raft.append_entries(request).await.map_err(stopped)?;
     if response.is_conflict() && previous.is_none() {
-        return Err(Status::internal("nothing conflicts with the log's begin"));
+        return Err(Status::internal(
+            "unexpected conflict at the start of the log",
+        ));
     }
     Ok(response.into_stream_result(previous, previous))
 }
 
-/// Time for this node to sync the log of the leader that hands over.
+/// Maximum time for this node to sync the old leader's entries during a leadership transfer.
 const TAKE_OVER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Obeys a leader that wants this node, or another, to lead. That leader has given up already, so it
-/// is better to wait for the disk, for which openraft has little patience, than to let the order go.
+/// Handles a leadership transfer request, whose target may be this node or another one.
+///
+/// openraft only waits briefly for the log to be synced. The old leader has already stopped
+/// serving, so it is better to keep retrying than to abandon the transfer.
 async fn take_over(
     group: &RunningGroup,
     request: TransferLeaderRequest<TypeConfig>,
@@ -112,10 +121,10 @@ async fn take_over(
     let until = Instant::now() + TAKE_OVER_TIMEOUT;
     let successor = NodeId(*request.to_node_id());
     let _take_over = group.ballots.campaign.transfer_to(successor);
-    // Every round waits for the log.
+    // This is not a busy loop, because each attempt waits for the log.
     loop {
-        let taken = group.raft.handle_transfer_leader(request.clone()).await;
-        match taken.map_err(stopped)? {
+        let result = group.raft.handle_transfer_leader(request.clone()).await;
+        match result.map_err(stopped)? {
             Ok(()) => return Ok(()),
             Err(TransferLeaderError::LogNotFlushed { .. }) if Instant::now() < until => {}
             Err(error) => return Err(Status::aborted(error.to_string())),
@@ -123,8 +132,8 @@ async fn take_over(
     }
 }
 
-/// Whether the sender of a pre-vote must wait for this node's campaign. A sender with a longer log need
-/// not: this node may be waiting for entries that never arrive.
+/// Returns `true` if the sender of a pre-vote must wait for this node's campaign. A sender with a
+/// longer log is never vetoed, because this node may be waiting for entries that will never arrive.
 fn vetoes(group: &RunningGroup, request: &VoteRequest<TypeConfig>) -> bool {
     let (ballots, rival) = (&group.ballots, NodeId(request.vote.leader_id.voted_for));
     let own_index = group.raft.metrics().borrow_watched().last_log_index;
@@ -167,7 +176,7 @@ impl Raft for RaftService {
         let mut requests = request.into_inner();
         let opening = inbound_append::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
-        self.registry.check_replicates(group.id)?;
+        self.registry.check_not_paused(group.id)?;
         let responses = inbound_append::serve(Arc::clone(&self.registry), &group, requests);
         Ok(Response::new(responses.boxed()))
     }
@@ -177,9 +186,9 @@ impl Raft for RaftService {
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteResponse>, Status> {
         let request = request.into_inner();
-        let group = self.voter(&request)?;
+        let group = self.group_for_vote(&request)?;
         let request = messages::to_vote_request(&request)?;
-        let _giving = group.ballots.give();
+        let _voting = group.ballots.begin_vote();
         let response = group.raft.vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_response(&response)))
     }
@@ -189,16 +198,16 @@ impl Raft for RaftService {
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteResponse>, Status> {
         let request = request.into_inner();
-        let group = self.voter(&request)?;
+        let group = self.group_for_vote(&request)?;
         let request = messages::to_vote_request(&request)?;
         if vetoes(&group, &request) {
-            return Err(Status::new(VETO, "this node is being elected"));
+            return Err(Status::new(VETO, "this node's own election is in progress"));
         }
         if !group
             .ballots
-            .may_promise(NodeId(request.vote.leader_id.voted_for))
+            .may_grant_pre_vote(NodeId(request.vote.leader_id.voted_for))
         {
-            return Err(Status::unavailable("is for another candidate"));
+            return Err(Status::unavailable("this node supports another candidate"));
         }
         let response = group.raft.pre_vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_response(&response)))
@@ -223,7 +232,7 @@ impl Raft for RaftService {
         let opening = inbound_snapshot::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
         let leader = messages::to_vote(opening.vote)?;
-        self.registry.check_replicates(group.id)?;
+        self.registry.check_not_paused(group.id)?;
         let vote = inbound_snapshot::install(&self.registry, &group, leader, requests).await?;
         let vote = Some(messages::vote(&vote));
         Ok(Response::new(wire::InstallSnapshotResponse { vote }))

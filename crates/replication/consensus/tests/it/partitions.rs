@@ -1,4 +1,5 @@
-//! Links that are cut: nothing acknowledged is lost, and no two members serve at a time.
+//! Network partition tests. They check that no acknowledged entry is lost and that no two members
+//! serve local reads at the same time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,10 +12,10 @@ use squorum_consensus::{Group, ProposeError};
 use squorum_store::{Cursor, View};
 use tokio::task::JoinSet;
 
-use crate::cluster::{Cluster, IDS, LeaseWatch, PATIENT_LEASE, patient};
-use crate::harness::{GROUP, Node, PATIENCE, entry, until};
+use crate::cluster::{Cluster, IDS, LONG_LEASE, LeaseWatch, long_timeouts};
+use crate::harness::{GROUP, Node, TIMEOUT, entry, wait_until};
 
-/// Callers at every member, who propose for as long as the test lasts.
+/// A background workload that continuously proposes entries on every member.
 pub(crate) struct Load {
     callers: JoinSet<Vec<(u64, u64)>>,
     stop: Arc<AtomicBool>,
@@ -41,14 +42,14 @@ impl Load {
         }
     }
 
-    /// Waits for further acknowledgements.
+    /// Waits until more proposals have been acknowledged.
     pub(crate) async fn progress(&self) {
         let before = self.acknowledged.load(Ordering::Relaxed);
         let acknowledged = || self.acknowledged.load(Ordering::Relaxed);
-        until("acknowledgements", || acknowledged() > before + 20).await;
+        wait_until("acknowledgements", || acknowledged() > before + 20).await;
     }
 
-    /// What was acknowledged: index and number of each entry.
+    /// Stops the workload and returns the log index and entry number of each acknowledged proposal.
     pub(crate) async fn end(self) -> Vec<(u64, u64)> {
         self.stop.store(true, Ordering::Relaxed);
         self.callers
@@ -89,8 +90,8 @@ async fn call(
     outcomes
 }
 
-/// Checks that a member has every acknowledged entry at the index that was answered.
-pub(crate) fn assert_kept(node: &Node, acknowledged: &[(u64, u64)]) {
+/// Asserts that `node` has every acknowledged entry at the index that was returned to its proposer.
+pub(crate) fn assert_has_entries(node: &Node, acknowledged: &[(u64, u64)]) {
     let range = squorum_consensus::group_key_range(GROUP);
     let view = node.store.clone();
     let mut cursor = view.scan(&range.start..&range.end).unwrap();
@@ -102,7 +103,10 @@ pub(crate) fn assert_kept(node: &Node, acknowledged: &[(u64, u64)]) {
         }
     }
     for acknowledged in acknowledged {
-        assert!(rows.contains(acknowledged), "{acknowledged:?} is lost");
+        assert!(
+            rows.contains(acknowledged),
+            "acknowledged entry {acknowledged:?} was lost"
+        );
     }
 }
 
@@ -111,7 +115,7 @@ async fn finish(cluster: Cluster, leases: LeaseWatch, load: Load) {
     cluster.converge().await;
     leases.end().await;
     for member in cluster.members.values() {
-        assert_kept(&member.node, &acknowledged);
+        assert_has_entries(&member.node, &acknowledged);
     }
     cluster.shutdown().await;
 }
@@ -127,37 +131,45 @@ async fn an_isolated_leader_stops_serving_before_another_begins() {
         cluster.links.isolate(old, IDS);
         let cut = Instant::now();
         let lost = cluster.group(old).propose(entry(1));
-        let new = cluster.leader_but(Some(old)).await;
-        println!("{new} leads {:?} after {old} was isolated", cut.elapsed());
+        let new = cluster.leader_except(Some(old)).await;
+        println!(
+            "{new} became the leader {:?} after {old} was isolated",
+            cut.elapsed()
+        );
         assert!(!cluster.group(old).can_serve_locally());
         load.progress().await;
         cluster.links.heal();
-        // Its entry is in no quorum's log: it may have been replaced, or may never have been one.
-        let lost = tokio::time::timeout(PATIENCE, lost).await.unwrap();
+        // The entry never reached a quorum. It was either overwritten or rejected before it was
+        // appended.
+        let lost = tokio::time::timeout(TIMEOUT, lost).await.unwrap();
         assert!(lost.is_err(), "{lost:?}");
         cluster.catch_up().await;
     }
     finish(cluster, leases, load).await;
 }
 
-/// A leader that can send but not hear must not block elections; one that can hear but not send
-/// is replaced; and afterwards all is as before.
+/// A leader that can send but not receive must not block elections, and a leader that can receive
+/// but not send must be replaced. In both cases, the group must recover once the partition heals.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_way_cuts_of_the_leader() {
+async fn a_leader_behind_a_one_way_partition_is_replaced() {
     let cluster = Cluster::new().await;
     let leases = LeaseWatch::start(&cluster);
     let load = Load::start(&cluster, 100);
-    for hears in [false, true] {
+    for can_receive in [false, true] {
         load.progress().await;
         let old = cluster.leader().await;
         for other in IDS.into_iter().filter(|id| *id != old) {
-            let (from, to) = if hears { (old, other) } else { (other, old) };
+            let (from, to) = if can_receive {
+                (old, other)
+            } else {
+                (other, old)
+            };
             cluster.links.cut(from, to);
         }
         let cut = Instant::now();
-        let new = cluster.leader_but(Some(old)).await;
+        let new = cluster.leader_except(Some(old)).await;
         println!(
-            "{new} leads {:?} after {old}'s cut, hears: {hears}",
+            "{new} became the leader {:?} after {old} was cut off (can receive: {can_receive})",
             cut.elapsed()
         );
         load.progress().await;
@@ -167,13 +179,13 @@ async fn one_way_cuts_of_the_leader() {
     finish(cluster, leases, load).await;
 }
 
-/// A lease begins when something was sent that arrived, not with what was sent later while the answer was
-/// on its way.
+/// A lease starts at the send time of the acknowledged message. Messages sent while the response
+/// was in flight must not extend it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_late_answer_makes_no_lease_longer() {
-    let cluster = Cluster::with(patient).await;
+async fn a_late_response_does_not_extend_the_lease() {
+    let cluster = Cluster::with(long_timeouts).await;
     let leader = cluster.leader().await;
-    // What is held from now on is the entry, and nothing of the election.
+    // Let the election's writes finish, so that only the next entry is held.
     cluster.catch_up().await;
     let others: Vec<u64> = IDS.into_iter().filter(|id| *id != leader).collect();
     for other in &others {
@@ -181,45 +193,50 @@ async fn a_late_answer_makes_no_lease_longer() {
     }
     let committed = cluster.group(leader).propose(entry(1));
     for other in &others {
-        until("the entry to arrive", || cluster.log(*other).held() > 0).await;
+        wait_until("the entry to arrive", || cluster.log(*other).held() > 0).await;
         cluster.links.cut(leader, *other);
     }
     let cut = Instant::now();
-    tokio::time::sleep(PATIENT_LEASE / 3).await;
+    tokio::time::sleep(LONG_LEASE / 3).await;
     cluster.log(others[0]).release();
     committed.await.unwrap();
-    // The leader has told the other of the commit by now, to no avail.
-    tokio::time::sleep(PATIENT_LEASE / 10).await;
+    // By now the leader has sent the commit notification to the second follower, but the link is
+    // cut.
+    tokio::time::sleep(LONG_LEASE / 10).await;
     cluster.log(others[1]).release();
-    tokio::time::sleep(PATIENT_LEASE.saturating_sub(cut.elapsed())).await;
+    tokio::time::sleep(LONG_LEASE.saturating_sub(cut.elapsed())).await;
     assert!(!cluster.group(leader).can_serve_locally());
     cluster.links.heal();
     cluster.shutdown().await;
 }
 
-/// A follower that is cut off, in whatever way, deposes nobody when it comes back.
+/// A partitioned follower must not depose the leader when it reconnects, regardless of which
+/// directions were cut.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cuts_of_a_follower_do_not_cost_the_leader_its_place() {
+async fn a_partitioned_follower_does_not_depose_the_leader() {
     let cluster = Cluster::new().await;
     let leases = LeaseWatch::start(&cluster);
     let load = Load::start(&cluster, 100);
     let leader = cluster.leader().await;
     let follower = IDS.into_iter().find(|id| *id != leader).unwrap();
-    for way in 0..3 {
+    for direction in 0..3 {
         for other in IDS.into_iter().filter(|id| *id != follower) {
-            if way != 0 {
+            if direction != 0 {
                 cluster.links.cut(follower, other);
             }
-            if way != 1 {
+            if direction != 1 {
                 cluster.links.cut(other, follower);
             }
         }
         load.progress().await;
-        // Long enough for elections, if it could win or disturb one.
+        // Wait long enough for the follower's election timeout to expire.
         tokio::time::sleep(Duration::from_millis(600)).await;
         let reached = cluster.group(follower).leadership().term;
         let current = cluster.group(cluster.leader().await).leadership().term;
-        assert!(reached <= current, "it campaigned, in term {reached}");
+        assert!(
+            reached <= current,
+            "the follower started an election in term {reached}"
+        );
         cluster.links.heal();
         load.progress().await;
         cluster.catch_up().await;

@@ -1,4 +1,4 @@
-//! A naive reference of the log: every group a map of entries.
+//! A simple reference model of the log that stores each group's entries in a map.
 
 use std::collections::BTreeMap;
 
@@ -6,9 +6,9 @@ use bytes::Bytes;
 
 use crate::{Entry, GroupId, Log, LogId};
 
-/// One record's worth of change.
+/// A change that corresponds to a single log record.
 #[derive(Clone, Debug)]
-pub(super) enum Act {
+pub(super) enum Action {
     Append(GroupId, Entry),
     Vote(GroupId, Bytes),
     Committed(GroupId, LogId),
@@ -51,23 +51,23 @@ impl std::fmt::Debug for ModelGroup {
 pub(super) struct Model(pub(super) BTreeMap<GroupId, ModelGroup>);
 
 impl Model {
-    pub(super) fn apply(&mut self, act: &Act) {
-        match act {
-            Act::Append(group, entry) => {
+    pub(super) fn apply(&mut self, action: &Action) {
+        match action {
+            Action::Append(group, entry) => {
                 self.group(*group)
                     .entries
                     .insert(entry.id.index, entry.clone());
             }
-            Act::Vote(group, vote) => self.group(*group).vote = Some(vote.clone()),
-            Act::Committed(group, id) => self.group(*group).committed = Some(*id),
-            Act::TruncateAfter(group, kept) => {
+            Action::Vote(group, vote) => self.group(*group).vote = Some(vote.clone()),
+            Action::Committed(group, id) => self.group(*group).committed = Some(*id),
+            Action::TruncateAfter(group, kept) => {
                 let kept = kept.map(|kept| kept.index);
                 let group = self.group(*group);
                 group
                     .entries
                     .retain(|index, _| kept.is_some_and(|kept| *index <= kept));
             }
-            Act::Purge(group, upto) => {
+            Action::Purge(group, upto) => {
                 let group = self.group(*group);
                 if group.purged.is_none_or(|purged| purged.index < upto.index) {
                     group.purged = Some(*upto);
@@ -85,13 +85,13 @@ impl Model {
         self.0.entry(group).or_default()
     }
 
-    /// Removes the groups about which nothing is known.
-    pub(super) fn tidy(mut self) -> Model {
+    /// Removes groups that have no state.
+    pub(super) fn without_empty_groups(mut self) -> Model {
         self.0.retain(|_, group| *group != ModelGroup::default());
         self
     }
 
-    /// Everything that a log says, read in pieces of `max_bytes`.
+    /// Builds a model from the full contents of `log`, reading at most `max_bytes` at a time.
     pub(super) fn observe(log: &Log, max_bytes: usize) -> Result<Model, String> {
         let mut model = Model::default();
         for group in log.groups() {
@@ -100,10 +100,12 @@ impl Model {
             let mut next = 0;
             loop {
                 let read = log.read(group, next..u64::MAX, max_bytes);
-                let read = read.map_err(|error| format!("reading {group:?} at {next}: {error}"))?;
+                let read = read.map_err(|error| {
+                    format!("could not read {group:?} at index {next}: {error}")
+                })?;
                 let Some(last) = read.last() else { break };
                 if next > 0 && read[0].id.index != next {
-                    return Err(format!("a hole in {group:?} at {next}"));
+                    return Err(format!("{group:?} has a gap at index {next}"));
                 }
                 next = last.id.index + 1;
                 entries.extend(read.into_iter().map(|entry| (entry.id.index, entry)));
@@ -122,6 +124,6 @@ impl Model {
             }
             model.0.insert(group, observed);
         }
-        Ok(model.tidy())
+        Ok(model.without_empty_groups())
     }
 }

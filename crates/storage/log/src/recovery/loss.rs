@@ -1,43 +1,43 @@
-//! `Options::accept_loss`: what is left of a log that has lost synced data.
+//! Salvages a log that has lost synced data. See `Options::accept_loss`.
 
-use super::find::Found;
+use super::find::DirectoryScan;
 use super::replay::Replay;
 use crate::error::OpenError;
 use crate::format::marker::Marker;
 use crate::options::Options;
 
-/// Keeps the longest intact history from the oldest readable segment on. Votes never go back: the
-/// marker's votes count where it is ahead.
+/// Recovers the longest intact history that starts at the oldest readable segment. If the marker is
+/// ahead of that history, its votes are used, so that no vote is ever rolled back.
 pub(super) fn accept(
-    found: &Found,
+    found: &DirectoryScan,
     marker: &Marker,
     options: &Options,
     error: &OpenError,
 ) -> Result<Replay, OpenError> {
-    tracing::error!(%error, "going on with what is left of a log that has lost synced data");
+    tracing::error!(%error, "the write-ahead log has lost synced data; continuing with the records that remain");
     let mut replay = Replay::new(options);
     replay.has_loss = true;
     let mut segments = found.segments.iter();
     for segment in segments.by_ref() {
         if !replay.segments.is_empty() && !replay.continues(segment) {
-            if replay.based {
+            if replay.has_head {
                 replay.lost.push(segment.header.number);
                 break;
             }
-            // Nothing could be read yet: the history begins later.
-            set_aside(&mut replay);
+            // The earlier segments contained nothing usable, so the history starts at this segment.
+            mark_all_lost(&mut replay);
         }
         replay.read(segment, None)?;
     }
     replay
         .lost
         .extend(segments.map(|segment| segment.header.number));
-    replay.lost.extend(&found.headless);
-    if !replay.based {
-        set_aside(&mut replay);
+    replay.lost.extend(&found.without_header);
+    if !replay.has_head {
+        mark_all_lost(&mut replay);
     }
     replay.drop_uncovered();
-    if replay.sequence < marker.sequence || !replay.based {
+    if replay.sequence < marker.sequence || !replay.has_head {
         for (group, vote) in &marker.votes {
             replay.groups.entry(*group).or_default().vote = Some(vote.clone());
         }
@@ -45,8 +45,8 @@ pub(super) fn accept(
     Ok(replay)
 }
 
-/// Keeps the segments read so far, of which nothing could be used, as lost ones.
-fn set_aside(replay: &mut Replay) {
+/// Marks all segments read so far as lost, because none of them were usable.
+fn mark_all_lost(replay: &mut Replay) {
     let unreadable = replay.segments.drain(..);
     replay.lost.extend(unreadable.map(|segment| segment.number));
 }

@@ -1,4 +1,4 @@
-//! The rows of a view as layers have changed them.
+//! A cursor that merges layers of changes with an underlying cursor.
 
 use std::cmp::Ordering;
 use std::ops::{Bound, Deref, Range};
@@ -8,39 +8,40 @@ use bytes::Bytes;
 use super::Layer;
 use crate::{Change, Cursor, Key, Row, StoreError, Write};
 
-/// Where the current row of a [`LayerCursor`] comes from.
+/// The source of the current row of a [`LayerCursor`].
 #[derive(Debug)]
-enum At {
+enum Position {
     Start,
     Base,
     Layer(Key, Bytes),
     End,
 }
 
-/// Merges the rows of a base with the changes over it: puts win, deletes hide.
+/// A cursor that applies layered changes to the rows of a base cursor. A put overrides the base
+/// row, and a delete hides it.
 ///
-/// Unless `at` is `Start`, the base stands on its first row that was not passed yet, or on the
-/// current row if `at` is `Base`.
+/// After the first call to `advance`, the base cursor points to the current row if `position` is
+/// `Base`, and to its first unconsumed row otherwise.
 #[derive(Debug)]
 pub struct LayerCursor<L, C> {
     base: C,
-    /// Side by side: each has higher keys than the one before.
+    /// Layers that cover disjoint key ranges, in ascending key order.
     layers: Vec<L>,
-    /// The first change that was not passed yet.
+    /// The next change that has not been consumed yet.
     next: Option<Write>,
     end: Key,
-    at: At,
+    position: Position,
 }
 
 impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
-    /// `base` is a new cursor of the same range.
+    /// Creates a cursor over `range`. `base` must be a newly opened cursor over the same range.
     pub(crate) fn new(base: C, layers: Vec<L>, range: &Range<&[u8]>) -> Self {
         let mut cursor = LayerCursor {
             base,
             layers,
             next: None,
             end: range.end.into(),
-            at: At::Start,
+            position: Position::Start,
         };
         cursor.seek(Bound::Included(&range.start.into()));
         cursor
@@ -54,14 +55,14 @@ impl<L: Deref<Target = Layer>, C> LayerCursor<L, C> {
 
 impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
     fn advance(&mut self) -> Result<bool, StoreError> {
-        match self.at {
-            At::Start | At::Base => {
+        match self.position {
+            Position::Start | Position::Base => {
                 self.base.advance()?;
             }
-            At::Layer(..) => {}
-            At::End => return Ok(false),
+            Position::Layer(..) => {}
+            Position::End => return Ok(false),
         }
-        // Each round that does not return takes one of the changes.
+        // The loop terminates because each iteration either returns or consumes a change.
         loop {
             let order = match (self.base.row(), &self.next) {
                 (Some((key, _)), Some(write)) => key.cmp(&write.key),
@@ -69,7 +70,11 @@ impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
                 (None, _) => Ordering::Greater,
             };
             let Some(Write { key, change }) = self.next.take_if(|_| order.is_ge()) else {
-                self.at = if order.is_lt() { At::Base } else { At::End };
+                self.position = if order.is_lt() {
+                    Position::Base
+                } else {
+                    Position::End
+                };
                 return Ok(order.is_lt());
             };
             if order.is_eq() {
@@ -77,25 +82,25 @@ impl<L: Deref<Target = Layer>, C: Cursor> Cursor for LayerCursor<L, C> {
             }
             self.seek(Bound::Excluded(&key));
             if let Change::Put(value) | Change::Insert(value) = change {
-                self.at = At::Layer(key, value);
+                self.position = Position::Layer(key, value);
                 return Ok(true);
             }
         }
     }
 
     fn row(&self) -> Option<Row<'_>> {
-        match &self.at {
-            At::Base => self.base.row(),
-            At::Layer(key, value) => Some((key, value)),
-            At::Start | At::End => None,
+        match &self.position {
+            Position::Base => self.base.row(),
+            Position::Layer(key, value) => Some((key, value)),
+            Position::Start | Position::End => None,
         }
     }
 
     fn value_bytes(&self) -> Option<Bytes> {
-        match &self.at {
-            At::Base => self.base.value_bytes(),
-            At::Layer(_, value) => Some(value.clone()),
-            At::Start | At::End => None,
+        match &self.position {
+            Position::Base => self.base.value_bytes(),
+            Position::Layer(_, value) => Some(value.clone()),
+            Position::Start | Position::End => None,
         }
     }
 }

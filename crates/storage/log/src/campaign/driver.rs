@@ -1,8 +1,8 @@
-//! One seed: open, use, lose, several times.
+//! Runs a single seed, which opens, uses and crashes the log several times.
 
-use super::model::{Act, Model};
+use super::model::{Action, Model};
 use super::oracle::Oracle;
-use super::tally::Tally;
+use super::stats::Stats;
 use super::workload;
 use crate::sim::{Fault, SimDisk};
 use crate::{GroupId, Log, LogError, OpenError, Options, Stepper};
@@ -10,34 +10,35 @@ use squorum_types::Random;
 
 pub(super) const DIRECTORY: &str = "/log";
 
-pub(super) struct Drive {
+pub(super) struct Driver {
     pub(super) random: Random,
     pub(super) disk: SimDisk,
     pub(super) options: Options,
     pub(super) oracle: Oracle,
-    /// Acts that a crash has lost, which their submitter may repeat word for word.
-    to_repeat: Vec<Act>,
-    /// Committed ids that ride along with the next batch.
+    /// Actions that were lost in the last crash and may be resubmitted unchanged.
+    to_repeat: Vec<Action>,
+    /// Committed log IDs that will be written with the next batch.
     committed: std::collections::BTreeMap<GroupId, crate::LogId>,
-    /// Something waits in the log's queue.
+    /// Whether any operation has been submitted since the last step.
     has_submitted: bool,
-    /// A step may leave something in the queue. Then no committed id rides along: the model would
-    /// have to know with which batch.
+    /// Whether batches are so small that a step may leave operations in the queue. Committed IDs
+    /// are not tested in this mode, because the model cannot predict which batch would include
+    /// them.
     has_small_batches: bool,
-    /// The disk is full now and then. Only with small batches, for the same reason: what waits for room
-    /// is not what was submitted last.
+    /// Whether the disk occasionally fills up. This requires `has_small_batches`, because a batch
+    /// that is waiting for space does not include the latest submissions either.
     has_small_disk: bool,
-    /// Synced bytes are damaged, too.
-    damages: bool,
-    pub(super) tally: Tally,
+    /// Whether to corrupt synced data as well.
+    corrupts_data: bool,
+    pub(super) stats: Stats,
 }
 
 fn segment_bytes(random: &mut Random) -> u64 {
     [8 << 10, 16 << 10, 64 << 10][random.below(3) as usize]
 }
 
-impl Drive {
-    pub(super) fn new(seed: u64, damages: bool) -> Drive {
+impl Driver {
+    pub(super) fn new(seed: u64, corrupts_data: bool) -> Driver {
         let mut random = Random::new(seed);
         let has_small_batches = random.percent(30);
         let mut options = Options {
@@ -50,8 +51,8 @@ impl Drive {
         if has_small_batches {
             options.batch_bytes = 1 + random.below(4_000) as usize;
         }
-        Drive {
-            damages,
+        Driver {
+            corrupts_data,
             has_small_batches,
             has_small_disk: has_small_batches && random.percent(50),
             disk: SimDisk::new(random.next_u64()),
@@ -61,11 +62,11 @@ impl Drive {
             to_repeat: Vec::new(),
             committed: Default::default(),
             has_submitted: false,
-            tally: Tally::default(),
+            stats: Stats::default(),
         }
     }
 
-    pub(super) fn run(mut self) -> Result<Tally, String> {
+    pub(super) fn run(mut self) -> Result<Stats, String> {
         for _ in 0..3 + self.random.below(5) {
             if self.random.percent(20) {
                 self.options.segment_bytes = segment_bytes(&mut self.random);
@@ -76,14 +77,14 @@ impl Drive {
             self.oracle.check_completions()?;
             self.crash();
             for _ in 0..self.random.below(4) {
-                if !self.damages {
+                if !self.corrupts_data {
                     break;
                 }
                 self.damage()?;
             }
         }
-        self.tally.operations = self.disk.operations();
-        Ok(self.tally)
+        self.stats.operations = self.disk.operations();
+        Ok(self.stats)
     }
 
     fn fault(&mut self, within: u64) {
@@ -96,8 +97,8 @@ impl Drive {
         self.disk.fault_after(after, fault);
     }
 
-    /// Lets the disk have room for a little, or for nothing, or for everything.
-    fn change_room(&mut self) {
+    /// Randomly sets the disk's free space to unlimited, zero or a small amount.
+    fn change_free_space(&mut self) {
         let bytes = match self.random.below(3) {
             0 => u64::MAX,
             1 => self.disk.used_bytes(),
@@ -106,10 +107,11 @@ impl Drive {
         self.disk.set_capacity(bytes);
     }
 
-    /// Opens the log, perhaps under a fault, and judges what came back.
+    /// Opens the log, possibly with an injected fault, and checks the recovered state against the
+    /// oracle.
     fn open(&mut self) -> Result<Option<(Log, Stepper)>, String> {
         if self.has_small_disk {
-            self.change_room();
+            self.change_free_space();
         }
         let is_full = self.disk.is_full();
         let faulty = self.random.percent(30);
@@ -122,26 +124,26 @@ impl Drive {
                 if !self.disk.is_powered() {
                     return Ok(None);
                 }
-                self.tally.opens += 1;
-                self.tally.opens_on_full_disk += u64::from(is_full);
+                self.stats.opens += 1;
+                self.stats.opens_on_full_disk += u64::from(is_full);
                 let observed = Model::observe(&opened.0, 1 + self.random.below(8_000) as usize)?;
                 let acknowledged = self.oracle.acknowledged();
                 let k = self.oracle.survivors(&observed, false)?;
-                self.tally.torn_acts += (k - acknowledged) as u64;
+                self.stats.torn_actions += (k - acknowledged) as u64;
                 self.to_repeat = self.oracle.recovered(k);
-                self.tally.lost_acts += self.to_repeat.len() as u64;
+                self.stats.lost_actions += self.to_repeat.len() as u64;
                 Ok(Some(opened))
             }
-            // Only a log that is not there yet, or one with damage, needs room to be opened.
+            // Opening only requires free space if the log is new or damaged.
             Err(OpenError::Io { source, .. })
                 if faulty
-                    || (self.tally.opens == 0 || self.damages)
+                    || (self.stats.opens == 0 || self.corrupts_data)
                         && source.kind() == std::io::ErrorKind::StorageFull =>
             {
-                self.tally.opens_failed_by_faults += 1;
+                self.stats.opens_failed_by_faults += 1;
                 Ok(None)
             }
-            Err(error) => Err(format!("an undamaged log was refused: {error}")),
+            Err(error) => Err(format!("could not open an undamaged log: {error}")),
         }
     }
 
@@ -151,14 +153,14 @@ impl Drive {
         self.disk.set_capacity(u64::MAX);
         if !self.disk.is_powered() || self.random.percent(60) {
             self.disk.power_cut();
-            self.tally.power_cuts += 1;
+            self.stats.power_cuts += 1;
         } else {
             self.disk.kill();
-            self.tally.kills += 1;
+            self.stats.kills += 1;
         }
     }
 
-    /// Uses the log until a fault or the end of the round.
+    /// Submits random operations until a fault occurs or the round is over.
     fn work(&mut self, log: Log, mut stepper: Stepper) -> Result<(), String> {
         self.repeat(&log)?;
         if self.random.percent(70) {
@@ -168,11 +170,11 @@ impl Drive {
         for _ in 0..self.random.below(60) {
             for _ in 0..self.random.below(6) {
                 let payload_max = self.options.payload_bytes_max() as u64;
-                let acts = workload::operation(&mut self.random, &self.oracle.now, payload_max);
-                self.submit(&log, acts)?;
+                let actions = workload::operation(&mut self.random, &self.oracle.now, payload_max);
+                self.submit(&log, actions)?;
             }
             if self.has_small_disk && self.random.percent(20) {
-                self.change_room();
+                self.change_free_space();
             }
             if self.random.percent(80) {
                 self.step(&mut stepper);
@@ -184,15 +186,15 @@ impl Drive {
                 return Ok(());
             }
             if log.health().failure.is_some() {
-                self.tally.poisoned += 1;
+                self.stats.poisoned += 1;
                 return self.check_poisoned(&log, &mut stepper);
             }
             if self.random.percent(5) {
                 self.check_reads(&log)?;
             }
         }
-        self.tally.freed_segments += u64::from(log.health().segments < segments);
-        // An orderly end, or none.
+        self.stats.freed_segments += u64::from(log.health().segments < segments);
+        // Sometimes shut down cleanly.
         if self.random.percent(30) {
             self.disk.set_capacity(u64::MAX);
             self.step(&mut stepper);
@@ -202,11 +204,11 @@ impl Drive {
         Ok(())
     }
 
-    fn submit(&mut self, log: &Log, acts: Vec<Act>) -> Result<(), String> {
+    fn submit(&mut self, log: &Log, actions: Vec<Action>) -> Result<(), String> {
         let mut entries = Vec::new();
         let mut result = Ok(());
-        for act in acts {
-            if let Act::Committed(group, id) = act {
+        for action in actions {
+            if let Action::Committed(group, id) = action {
                 if self.has_small_batches {
                     continue;
                 }
@@ -214,16 +216,18 @@ impl Drive {
                 self.committed.insert(group, id);
                 continue;
             }
-            self.oracle.submit(act.clone());
+            self.oracle.submit(action.clone());
             self.has_submitted = true;
-            self.tally.acts += 1;
-            let done = self.oracle.completion(matches!(act, Act::Vote(..)));
-            match act {
-                Act::Append(group, entry) => entries.push((group, entry)),
-                Act::Vote(group, vote) => result = log.save_vote(group, vote, done),
-                Act::TruncateAfter(group, kept) => result = log.truncate_after(group, kept, done),
-                Act::Purge(group, upto) => result = log.purge(group, upto, done),
-                Act::Committed(..) => {}
+            self.stats.actions += 1;
+            let done = self.oracle.completion(matches!(action, Action::Vote(..)));
+            match action {
+                Action::Append(group, entry) => entries.push((group, entry)),
+                Action::Vote(group, vote) => result = log.save_vote(group, vote, done),
+                Action::TruncateAfter(group, kept) => {
+                    result = log.truncate_after(group, kept, done)
+                }
+                Action::Purge(group, upto) => result = log.purge(group, upto, done),
+                Action::Committed(..) => {}
             }
         }
         if let Some((group, _)) = entries.first() {
@@ -231,48 +235,48 @@ impl Drive {
             let entries = entries.into_iter().map(|(_, entry)| entry).collect();
             result = log.append(group, entries, self.oracle.completion(false));
         }
-        result.map_err(|error| format!("refused: {error}"))
+        result.map_err(|error| format!("the log rejected an operation: {error}"))
     }
 
-    /// What a crash has lost is submitted once more, word for word, as a leader would send it: the
-    /// same bytes at the same place would be the best chance of stale ones.
+    /// Resubmits the operations lost in a crash, as a Raft leader would. Writing identical bytes at
+    /// the same offsets is the most likely way to make stale records look valid.
     fn repeat(&mut self, log: &Log) -> Result<(), String> {
         let lost = std::mem::take(&mut self.to_repeat);
         if lost.is_empty() || self.random.percent(40) {
             return Ok(());
         }
         let count = self.random.below(lost.len() as u64 + 1) as usize;
-        for act in lost.into_iter().take(count) {
-            if let Act::Append(_, entry) = &act
+        for action in lost.into_iter().take(count) {
+            if let Action::Append(_, entry) = &action
                 && entry.payload.len() > self.options.payload_bytes_max()
             {
                 break;
             }
-            self.tally.repeated_acts += 1;
-            self.submit(log, vec![act])?;
+            self.stats.repeated_actions += 1;
+            self.submit(log, vec![action])?;
         }
         Ok(())
     }
 
     fn step(&mut self, stepper: &mut Stepper) {
-        // In the model, too, they stand at the end of the batch.
-        let ride_along = std::mem::take(&mut self.committed);
+        // The log writes committed IDs at the end of the batch, so the model does the same.
+        let pending_commits = std::mem::take(&mut self.committed);
         if !std::mem::take(&mut self.has_submitted) && !self.has_small_batches {
-            self.committed = ride_along;
+            self.committed = pending_commits;
             return;
         }
         let acknowledged = self.oracle.acknowledged();
-        for (group, id) in ride_along {
-            self.oracle.submit(Act::Committed(group, id));
+        for (group, id) in pending_commits {
+            self.oracle.submit(Action::Committed(group, id));
         }
-        if !stepper.step() && stepper.lacks_room() {
-            self.tally.waits_for_room += 1;
-            // A fault strikes once.
+        if !stepper.step() && stepper.is_out_of_space() {
+            self.stats.waits_for_space += 1;
+            // An injected fault only fires once, so the retry can succeed.
             if !self.has_small_disk {
                 stepper.step();
             }
         }
-        self.tally.acknowledged += (self.oracle.acknowledged() - acknowledged) as u64;
+        self.stats.acknowledged += (self.oracle.acknowledged() - acknowledged) as u64;
     }
 
     fn sync_marker(&mut self, stepper: &mut Stepper, log: &Log) {
@@ -282,16 +286,17 @@ impl Drive {
         }
     }
 
-    /// The log as submitted: from memory, from disk, or both.
+    /// Checks that reads return exactly the submitted state, whether they are served from memory or
+    /// from disk.
     fn check_reads(&mut self, log: &Log) -> Result<(), String> {
         self.disk.clear_faults();
         let observed = Model::observe(log, 1 + self.random.below(8_000) as usize)?;
         let mut expected = self.oracle.now.clone();
         for (group, id) in &self.committed {
-            expected.apply(&Act::Committed(*group, *id));
+            expected.apply(&Action::Committed(*group, *id));
         }
-        if observed != expected.clone().tidy() {
-            return Err(format!("reads {observed:#?}\nsubmitted {expected:#?}"));
+        if observed != expected.clone().without_empty_groups() {
+            return Err(format!("read {observed:#?}\nsubmitted {expected:#?}"));
         }
         if self.random.percent(50) {
             self.fault(300);
@@ -304,12 +309,12 @@ impl Drive {
         let vote = bytes::Bytes::from_static(b"too late");
         match log.save_vote(GroupId(0), vote, Box::new(|_| {})) {
             Err(LogError::Poisoned { .. }) => {}
-            other => return Err(format!("a poisoned log answered {other:?}")),
+            other => return Err(format!("a poisoned log returned {other:?}")),
         }
         stepper.step();
         stepper.sync_marker();
         if self.oracle.acknowledged() != acknowledged {
-            return Err("a poisoned log acknowledged something".to_owned());
+            return Err("a poisoned log acknowledged an operation".to_owned());
         }
         Ok(())
     }

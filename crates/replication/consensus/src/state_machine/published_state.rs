@@ -4,19 +4,19 @@ use tokio::sync::watch;
 use crate::codec::AppliedState;
 use crate::raft_types::term_index;
 
-/// What the apply thread tells everybody else: how far the rows in the store have come.
+/// The latest applied state of a group, published by the apply thread for other threads to read.
 #[derive(Debug)]
-pub(crate) struct Publication {
+pub(crate) struct PublishedState {
     applied: Mutex<AppliedState>,
-    /// Term of the last applied entry. A leader whose own term this is has applied everything that
-    /// was committed before it.
+    /// The term of the last applied entry. Once this equals a leader's own term, the leader has
+    /// applied every entry committed in earlier terms.
     term: watch::Sender<u64>,
 }
 
-impl Publication {
-    pub(crate) fn new(applied: AppliedState) -> Publication {
+impl PublishedState {
+    pub(crate) fn new(applied: AppliedState) -> PublishedState {
         let term = watch::Sender::new(term_of(&applied));
-        Publication {
+        PublishedState {
             applied: Mutex::new(applied),
             term,
         }
@@ -38,7 +38,8 @@ impl Publication {
         self.term.subscribe()
     }
 
-    /// The store holds this, visible to readers.
+    /// Publishes a new applied state. The corresponding writes must already be visible in the
+    /// store.
     pub(crate) fn publish(&self, applied: AppliedState) {
         let term = term_of(&applied);
         *self.applied.lock() = applied;

@@ -1,0 +1,62 @@
+//! The ticker that triggers heartbeats for all groups on a node at the same time.
+//!
+//! openraft would run a separate timer for each group, waking the node and its peers once per group
+//! and interval. Those wakeups would account for more than half of the CPU time of an idle cluster.
+//! With a shared ticker, the heartbeats to each peer can be batched into one message (see
+//! [`heartbeat`](super::heartbeat)).
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures::FutureExt;
+use openraft::ServerState;
+use openraft::async_runtime::watch::WatchReceiver;
+use squorum_types::NodeId;
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+use super::contacts::{Contacts, may_send};
+use super::registry::{Registry, RunningGroup};
+
+/// Triggers heartbeats every `period` until no groups are registered.
+pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
+    let mut ticks = interval(period);
+    // After a stall, a single heartbeat is enough. There is no need to catch up on missed ticks.
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        ticks.tick().await;
+        let Some(registry) = registry.upgrade() else {
+            return;
+        };
+        let Some(groups) = registry.ticker_groups() else {
+            return;
+        };
+        for group in groups {
+            trigger_heartbeat(&group, &registry.contacts);
+        }
+    }
+}
+
+fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts) {
+    if leads_and_may_send(group, contacts) {
+        let trigger = group.raft.trigger();
+        let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
+        // Failures can be ignored. If the core's queue is full, it is replicating entries, which
+        // also act as heartbeats. If the core has stopped, the group is about to be unregistered.
+        let _ = heartbeat.now_or_never();
+    }
+}
+
+fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts) -> bool {
+    let metrics = group.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let leads = metrics.state == ServerState::Leader;
+    let now = Instant::now();
+    let Some(since) = group.leader_since(leads.then_some(metrics.current_term), now) else {
+        return false;
+    };
+    let voters = metrics.membership_config.voter_ids();
+    let others = voters.filter(|voter| *voter != metrics.id).map(NodeId);
+    contacts
+        .last_quorum_contact(others, since)
+        .is_none_or(|last_quorum_contact| may_send(now - last_quorum_contact, group.lease))
+}

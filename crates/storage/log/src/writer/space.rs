@@ -1,0 +1,117 @@
+//! Disk space management for the log.
+//!
+//! 1. A new segment uses only a small fraction of the free space. A small or nearly full disk
+//!    therefore gets many small segments, which can be freed sooner than a few large ones.
+//! 2. The log maintains a *reserve*, an empty file with space allocated to it, which becomes the
+//!    next segment when the disk is full. This is necessary because operations that free space,
+//!    such as purges, must themselves be written to the log. The reserve also allows a restart on a
+//!    full disk.
+//! 3. A freed segment is only kept for reuse if it is small relative to the free space.
+
+use super::Writer;
+use super::segments::Spare;
+use crate::directory::{IoFailure, spare_name};
+use crate::options::Options;
+
+/// A new segment uses at most `1 / SEGMENT_SHARE` of the free space.
+const SEGMENT_SHARE: u64 = 32;
+/// Lower bound on the size of a segment that is shrunk because disk space is low.
+const SEGMENT_BYTES_SMALL: u64 = 1 << 20;
+const BLOCK_BYTES: u64 = 4096;
+
+/// A freed segment is only kept for reuse if its size is at most `1 / SPARE_SHARE` of the free
+/// space.
+const SPARE_SHARE: u64 = 16;
+
+const RESERVE_BYTES: u64 = 8 << 20;
+/// The number used in the reserve's file name. Segment numbers start at 1, so it cannot collide
+/// with a spare.
+const RESERVE_NUMBER: u64 = 0;
+
+/// Returns the file size for a new segment, which is at least `needed_bytes`.
+pub(super) fn segment_file_bytes(options: &Options, free_bytes: u64, needed_bytes: u64) -> u64 {
+    let nominal = options.segment_bytes;
+    let share = free_bytes / SEGMENT_SHARE / BLOCK_BYTES * BLOCK_BYTES;
+    let min_bytes = SEGMENT_BYTES_SMALL.min(nominal);
+    share.clamp(min_bytes, nominal).max(needed_bytes)
+}
+
+/// Returns `true` if a file of `file_bytes` bytes is small enough to keep as a spare.
+pub(super) fn may_keep_spare(file_bytes: u64, free_bytes: u64) -> bool {
+    file_bytes <= free_bytes / SPARE_SHARE
+}
+
+/// Returns `true` if a file of `file_bytes` bytes is large enough to reuse in place of a new file
+/// of `wanted_bytes` bytes.
+pub(super) fn is_large_enough(file_bytes: u64, wanted_bytes: u64) -> bool {
+    file_bytes >= wanted_bytes / 2
+}
+
+impl Writer {
+    /// Creates the reserve if it does not exist and there is enough free space. Errors are not
+    /// fatal, because the log can operate without a reserve.
+    pub(crate) fn ensure_reserve(&mut self) {
+        let bytes = RESERVE_BYTES.min(self.options.segment_bytes);
+        if self.reserve.is_some() || bytes > self.directory.free_bytes() / 2 {
+            return;
+        }
+        let name = spare_name(RESERVE_NUMBER);
+        let created = self.directory.create(&name).and_then(|file| {
+            let reserved = file.reserve(bytes);
+            reserved.map_err(self.directory.failure("reserve space for", &name))?;
+            Ok(Spare {
+                name: name.clone(),
+                file,
+                file_bytes: bytes,
+            })
+        });
+        match created {
+            Ok(reserve) => self.reserve = Some(reserve),
+            Err(error) => {
+                tracing::debug!(%error, "could not reserve disk space for the log");
+                // Any leftover file is negligibly small, and recovery removes it at the next
+                // startup.
+                let _ = self.directory.remove(&name);
+            }
+        }
+    }
+
+    /// Takes the reserve if it is at least `needed_bytes` bytes long.
+    pub(super) fn take_reserve(&mut self, needed_bytes: u64) -> Option<Spare> {
+        self.reserve
+            .take_if(|reserve| reserve.file_bytes >= needed_bytes)
+    }
+
+    /// Removes spare and preallocated files that are too large for the remaining free space.
+    pub(super) fn trim_spares(&mut self) -> Result<(), IoFailure> {
+        if self.next_file.is_some() && !self.has_space_to_preallocate() {
+            self.next_file = None;
+        }
+        while let Some(spare) = self.spares.last()
+            && !may_keep_spare(spare.file_bytes, self.directory.free_bytes())
+        {
+            self.directory.remove(&spare.name)?;
+            self.spares.pop();
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1 << 20;
+
+    #[test]
+    fn segments_shrink_when_disk_space_is_low() {
+        let options = Options::default();
+        let bytes = |free, needed| segment_file_bytes(&options, free, needed);
+        assert_eq!(bytes(u64::MAX, 100), 64 * MIB);
+        assert_eq!(bytes(2048 * MIB, 100), 64 * MIB);
+        assert_eq!(bytes(512 * MIB, 100), 16 * MIB);
+        assert_eq!(bytes(10 * MIB, 100), MIB);
+        assert_eq!(bytes(0, 100), MIB);
+        assert_eq!(bytes(0, 5 * MIB + 1), 5 * MIB + 1);
+    }
+}
