@@ -1,16 +1,17 @@
-//! Compiles `/proto` without `protoc`.
+//! Compiles the `.proto` files in `/proto`. The build does not require `protoc`.
 
 use std::error::Error;
 use std::path::Path;
 
-/// What is persisted and replicated.
+/// The files that define persisted and replicated formats.
 const FORMATS: [&str; 4] = [
     "squorum/queue.proto",
     "squorum/meta.proto",
     "squorum/identity.proto",
     "squorum/topic.proto",
 ];
-/// Messages that hold secrets: nothing that prints them may print those.
+/// Messages that contain secrets. They do not derive `Debug`, so that a secret cannot be logged by
+/// accident.
 const SECRETS: [&str; 8] = [
     ".squorum.identity.AccessKey",
     ".squorum.identity.Access",
@@ -21,7 +22,7 @@ const SECRETS: [&str; 8] = [
     ".squorum.meta.IdentityRow",
     ".squorum.topic.SigningKey",
 ];
-/// What nodes say to each other.
+/// The files that define the RPC services between nodes.
 const SERVICES: [&str; 3] = [
     "squorum/raft.proto",
     "squorum/gateway.proto",
@@ -45,7 +46,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// `Bytes` instead of `Vec<u8>`: what is decoded shares the buffer that it came in.
+/// Returns the code generator's configuration. Byte fields use `Bytes` instead of `Vec<u8>`, so
+/// that a decoded message shares its input buffer.
 fn config() -> prost_build::Config {
     let mut config = prost_build::Config::new();
     config.bytes(["."]);

@@ -1,5 +1,7 @@
-//! How messages between nodes are encoded: as tonic does it, but into a buffer that has room for the
-//! whole message. One that grows with a message of megabytes copies it several times.
+//! The gRPC codec for messages between nodes.
+//!
+//! The encoding is the same as tonic's, but the codec reserves space for the whole message up
+//! front. Growing the buffer on demand would copy a multi-megabyte message several times.
 
 use std::fmt;
 use std::marker::PhantomData;

@@ -1,11 +1,12 @@
-//! Conversions between the formats and the types of `squorum-types`.
+//! Conversions between the protobuf messages and the types in `squorum-types`.
 
 use bytes::Bytes;
 use squorum_types::{MessageEnvelope, MessageId, PartitionId, QueueId};
 
 use crate::queue;
 
-/// A stored or received value that no program of ours wrote.
+/// Error returned when a stored or received value is invalid. No version of Squorum writes such a
+/// value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MalformedError(pub &'static str);
 
@@ -63,7 +64,7 @@ impl TryFrom<queue::MessageEnvelope> for MessageEnvelope {
     fn try_from(envelope: queue::MessageEnvelope) -> Result<Self, MalformedError> {
         let sixteen = |bytes: &Bytes| <[u8; 16]>::try_from(bytes.as_ref());
         Ok(MessageEnvelope {
-            id: MessageId(sixteen(&envelope.id).map_err(|_| MalformedError("message id"))?),
+            id: MessageId(sixteen(&envelope.id).map_err(|_| MalformedError("message ID"))?),
             body_md5: sixteen(&envelope.body_md5).map_err(|_| MalformedError("body digest"))?,
             body: envelope.body,
             attributes: envelope.attributes,

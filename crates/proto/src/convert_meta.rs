@@ -1,4 +1,4 @@
-//! Conversions of what the control group keeps about queues.
+//! Conversions for the queue metadata that the metadata group stores.
 
 use squorum_types::service::QueueInfo;
 use squorum_types::{

@@ -1,4 +1,4 @@
-//! Conversions of move tasks.
+//! Conversions for message move tasks.
 
 use squorum_types::service::{MoveFailure, MoveStatus, MoveTask};
 use squorum_types::{QueueArn, QueueId, Timestamp};
@@ -31,7 +31,7 @@ impl TryFrom<&meta::MoveTask> for MoveTask {
         });
         let id = task.id.as_ref().try_into();
         Ok(MoveTask {
-            id: id.map_err(|_| MalformedError("task id"))?,
+            id: id.map_err(|_| MalformedError("task ID"))?,
             number: task.number,
             destination: destination.transpose()?,
             messages_per_second_max: task.messages_per_second_max,

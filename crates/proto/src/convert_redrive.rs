@@ -1,4 +1,4 @@
-//! Conversions of redrive policies.
+//! Conversions for redrive policies.
 
 use squorum_types::{QueueArn, RedriveAllowPolicy, RedrivePermission, RedrivePolicy};
 

@@ -1,5 +1,7 @@
-//! The persisted and replicated formats: code generated from `/proto`, and conversions to the types
-//! of `squorum-types`. No logic.
+//! Protobuf definitions of the persisted and replicated formats.
+//!
+//! This crate contains only the code generated from `/proto` and conversions to and from the types
+//! in `squorum-types`.
 
 #[cfg(feature = "rpc")]
 mod codec;
@@ -9,7 +11,7 @@ mod convert_move;
 mod convert_redrive;
 mod secrets;
 
-/// What shards replicate: entries and rows.
+/// Log entries and stored rows of a shard.
 #[allow(
     missing_debug_implementations,
     unreachable_pub,
@@ -20,7 +22,7 @@ pub mod queue {
     include!(concat!(env!("OUT_DIR"), "/squorum.queue.rs"));
 }
 
-/// What the control group replicates.
+/// Log entries and stored rows of the metadata group.
 #[allow(
     missing_debug_implementations,
     unreachable_pub,
@@ -31,7 +33,7 @@ pub mod meta {
     include!(concat!(env!("OUT_DIR"), "/squorum.meta.rs"));
 }
 
-/// Users, roles, access keys and policies, as meta keeps them.
+/// Users, roles, access keys and policies, as stored by the metadata group.
 #[allow(
     missing_debug_implementations,
     unreachable_pub,
@@ -42,7 +44,8 @@ pub mod identity {
     include!(concat!(env!("OUT_DIR"), "/squorum.identity.rs"));
 }
 
-/// Topics and subscriptions, as meta keeps them; notifications, as queues do.
+/// Topics and subscriptions, which the metadata group stores, and notifications, which queues
+/// store.
 #[allow(
     missing_debug_implementations,
     unreachable_pub,
@@ -53,7 +56,7 @@ pub mod topic {
     include!(concat!(env!("OUT_DIR"), "/squorum.topic.rs"));
 }
 
-/// Raft between the members of a group.
+/// Raft RPCs between the members of a group.
 #[cfg(feature = "rpc")]
 #[allow(
     missing_debug_implementations,
@@ -65,7 +68,7 @@ pub mod raft {
     include!(concat!(env!("OUT_DIR"), "/squorum.raft.rs"));
 }
 
-/// What gateways ask of leaders.
+/// RPCs from gateways to leaders.
 #[cfg(feature = "rpc")]
 #[allow(
     missing_debug_implementations,
@@ -77,7 +80,7 @@ pub mod gateway {
     include!(concat!(env!("OUT_DIR"), "/squorum.gateway.rs"));
 }
 
-/// Founding, and what nodes tell each other of themselves.
+/// RPCs for cluster bootstrap and gossip.
 #[cfg(feature = "rpc")]
 #[allow(
     missing_debug_implementations,

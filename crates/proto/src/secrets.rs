@@ -1,4 +1,4 @@
-//! How messages that hold secrets are printed: without them.
+//! `Debug` implementations that redact the contents of messages containing secrets.
 
 use std::fmt;
 

@@ -1,16 +1,19 @@
-//! What `apply` costs a message, on one core and the in-memory store: sends, then receives with
-//! deletes, in batches of one and of ten, from a backlog: standard, standard with all messages of one
-//! tenant, of a thousand and of as many as there are messages, and FIFO.
+//! Measures the per-message cost of `apply` on a single core, using the in-memory store.
+//!
+//! The benchmark first sends a backlog of messages, then receives and deletes them, in batches of
+//! one and of ten. It covers a FIFO queue and four standard queues: one without tenants, one with a
+//! single tenant, one with 1,000 tenants, and one with a tenant per message.
 //!
 //!     cargo run --release -p squorum-queue --example apply_cost [messages]
 //!
-//! `apply` is the state machine with its writes into the overlay; `commit` is handing the batch
-//! to the store, which for the twin is a tree in memory and says little about the real one.
+//! The `apply` column is the time spent in the state machine, including its writes to the overlay.
+//! The `commit` column is the time spent writing the batch to the store. The in-memory store is a
+//! simple tree, so its commit time is not representative of RocksDB.
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
     clippy::unwrap_used,
-    reason = "measures time, replicates nothing"
+    reason = "a benchmark measures time and is not replicated"
 )]
 
 use std::cell::Cell;
@@ -27,11 +30,11 @@ use squorum_types::ShardId;
 
 const BODY_BYTES: usize = 1024;
 const GROUPS: u64 = 1_000;
-/// As many as a leader gathers during one sync under load.
+/// Typical number of commands that a loaded leader accumulates during one log sync.
 const COMMANDS_PER_ENTRY: usize = 32;
 const PARTITION: Option<proto::Partition> = Some(proto::Partition { queue: 1, index: 0 });
 
-/// Counts what reaches the store: a real one pays for each.
+/// A store wrapper that counts reads, each of which would be expensive in a disk-based store.
 #[derive(Default)]
 struct Counted {
     store: MemoryStore,
@@ -57,7 +60,7 @@ struct Bench {
     store: Counted,
     writes: usize,
     shard: Shard,
-    /// How many tenants the messages have; 0 for none.
+    /// Number of tenants to spread the messages over, or 0 for no tenants.
     tenants: u64,
     number: u64,
     now_ms: u64,
@@ -68,14 +71,14 @@ struct Bench {
 fn main() {
     let messages = std::env::args().nth(1).and_then(|count| count.parse().ok());
     let messages: usize = messages.unwrap_or(100_000);
-    println!("us of one core per message of {BODY_BYTES} bytes, {messages} messages");
+    println!("CPU microseconds per message ({BODY_BYTES}-byte bodies, {messages} messages)");
     println!("| queue | batch | phase | apply | commit | gets | scans | writes |");
     println!("|---|---|---|---|---|---|---|---|");
     let queues = [
         ("standard", false, 0),
         ("standard, one tenant", false, 1),
         ("standard, 1,000 tenants", false, 1_000),
-        ("standard, a tenant each", false, messages as u64),
+        ("standard, one tenant per message", false, messages as u64),
         ("FIFO", true, 0),
     ];
     for (queue, fifo, tenants) in queues {
@@ -196,7 +199,8 @@ impl Bench {
         }
     }
 
-    /// Each entry deletes what the one before received, and receives anew.
+    /// Empties the queue. Each entry deletes the messages that the previous entry received, then
+    /// receives more.
     fn drain(&mut self, messages: usize, batch: usize) {
         let mut left = messages;
         let mut deletes: Vec<Operation> = Vec::new();

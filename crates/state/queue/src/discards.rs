@@ -1,17 +1,18 @@
-//! Counts the acknowledged messages that a shard removes without a consumer deleting them.
+//! Counters for accepted messages that the shard removed before a consumer deleted them.
 
 use std::ops::AddAssign;
 
-/// Numbers of discarded messages, by reason. They are not part of the replicated state.
+/// Number of discarded messages for each reason. These counters are not part of the replicated
+/// state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Discards {
-    /// The retention period ended.
+    /// Messages whose retention period expired.
     pub retention: u64,
-    /// The queue was purged.
+    /// Messages removed by a purge.
     pub purge: u64,
-    /// The queue was deleted, either with the message in it or while the message was on its way there.
+    /// Messages that were stored in a queue, or in transit to it, when the queue was deleted.
     pub queue_deleted: u64,
-    /// A FIFO queue or topic had already accepted the deduplication id.
+    /// Messages whose deduplication ID had already been accepted by a FIFO queue or topic.
     pub duplicate: u64,
 }
 

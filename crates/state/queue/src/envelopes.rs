@@ -1,4 +1,4 @@
-//! Reads the envelope of every message that a shard stores, in any state.
+//! Scans the envelopes of all messages stored in a shard, regardless of their state.
 
 use std::ops::ControlFlow;
 
@@ -12,8 +12,9 @@ use crate::keys::{ShardKeys, Table};
 use crate::rows::corrupt;
 use crate::stored_message::StoredMessage;
 
-/// Calls `visit` with each encoded `MessageEnvelope` until it breaks. Includes messages in transfer, and
-/// purged messages that have not been swept yet.
+/// Calls `visit` with each encoded `MessageEnvelope`, stopping early if `visit` returns `Break`.
+/// The scan includes messages in the outbox and purged messages that have not been garbage
+/// collected yet.
 pub fn scan_envelopes<V: View>(
     view: &V,
     shard: ShardId,
@@ -23,7 +24,9 @@ pub fn scan_envelopes<V: View>(
         let range = ShardKeys::new(shard).table(table);
         let mut cursor = view.scan(&range.start..&range.end)?;
         while cursor.advance()? {
-            let row = cursor.value_bytes().ok_or_else(|| corrupt("message row"))?;
+            let row = cursor
+                .value_bytes()
+                .ok_or_else(|| corrupt("malformed message row"))?;
             let envelope = match table {
                 Table::Message => Some(StoredMessage::decode(0, row)?.envelope),
                 _ => envelope_in_transfer(row)?,
@@ -37,7 +40,7 @@ pub fn scan_envelopes<V: View>(
 }
 
 fn envelope_in_transfer(row: Bytes) -> Result<Option<Bytes>, StoreError> {
-    let row = OutboxRow::decode(row).map_err(|_| corrupt("outbox row"))?;
+    let row = OutboxRow::decode(row).map_err(|_| corrupt("malformed outbox row"))?;
     let of_message = row.message.map(|message| message.envelope);
     Ok(of_message.or(row
         .fan_out_batch

@@ -1,4 +1,5 @@
-//! What purges and drops leave behind: generations of partitions whose rows are swept bit by bit.
+//! Incremental garbage collection of the partition generations left over from purged and dropped
+//! queues.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,8 @@ use squorum_types::{PartitionId, QueueId};
 use crate::keys::{GENERATION_TABLES, ShardKeys, Table};
 use crate::rows::{self, corrupt};
 
-/// Generations to sweep, in order. Few: one for each purge or drop that is not swept yet.
+/// The ordered set of generations awaiting garbage collection. The set stays small, because it only
+/// covers purges and drops whose rows have not been deleted yet.
 #[derive(Debug)]
 pub(crate) struct Garbage {
     generations: BTreeSet<(PartitionId, u32)>,
@@ -22,7 +24,8 @@ impl Garbage {
         let mut cursor = view.scan(&range.start..&range.end)?;
         while let Some((key, _)) = cursor.next()? {
             let generation = key.get(ShardKeys::TABLE_PREFIX_BYTES..).and_then(decode);
-            generations.insert(generation.ok_or_else(|| corrupt("garbage key"))?);
+            generations
+                .insert(generation.ok_or_else(|| corrupt("malformed garbage collection key"))?);
         }
         Ok(Garbage { generations })
     }
@@ -46,7 +49,7 @@ impl Garbage {
         self.generations.insert((partition, generation));
     }
 
-    /// Deletes up to `budget` rows.
+    /// Deletes up to `budget` rows from the first generation in the set.
     pub(crate) fn sweep<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -58,7 +61,10 @@ impl Garbage {
         };
         let row_key = shard.garbage(partition, generation);
         let row: Option<GarbageRow> = rows::get(txn, &row_key)?;
-        let mut position = Key::from(row.ok_or_else(|| corrupt("garbage row"))?.position);
+        let mut position = Key::from(
+            row.ok_or_else(|| corrupt("missing garbage collection row"))?
+                .position,
+        );
         let keys = shard.generation(partition, generation);
         let mut left = budget;
         for table in GENERATION_TABLES {

@@ -1,5 +1,7 @@
-//! Transfers from other shards: each source shard has a watermark, so that every transfer arrives
-//! once, however often it is sent.
+//! Deduplication of transfers from other shards.
+//!
+//! The inbox stores a watermark for each source shard, so a transfer is applied exactly once no
+//! matter how many times it is sent.
 
 use squorum_proto::queue::InboxRow;
 use squorum_store::{StoreError, Txn, View};
@@ -8,7 +10,7 @@ use squorum_types::ShardId;
 use crate::keys::ShardKeys;
 use crate::rows;
 
-/// The transfers from one shard.
+/// The state of incoming transfers from one source shard.
 #[derive(Debug)]
 pub(crate) struct Inbox {
     source: ShardId,
@@ -29,17 +31,18 @@ impl Inbox {
         Ok(Inbox { source, row })
     }
 
-    /// The number of the next transfer. Those below were answered for.
+    /// Returns the next expected transfer number. All lower numbers have been accepted or rejected.
     pub(crate) fn next_number(&self) -> u64 {
         self.row.next_number
     }
 
-    /// Forgets the refused numbers below `below`: the source has acted on them.
+    /// Discards the rejected transfer numbers below `below`, which the source shard has already
+    /// processed.
     pub(crate) fn settle(&mut self, below: u64) {
         self.row.gone.retain(|number| *number >= below);
     }
 
-    /// Notes whether the next transfer was taken or refused.
+    /// Records whether the next transfer was accepted, and advances the watermark.
     pub(crate) fn advance(&mut self, was_taken: bool) {
         if !was_taken {
             self.row.gone.push(self.row.next_number);
@@ -47,7 +50,7 @@ impl Inbox {
         self.row.next_number += 1;
     }
 
-    /// The numbers that were refused and are not settled.
+    /// Returns the numbers of the rejected transfers that the source shard has not yet confirmed.
     pub(crate) fn gone(&self) -> &[u64] {
         &self.row.gone
     }

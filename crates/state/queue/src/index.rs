@@ -1,14 +1,17 @@
-//! Ordered sets on disk with their lowest keys in memory.
+//! On-disk ordered sets that cache their lowest keys in memory.
 //!
-//! Deadlines, returned messages, delays, available groups and expiries are all sets of which only
-//! the lowest keys matter now. An [`Index`] keeps them all on disk and a window of the lowest ones
-//! in memory, so that the common case reads nothing and the worst case keeps a bounded number.
+//! A partition uses ordered sets to track deadlines, returned messages, delays, available groups
+//! and expiry times. In each case, only the lowest keys are needed at any moment. An [`Index`]
+//! stores every key on disk and caches a window of the lowest keys. Most operations therefore avoid
+//! disk reads, and memory use stays bounded.
 //!
 //! Invariants:
 //!
-//! 1. The window holds exactly the keys on disk that are covered: all, those up to one, or none.
-//! 2. No key on disk has an order below the floor. The floor is persisted with the partition and
-//!    depends on the operations alone, never on the window; scans start there.
+//! 1. The window contains exactly the on-disk keys in the covered range. That range is empty,
+//!    extends up to a given key, or includes every key.
+//! 2. No key on disk has an order below the floor, which is where scans start. The floor is
+//!    persisted in the partition row. It depends only on the operations applied, never on the
+//!    contents of the window.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,16 +22,16 @@ use squorum_store::{Cursor, Key, StoreError, Txn, View};
 use crate::keys::{GenerationKeys, Table};
 use crate::rows::corrupt;
 
-/// A key: what it is ordered by, then what makes it unique.
+/// An index key, consisting of a sort value (the order) followed by a unique suffix.
 pub(crate) trait IndexKey: Copy + Ord {
-    /// The lowest key of an order.
+    /// Returns the lowest possible key with the given order.
     fn lowest(order: u64) -> Self;
     fn order(self) -> u64;
     fn behind(self, prefix: Key) -> Key;
     fn decode(suffix: &[u8]) -> Option<Self>;
 }
 
-/// An order and a message's position.
+/// A key made of an order and a message's sequence number.
 impl IndexKey for (u64, u64) {
     fn lowest(order: u64) -> Self {
         (order, 0)
@@ -51,7 +54,7 @@ impl IndexKey for (u64, u64) {
     }
 }
 
-/// A time of expiry and a hash.
+/// A key made of an expiry time and a hash.
 impl IndexKey for (u64, [u8; 16]) {
     fn lowest(order: u64) -> Self {
         (order, [0; 16])
@@ -78,11 +81,12 @@ enum Covered<K> {
     All,
 }
 
-/// One index of one partition. Its floor lives in the partition's row and is passed in.
+/// An index belonging to a single partition. The index's floor is stored in the partition row and
+/// passed to the methods that need it.
 #[derive(Debug)]
 pub(crate) struct Index<K> {
     table: Table,
-    /// The part of the table's orders that this index holds.
+    /// The range of orders within the table that belongs to this index.
     orders: Range<u64>,
     window: BTreeMap<K, Bytes>,
     covered: Covered<K>,
@@ -94,9 +98,12 @@ impl<K: IndexKey> Index<K> {
         Index::within(table, 0..u64::MAX, window_entries)
     }
 
-    /// One of several indexes that share a table.
+    /// Creates an index that covers only `orders`, so that several indexes can share one table.
     pub(crate) fn within(table: Table, orders: Range<u64>, window_entries: usize) -> Index<K> {
-        assert!(window_entries >= 2, "a window holds at least two keys");
+        assert!(
+            window_entries >= 2,
+            "an index window must hold at least two keys"
+        );
         Index {
             table,
             orders,
@@ -106,7 +113,7 @@ impl<K: IndexKey> Index<K> {
         }
     }
 
-    /// Keys in memory.
+    /// Returns the number of keys cached in memory.
     pub(crate) fn len(&self) -> usize {
         self.window.len()
     }
@@ -140,7 +147,7 @@ impl<K: IndexKey> Index<K> {
         self.window.remove(&key);
     }
 
-    /// Whether the key is there.
+    /// Returns `true` if the index contains `key`.
     pub(crate) fn contains<V: View>(
         &self,
         view: &V,
@@ -150,7 +157,8 @@ impl<K: IndexKey> Index<K> {
         view.contains(&self.disk_key(keys, key))
     }
 
-    /// The lowest key. Moves the floor to it, or to the end when there is none.
+    /// Returns the lowest key and raises the floor to its order. If the index is empty, the floor
+    /// is set to `u64::MAX`.
     pub(crate) fn first<V: View>(
         &mut self,
         view: &V,
@@ -163,7 +171,7 @@ impl<K: IndexKey> Index<K> {
         Ok(first.map(|(key, value)| (*key, value.clone())))
     }
 
-    /// The `count` lowest keys, fewer if there are not so many. Moves the floor as `first` does.
+    /// Returns up to `count` of the lowest keys. Updates the floor in the same way as `first`.
     pub(crate) fn first_many<V: View>(
         &mut self,
         view: &V,
@@ -184,7 +192,7 @@ impl<K: IndexKey> Index<K> {
             .collect())
     }
 
-    /// Makes the window hold at least `count` keys, or all there are.
+    /// Loads keys from disk until the window has at least `count` keys or covers the whole index.
     fn fill<V: View>(
         &mut self,
         view: &V,
@@ -210,7 +218,7 @@ impl<K: IndexKey> Index<K> {
             let suffix = key.get(GenerationKeys::PREFIX_BYTES..);
             let key = suffix
                 .and_then(K::decode)
-                .ok_or_else(|| corrupt("index key"))?;
+                .ok_or_else(|| corrupt("malformed index key"))?;
             if last == Some(key) {
                 continue;
             }
@@ -224,7 +232,8 @@ impl<K: IndexKey> Index<K> {
         Ok(())
     }
 
-    /// Drops the higher half of a window that grew too large: its keys stay on disk.
+    /// Evicts the upper half of the window if it has grown too large. The evicted keys remain on
+    /// disk.
     fn shrink(&mut self) {
         if self.window.len() <= 2 * self.window_entries {
             return;

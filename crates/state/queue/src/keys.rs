@@ -1,16 +1,18 @@
-//! The keys of a shard's rows, in one place. All numbers are big-endian, so that keys sort as the
-//! numbers do.
+//! Key layout for all rows of a shard.
 //!
-//! | part | bytes | |
+//! Integers are encoded big-endian so that keys sort in numeric order.
+//!
+//! | Component | Bytes | Description |
 //! |---|---|---|
-//! | group | 4 | the shard's Raft group |
-//! | table | 1 | [`Table`]; 0 is the consensus layer's |
-//! | queue, index | 8 + 2 | the partition |
-//! | generation | 4 | tables that a purge empties |
-//! | the rest | | as the table says |
+//! | group | 4 | The shard's Raft group |
+//! | table | 1 | A [`Table`]. Table 0 is reserved for the consensus layer. |
+//! | queue, index | 8 + 2 | The partition |
+//! | generation | 4 | Present only in tables that a purge clears |
+//! | suffix | varies | Defined by each table |
 //!
-//! Part of the persisted format: numbers are never changed or reused. 50 to 99 are reserved for
-//! transfers between shards, 100 to 119 for users and policies.
+//! The layout is part of the on-disk format, so table numbers must never be changed or reused.
+//! Numbers 50 to 99 are reserved for transfers between shards, and 100 to 119 for users and
+//! policies.
 
 use std::ops::Range;
 
@@ -21,65 +23,74 @@ use squorum_types::{GroupId, PartitionId, QueueId, ShardId};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub(crate) enum Table {
-    /// One row: the shard itself.
+    /// The shard's own state, stored in a single row.
     Shard = 1,
-    /// session
+    /// Gateway sessions, keyed by session ID.
     Session = 2,
-    /// session, number of the first outcome
+    /// Unacknowledged outcomes, keyed by session ID and the first command number in the row.
     Outcomes = 3,
-    /// queue
+    /// Queue settings, keyed by queue ID.
     Queue = 10,
-    /// queue, index
+    /// Partition state, keyed by queue ID and partition index.
     Partition = 11,
-    /// partition, generation, priority (1), lane (4), seq
+    /// Messages, keyed by partition, generation, priority (1 byte), lane (4 bytes) and sequence
+    /// number.
     Message = 12,
-    /// partition, generation, seq
+    /// The delivery state of received messages, keyed by partition, generation and sequence number.
     Delivery = 13,
-    /// partition, generation, deadline, seq
+    /// In-flight messages, keyed by partition, generation, visibility deadline and sequence number.
     Deadline = 14,
-    /// partition, generation, order, seq
+    /// Visible messages that the cursor does not cover, keyed by partition, generation, order and
+    /// sequence number.
     Ready = 15,
-    /// partition, generation, due, seq
+    /// Delayed messages, keyed by partition, generation, due time and sequence number.
     Delay = 16,
-    /// partition, generation, hash (16)
+    /// Deduplication records, keyed by partition, generation and a 16-byte hash.
     Deduplication = 17,
-    /// partition, generation, expiry, hash (16)
+    /// Expiry index for deduplication records, keyed by partition, generation, expiry time and
+    /// hash.
     DeduplicationExpiry = 18,
-    /// partition, generation, group id
+    /// FIFO message groups, keyed by partition, generation and group ID.
     Group = 19,
-    /// partition, generation, group id, NUL, seq
+    /// The messages in each FIFO group, keyed by partition, generation, group ID, a NUL byte and
+    /// sequence number.
     GroupMessage = 20,
-    /// partition, generation, position, seq of the head
+    /// FIFO groups that have a deliverable message, keyed by partition, generation, position and
+    /// the sequence number of the group's head.
     Available = 21,
-    /// partition, generation, hash (16)
+    /// Receive attempts, keyed by partition, generation and a 16-byte hash.
     Attempt = 22,
-    /// partition, generation, expiry, hash (16)
+    /// Expiry index for receive attempts, keyed by partition, generation, expiry time and hash.
     AttemptExpiry = 23,
-    /// partition, generation, time sent, seq: messages sent before their neighbours
+    /// Transferred messages, which may be older than the messages stored before them. Keyed by
+    /// partition, generation, send time and sequence number.
     Expiry = 24,
-    /// partition, generation, tenant (4)
+    /// Tenant state, keyed by partition, generation and tenant (4 bytes).
     Tenant = 25,
-    /// partition, generation, order, seq: the first visible message of each tenant
+    /// The first visible message of each tenant, keyed by partition, generation, order and sequence
+    /// number.
     Turn = 26,
-    /// partition, generation, tenant (4), order, seq: the other visible messages of a tenant
+    /// The remaining visible messages of each tenant, keyed by partition, generation, tenant (4
+    /// bytes), order and sequence number.
     TenantMessage = 27,
-    /// queue, index, generation: what a purge or a drop left to sweep
+    /// Generations awaiting garbage collection after a purge or drop, keyed by queue ID, partition
+    /// index and generation.
     Garbage = 40,
-    /// target shard, number: a message on its way there
+    /// Outgoing transfers, keyed by target shard and transfer number.
     Outbox = 50,
-    /// target shard
+    /// The range of pending transfer numbers, keyed by target shard.
     OutboxHead = 51,
-    /// source shard
+    /// Watermarks for incoming transfers, keyed by source shard.
     Inbox = 52,
-    /// One row: which publications of FIFO topics are remembered.
+    /// The range of FIFO publications that have deduplication records, stored in a single row.
     Publications = 53,
-    /// hash (16)
+    /// Deduplication records of FIFO topics, keyed by a 16-byte hash.
     Publication = 54,
-    /// seq
+    /// Expiry times of FIFO topic deduplication records, keyed by sequence number.
     PublicationExpiry = 55,
 }
 
-/// The tables whose rows belong to one generation of a partition.
+/// The tables whose keys include a partition generation.
 pub(crate) const GENERATION_TABLES: [Table; 16] = [
     Table::Message,
     Table::Delivery,
@@ -99,32 +110,33 @@ pub(crate) const GENERATION_TABLES: [Table; 16] = [
     Table::TenantMessage,
 ];
 
-/// The lane of messages in the order sent, which the cursor finds.
+/// The lane for messages that the cursor reads in send order.
 pub(crate) const ORDINARY_LANE: u32 = 0;
-/// The lane of messages that an index finds: those sent with a delay, those of tenants and those that came from
-/// another queue.
+/// The lane for messages that are located through an index instead of the cursor. These are
+/// messages that were sent with a delay, belong to a tenant, or were transferred from another
+/// queue.
 pub(crate) const INDEXED_LANE: u32 = u32::MAX;
 const ORDINARY_PRIORITY: u8 = 0;
 
-/// All rows of a shard's state, apart from the consensus layer's own.
+/// Returns the key range of a shard's state, excluding the rows owned by the consensus layer.
 pub fn shard_range(shard: ShardId) -> Range<Bytes> {
     let group = GroupId::of_shard(shard).0;
     let start = [&group.to_be_bytes()[..], &[1]].concat();
     start.into()..Bytes::copy_from_slice(&(group + 1).to_be_bytes())
 }
 
-/// The rows of a partition that hold its messages.
+/// Returns the key range that contains a partition's messages.
 pub fn messages_range(shard: ShardId, partition: PartitionId) -> Range<Bytes> {
     let start = ShardKeys::new(shard)
         .start(Table::Message)
         .with(partition.queue.0.to_be_bytes())
         .with(partition.index.to_be_bytes());
-    // Above every generation that there will be.
+    // No generation ever reaches `u32::MAX`, so this bound covers all of them.
     let end = start.clone().with([u8::MAX; 4]);
     start.into()..end.into()
 }
 
-/// Makes the keys of one shard.
+/// Key builder for one shard.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ShardKeys {
     group: u32,
@@ -191,7 +203,7 @@ impl ShardKeys {
         self.start(Table::PublicationExpiry).with(seq.to_be_bytes())
     }
 
-    /// The partition that a key of [`Table::Partition`] names.
+    /// Decodes the partition ID from a [`Table::Partition`] key.
     pub(crate) fn partition_of(&self, key: &[u8]) -> Option<PartitionId> {
         let name = key.get(Self::TABLE_PREFIX_BYTES..)?;
         let (queue, index) = name.split_first_chunk::<8>()?;
@@ -202,7 +214,7 @@ impl ShardKeys {
         })
     }
 
-    /// The partition rows of a queue.
+    /// Returns the key range of a queue's partition rows.
     pub(crate) fn partitions(&self, queue: QueueId) -> Range<Key> {
         prefix_range(self.start(Table::Partition).with(queue.0.to_be_bytes()))
     }
@@ -214,12 +226,12 @@ impl ShardKeys {
             .with(generation.to_be_bytes())
     }
 
-    /// Every row of a table.
+    /// Returns the key range of an entire table.
     pub(crate) fn table(&self, table: Table) -> Range<Key> {
         prefix_range(self.start(table))
     }
 
-    /// Bytes before a table's own part of a key.
+    /// Length of the group and table prefix that starts every key.
     pub(crate) const TABLE_PREFIX_BYTES: usize = 5;
 
     pub(crate) fn generation(&self, partition: PartitionId, generation: u32) -> GenerationKeys {
@@ -231,7 +243,7 @@ impl ShardKeys {
     }
 }
 
-/// Makes the keys of one generation of a partition.
+/// Key builder for one generation of a partition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct GenerationKeys {
     shard: ShardKeys,
@@ -240,7 +252,7 @@ pub(crate) struct GenerationKeys {
 }
 
 impl GenerationKeys {
-    /// Bytes before the part that the table defines.
+    /// Length of the key prefix that precedes the table-specific suffix.
     pub(crate) const PREFIX_BYTES: usize = ShardKeys::TABLE_PREFIX_BYTES + 8 + 2 + 4;
 
     pub(crate) fn start(&self, table: Table) -> Key {
@@ -251,7 +263,7 @@ impl GenerationKeys {
             .with(self.generation.to_be_bytes())
     }
 
-    /// Every row of this generation in a table.
+    /// Returns the key range of this generation's rows in `table`.
     pub(crate) fn table(&self, table: Table) -> Range<Key> {
         prefix_range(self.start(table))
     }
@@ -263,7 +275,7 @@ impl GenerationKeys {
             .with(seq.to_be_bytes())
     }
 
-    /// The messages of the ordinary lane from `seq` on.
+    /// Returns the key range of the messages in the ordinary lane, starting at `seq`.
     pub(crate) fn messages_from(&self, seq: u64) -> Range<Key> {
         self.message(ORDINARY_LANE, seq)..self.message(ORDINARY_LANE, u64::MAX)
     }
@@ -279,7 +291,7 @@ impl GenerationKeys {
             .with(seq.to_be_bytes())
     }
 
-    /// The messages of a tenant that come after the one at `key`.
+    /// Returns the key range of a tenant's messages that sort after `key`.
     pub(crate) fn tenant_messages_behind(&self, tenant: u32, key: (u64, u64)) -> Range<Key> {
         let last = (u64::MAX, u64::MAX);
         self.tenant_message(tenant, (key.0, key.1 + 1))..self.tenant_message(tenant, last)
@@ -289,7 +301,7 @@ impl GenerationKeys {
         self.start(Table::Delivery).with(seq.to_be_bytes())
     }
 
-    /// A row of [`Table::Deduplication`] or [`Table::Attempt`].
+    /// Returns the key of a row in [`Table::Deduplication`] or [`Table::Attempt`].
     pub(crate) fn hashed(&self, table: Table, hash: [u8; 16]) -> Key {
         self.start(table).with(hash)
     }
@@ -299,20 +311,20 @@ impl GenerationKeys {
     }
 
     pub(crate) fn group_message(&self, group_id: &str, seq: u64) -> Key {
-        // Group ids have no NUL, so no group's rows lie among another's.
+        // Group IDs cannot contain NUL, so this separator keeps the rows of each group contiguous.
         self.start(Table::GroupMessage)
             .with(group_id)
             .with([0])
             .with(seq.to_be_bytes())
     }
 
-    /// The messages of a group from `seq` on.
+    /// Returns the key range of a group's messages, starting at `seq`.
     pub(crate) fn group_messages_from(&self, group_id: &str, seq: u64) -> Range<Key> {
         self.group_message(group_id, seq)..self.group_message(group_id, u64::MAX)
     }
 }
 
-/// The last eight bytes of a key that ends in a seq.
+/// Decodes the sequence number in the last eight bytes of `key`.
 pub(crate) fn trailing_seq(key: &[u8]) -> Option<u64> {
     key.last_chunk::<8>()
         .map(|bytes| u64::from_be_bytes(*bytes))
@@ -327,7 +339,7 @@ fn prefix_range(start: Key) -> Range<Key> {
             return start..end.into();
         }
     }
-    unreachable!("a prefix holds a table number, and none is 255")
+    unreachable!("every prefix contains a table number below 255")
 }
 
 #[cfg(test)]

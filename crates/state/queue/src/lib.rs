@@ -1,25 +1,31 @@
-//! The state machine of one shard: queues' partitions with their messages, deliveries, message
-//! groups and deduplication records.
+//! The replicated state machine of a shard. It stores queue partitions along with their messages,
+//! deliveries, message groups and deduplication records.
 //!
-//! Pure and synchronous: [`Shard::apply`] turns an entry of the log into writes of a transaction,
-//! outcomes for the proposers and statuses for the node's runtime. Time comes in the entry; there
-//! is no clock, no randomness, no IO and no hash-ordered iteration here.
+//! The state machine is synchronous and deterministic. [`Shard::apply`] takes a log entry and
+//! produces writes to a transaction, an outcome for each command, and a status update for each
+//! affected partition. The current time is part of the entry. This crate never reads a clock,
+//! generates random numbers, performs I/O or iterates over a hash table.
 //!
-//! Invariants of the whole crate:
+//! # Invariants
 //!
-//! 1. All state is in the store. What a [`Shard`] holds in memory is a cache of it: neither the
-//!    sizes of the caches nor a restart changes any write, outcome or digest.
-//! 2. Memory is bounded by the limits, not by backlogs: an untouched backlog is a cursor into the
-//!    message table.
-//! 3. Scans start at a live row. Heads, cursors and floors are persisted, because passing deleted
-//!    rows costs as much as passing live ones.
-//! 4. Every loop has a budget that depends on the entry and the state alone.
+//! 1. All state is in the store, and the in-memory contents of a [`Shard`] are only a cache. Cache
+//!    sizes and restarts have no effect on writes, outcomes or digests.
+//! 2. Memory use is bounded by [`Limits`] and does not grow with the backlog. Messages that have
+//!    never been received are tracked by a single cursor into the message table.
+//! 3. Scans start at a live row. Skipping a deleted row costs as much as reading a live one, so
+//!    heads, cursors and floors are persisted.
+//! 4. Every loop has a work budget that depends only on the entry and the replicated state.
 //!
-//! Where to look: one file a command in `commands`, what a partition keeps in `partition` and which
-//! ones are in memory in `partitions`, the ordered sets with windows in `index`, exactly-once
-//! proposals in `session` and which gateways have one in `sessions`, what goes to other shards in
-//! `outbox` and what comes from them in `inbox`, what FIFO topics remember in `publications`, looking
-//! without receiving in `peek`, the keys in `keys`.
+//! # Modules
+//!
+//! - `apply` applies log entries, and `commands` has one handler per command.
+//! - `partition` implements a single partition, and `partitions` caches partitions in memory.
+//! - `index` provides on-disk ordered sets with an in-memory window.
+//! - `session` makes proposals exactly-once, and `sessions` tracks the session of each gateway.
+//! - `outbox` and `inbox` handle transfers to and from other shards.
+//! - `publications` deduplicates messages published to FIFO topics.
+//! - `peek` reads messages without receiving them.
+//! - `keys` defines the key layout.
 
 mod commands;
 mod discards;

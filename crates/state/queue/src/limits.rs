@@ -1,45 +1,50 @@
 use squorum_types::limits::{IN_FLIGHT_MAX, NOISY_IN_FLIGHT_MIN};
 
-/// The default of [`Limits::answer_bytes`].
+/// The default value of [`Limits::response_bytes`].
 pub const ANSWER_BYTES: usize = 4 << 20;
 
-/// Bounds of one shard.
+/// Resource limits for a shard.
 ///
-/// The cache sizes and `answer_bytes` may differ between nodes and versions; every other limit is part
-/// of what commands do and must be the same on all replicas.
+/// The cache sizes and `response_bytes` may differ between nodes and versions. All other limits
+/// affect the results of commands, so they must be identical on every replica.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// Keys of one index that are held in memory, at most.
+    /// Size of the in-memory window of each index, in keys.
     pub window_entries: usize,
-    /// Keys of all indexes together, at most, apart from the partitions in use.
+    /// Maximum total number of index keys cached in memory, not counting partitions that are in
+    /// use.
     pub window_entries_total: usize,
-    /// Partitions held in memory, at most.
+    /// Maximum number of partitions cached in memory.
     pub cached_partitions: usize,
-    /// Once a batch's answers hold so many bytes of bodies, its further receives are answered
-    /// without bodies. The receive that reaches the limit is answered whole.
+    /// Limit on the total size of the message bodies returned for one batch. The receive that
+    /// reaches the limit is returned in full, and later receives in the batch are returned without
+    /// bodies.
     pub answer_bytes: usize,
-    /// Outcomes of one session that wait for acknowledgement, at most.
+    /// Maximum number of unacknowledged outcomes per session.
     pub session_window: usize,
     pub sessions_max: usize,
-    /// A session that was silent for so long is forgotten.
+    /// Idle time after which a session expires.
     pub session_ttl_ms: u64,
-    /// When there is no room for another session, the one that was silent for longest is forgotten,
-    /// if it was silent for at least this long: much longer than a command may be under way.
+    /// Minimum idle time before a session can be evicted. When the shard already has `sessions_max`
+    /// sessions, opening another evicts the one that has been idle longest. This value must be much
+    /// longer than a command can remain pending.
     pub session_quiet_ms: u64,
-    /// Steps of each kind of background work in one command.
+    /// Maximum number of steps that one command spends on each kind of background work.
     pub step_budget: usize,
-    /// Once so many bytes of bodies have left partitions in one entry, no more messages leave in
-    /// it.
+    /// Limit on the total size of the message bodies that one entry moves out of partitions. Once
+    /// the limit is reached, the entry moves no more messages.
     pub moved_bytes_max: usize,
-    /// Messages on their way to other shards, at most. While there are so many, no more leave.
+    /// Maximum number of messages in the outbox. No messages are moved to other queues while the
+    /// outbox is full.
     pub outbox_max: u64,
-    /// Topics have a bound of their own: while so many parcels wait for a shard, nothing is published
-    /// to its queues.
+    /// Maximum number of pending fan-out batches per target shard, counted separately from
+    /// `outbox_max`. Publishing to a shard's queues is rejected while that shard is at the limit.
     pub fan_out_batches_max: u64,
-    /// Messages of one partition in flight, at most. Gateways keep the same limit over all
-    /// partitions of a queue.
+    /// Maximum number of in-flight messages per partition. Gateways enforce the same limit across
+    /// all partitions of a queue.
     pub in_flight_max: u64,
-    /// A tenant with fewer messages in flight is not noisy because of their number.
+    /// Minimum number of in-flight messages that a tenant must have before its message count can
+    /// mark it as noisy.
     pub noisy_in_flight_min: u64,
 }
 

@@ -1,14 +1,14 @@
-//! Messages, and the parcels of topics, on their way to other shards.
+//! The outbox, which holds messages and fan-out batches in transit to other shards.
 //!
-//! A message enters in the entry that takes it from its partition, so it is always in exactly one
-//! place. The leader's pump reads what waits here and has the target shard accept it; what the
-//! target has answered for is truncated.
+//! A message is added to the outbox by the same log entry that removes it from its partition, so it
+//! is always in exactly one place. The outbox relay on the leader reads pending transfers, proposes
+//! them to the target shard, and truncates the outbox once the target has acknowledged them.
 //!
 //! Invariants:
 //!
-//! 1. Numbers rise by one for each pair of shards, and the rows are those from the first number of
-//!    the pair's head to below its next one.
-//! 2. Only a truncation, which names the target's answer, removes a row.
+//! 1. Transfer numbers are consecutive for each pair of shards. The outbox has a row for every
+//!    number in the `first_number..next_number` range of the pair's head row.
+//! 2. Rows are removed only by a truncation command, which carries the target shard's response.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -23,15 +23,16 @@ use squorum_types::{PartitionId, ShardId};
 use crate::keys::{ShardKeys, Table};
 use crate::rows::{self, corrupt};
 
-/// The copies that a target makes of parcels may be so many times the bytes that it is sent at once.
+/// Maximum ratio between the bytes that a target shard writes when it expands fan-out batches and
+/// the size limit of one transfer request.
 const COPY_FACTOR: usize = 16;
 
-/// The heads of all targets; the rows stay on disk.
+/// The in-memory head row for each target shard. The transfers themselves stay on disk.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     shard: ShardKeys,
     heads: BTreeMap<ShardId, OutboxHeadRow>,
-    /// Heads that the current entry moved.
+    /// The target shards whose head rows were modified by the current entry.
     moved: BTreeSet<ShardId>,
 }
 
@@ -44,13 +45,13 @@ impl Outbox {
         })
     }
 
-    /// Messages and parcels that wait, for all targets together.
+    /// Returns the total number of pending messages and fan-out batches for all target shards.
     pub(crate) fn len(&self) -> u64 {
         let lengths = self.heads.values().map(length);
         lengths.sum()
     }
 
-    /// The same without parcels.
+    /// Returns the number of pending messages, excluding fan-out batches.
     pub(crate) fn messages(&self) -> u64 {
         let heads = self.heads.values();
         heads.map(|head| length(head) - head.fan_out_batches).sum()
@@ -62,14 +63,14 @@ impl Outbox {
             .map_or(0, |head| head.fan_out_batches)
     }
 
-    /// The first number that each target has not answered for.
+    /// Returns the first unacknowledged transfer number for each target shard.
     pub(crate) fn first_numbers(&self) -> impl Iterator<Item = (ShardId, u64)> {
         self.heads
             .iter()
             .map(|(shard, head)| (*shard, head.first_number))
     }
 
-    /// Adds a message as the last one to its target's shard.
+    /// Appends a message to the transfers for `shard`.
     pub(crate) fn push<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -86,7 +87,7 @@ impl Outbox {
         rows::put(txn, self.shard.outbox(shard, number), &row);
     }
 
-    /// Adds a parcel as the last transfer to a shard, and answers its number.
+    /// Appends a fan-out batch to the transfers for `shard` and returns its transfer number.
     pub(crate) fn push_fan_out_batch<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -114,7 +115,7 @@ impl Outbox {
         head.next_number - 1
     }
 
-    /// Takes out up to `count` messages whose numbers are below `below`, with their numbers.
+    /// Removes up to `count` transfers numbered below `below` and returns them with their numbers.
     pub(crate) fn take<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -130,7 +131,8 @@ impl Outbox {
         let mut taken = Vec::new();
         for number in numbers {
             let key = self.shard.outbox(shard, number);
-            let row: OutboxRow = rows::get(txn, &key)?.ok_or_else(|| corrupt("outbox row"))?;
+            let row: OutboxRow =
+                rows::get(txn, &key)?.ok_or_else(|| corrupt("missing outbox row"))?;
             head.fan_out_batches -= u64::from(row.fan_out_batch.is_some());
             txn.delete(key);
             taken.push((number, row));
@@ -140,8 +142,8 @@ impl Outbox {
         Ok(taken)
     }
 
-    /// Writes the heads that the entry moved. They stay when nothing waits: numbers are never used
-    /// again.
+    /// Writes the head rows modified by the current entry. A head row is kept even when it has no
+    /// pending transfers, so that transfer numbers are never reused.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T) {
         for shard in std::mem::take(&mut self.moved) {
             if let Some(head) = self.heads.get(&shard) {
@@ -151,7 +153,7 @@ impl Outbox {
     }
 }
 
-/// The shards that messages wait for, with the numbers of these messages.
+/// Returns each shard that has pending transfers, along with the range of their transfer numbers.
 pub fn read_outbox_targets<V: View>(
     view: &V,
     shard: ShardId,
@@ -162,8 +164,8 @@ pub fn read_outbox_targets<V: View>(
     Ok(waiting.collect())
 }
 
-/// What waits for one shard, in the order of the numbers and `from` one on: up to `count` messages, and no
-/// more after they make `bytes`.
+/// Reads the pending transfers for `target` in order, starting at number `from`. Stops after
+/// `count` transfers, or once their total size reaches `bytes`.
 pub fn read_outbox<V: View>(
     view: &V,
     shard: ShardId,
@@ -182,7 +184,7 @@ pub fn read_outbox<V: View>(
         if gathered.max(copied / COPY_FACTOR) >= bytes {
             break;
         }
-        // A truncation may have come since the head was read.
+        // The outbox may have been truncated since the head row was read.
         let Some(row) = view.get(&keys.outbox(target, number))? else {
             break;
         };
@@ -205,7 +207,7 @@ pub fn read_outbox<V: View>(
     Ok(transfers)
 }
 
-/// The partitions that a transfer goes to.
+/// Returns the destination partitions of a transfer.
 pub fn targets_of(transfer: &Transfer) -> impl Iterator<Item = &Partition> {
     let recipients = transfer
         .fan_out_batch
@@ -224,7 +226,7 @@ fn read_heads<V: View>(
     let mut cursor = view.scan(&range.start..&range.end)?;
     while let Some((key, row)) = cursor.next()? {
         let shard = key.last_chunk::<2>();
-        let shard = shard.ok_or_else(|| corrupt("outbox key"))?;
+        let shard = shard.ok_or_else(|| corrupt("malformed outbox key"))?;
         let row = rows::decode(Bytes::copy_from_slice(row))?;
         heads.insert(ShardId(u16::from_be_bytes(*shard)), row);
     }

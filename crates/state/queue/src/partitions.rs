@@ -1,4 +1,4 @@
-//! The partitions of a shard: a cache of those that its last entries worked on.
+//! A cache of the shard's recently used partitions.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,9 +18,9 @@ use crate::step::Now;
 #[derive(Debug)]
 struct Cached {
     partition: Partition,
-    /// The entry that used it last.
+    /// The number of the entry that last used the partition.
     used_at: u64,
-    /// Index keys that it held in memory when it was saved last.
+    /// Number of index keys that the partition had in memory when it was last saved.
     window_len: usize,
 }
 
@@ -28,11 +28,11 @@ struct Cached {
 pub(crate) struct Partitions {
     shard: ShardKeys,
     cached: BTreeMap<PartitionId, Cached>,
-    /// The sum of the cached partitions'.
+    /// The sum of `window_len` over all cached partitions.
     window_len: usize,
-    /// Those that the current entry touched.
+    /// The partitions accessed by the current entry.
     touched: BTreeSet<PartitionId>,
-    /// The number of the current entry.
+    /// A counter that identifies the current entry.
     entry: u64,
 }
 
@@ -51,7 +51,8 @@ impl Partitions {
         self.entry += 1;
     }
 
-    /// Brings a partition into memory for this entry; makes it if it is not there.
+    /// Loads a partition into the cache and marks it as accessed by the current entry. Creates the
+    /// partition if it does not exist.
     pub(crate) fn touch<V: View>(
         &mut self,
         view: &V,
@@ -71,7 +72,8 @@ impl Partitions {
         Ok(&mut cached.partition)
     }
 
-    /// Lets the runtime hear of every partition that the queue has here.
+    /// Marks all of a queue's partitions on this shard as accessed, so that the entry reports their
+    /// status to the node.
     pub(crate) fn touch_queue<V: View>(
         &mut self,
         view: &V,
@@ -84,8 +86,8 @@ impl Partitions {
         Ok(())
     }
 
-    /// Begins a new, empty generation of every partition of a queue.
-    /// Returns the number of messages that it removed.
+    /// Starts a new, empty generation of each partition of a queue. Returns the number of messages
+    /// removed.
     pub(crate) fn empty_queue<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -110,7 +112,7 @@ impl Partitions {
         Ok(removed)
     }
 
-    /// Removes every partition of a queue, and returns the number of messages that they held.
+    /// Removes all partitions of a queue and returns the number of messages they contained.
     pub(crate) fn drop_queue<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -129,8 +131,8 @@ impl Partitions {
         Ok(removed)
     }
 
-    /// The partition's generation as the entry has it so far, saved or not; `None` if there is no
-    /// such partition.
+    /// Returns a partition's current generation, including unsaved changes, or `None` if the
+    /// partition does not exist.
     pub(crate) fn generation<V: View>(
         &self,
         view: &V,
@@ -142,15 +144,17 @@ impl Partitions {
         }
     }
 
-    /// The row as the entry has it so far, saved or not.
+    /// Returns a partition's current row, including unsaved changes.
     fn row<V: View>(&self, view: &V, id: PartitionId) -> Result<PartitionRow, StoreError> {
         match self.cached.get(&id) {
             Some(cached) => Ok(cached.partition.row),
-            None => rows::get(view, &self.shard.partition(id))?.ok_or_else(|| corrupt("partition")),
+            None => rows::get(view, &self.shard.partition(id))?
+                .ok_or_else(|| corrupt("missing partition row")),
         }
     }
 
-    /// The partitions that a queue has here: those stored and those that this entry made.
+    /// Returns the IDs of a queue's partitions on this shard, including any created by the current
+    /// entry.
     fn of_queue<V: View>(
         &self,
         view: &V,
@@ -162,13 +166,16 @@ impl Partitions {
         let range = self.shard.partitions(queue);
         let mut cursor = view.scan(&range.start..&range.end)?;
         while let Some((key, _)) = cursor.next()? {
-            let index = key.last_chunk().ok_or_else(|| corrupt("partition key"))?;
+            let index = key
+                .last_chunk()
+                .ok_or_else(|| corrupt("malformed partition key"))?;
             ids.insert(id(u16::from_be_bytes(*index)));
         }
         Ok(ids)
     }
 
-    /// Saves what the entry touched, and says how it is now; `None` for what is gone.
+    /// Saves the partitions accessed by the current entry and returns their statuses. The status of
+    /// a dropped partition is `None`.
     pub(crate) fn save<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -196,14 +203,14 @@ impl Partitions {
         Ok(statuses)
     }
 
-    /// Takes a partition out of memory.
+    /// Removes a partition from the cache.
     fn forget(&mut self, id: PartitionId) {
         if let Some(cached) = self.cached.remove(&id) {
             self.window_len -= cached.window_len;
         }
     }
 
-    /// Forgets the partitions not used for longest while there is too much in memory.
+    /// Evicts the least recently used partitions until the cache is within its limits.
     pub(crate) fn evict(&mut self, limits: &Limits) {
         while self.cached.len() > limits.cached_partitions
             || self.window_len > limits.window_entries_total

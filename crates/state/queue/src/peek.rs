@@ -1,8 +1,9 @@
-//! Looks at a partition's messages without receiving them: reads a view, and leaves nothing behind.
+//! Read-only access to the messages in a partition. Peeking does not receive messages or modify any
+//! state.
 //!
-//! The walk goes through the message table in the order of its keys, so a message has one place for as
-//! long as it is stored, and pages neither repeat nor miss what stays. What a message's state is, its
-//! delivery row and the delay index say, as everywhere; see [`crate::partition`].
+//! A peek scans the message table in key order. A message's key never changes, so paging neither
+//! repeats nor skips a message that remains in the partition. The state of each message is derived
+//! from its delivery row and the delay index, as described in [`crate::partition`].
 
 use std::ops::Range;
 
@@ -19,39 +20,39 @@ use crate::rows::{self, corrupt};
 use crate::step::Now;
 use crate::stored_message::{MessageHead, StoredMessage};
 
-/// What ends one look, whichever comes first.
+/// Limits for a single peek. The scan stops as soon as any limit is reached.
 #[derive(Clone, Copy, Debug)]
 pub struct PeekBounds {
-    /// Messages to answer.
+    /// Maximum number of messages to return.
     pub messages: usize,
-    /// Messages to look at, whatever their state.
+    /// Maximum number of messages to examine, including those in other states.
     pub rows: usize,
-    /// Bytes of the messages looked at; the last one may go beyond.
+    /// Maximum total size of the examined messages. The last message may exceed the limit.
     pub bytes: usize,
 }
 
-/// A message of the state that was asked for. All times are those that the wall clock showed.
+/// A message returned by a peek. All timestamps are wall-clock times.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeekedRow {
     pub place: PeekPlace,
     pub message: StoredMessage,
     pub receive_count: u64,
-    /// `None` if it was never received.
+    /// The time of the first receive, or `None` if the message has never been received.
     pub first_received_at: Option<Timestamp>,
-    /// When it becomes visible by itself; `None` if it is.
+    /// The time at which the message becomes visible, or `None` if it is already visible.
     pub visible_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peeked {
     pub messages: Vec<PeekedRow>,
-    /// Where the next look begins; `None` after the last message.
+    /// The position at which the next page starts, or `None` if there are no more messages.
     pub next: Option<PeekPlace>,
     pub rows: usize,
 }
 
-/// Messages of one state from a place on; from the first one on where there is no place, or where a
-/// purge has removed what it was among.
+/// Returns the messages that are in `state`, starting at `from`. Starts at the beginning if `from`
+/// is `None` or if the partition has been purged since `from` was returned.
 pub fn peek<V: View>(
     view: &V,
     shard: ShardId,
@@ -108,7 +109,7 @@ impl<V: View> Walk<'_, V> {
                     return Ok(peeked);
                 }
                 let row = cursor.value_bytes();
-                let row = row.ok_or_else(|| corrupt("message table"))?;
+                let row = row.ok_or_else(|| corrupt("missing row in the message table"))?;
                 peeked.rows += 1;
                 bytes += row.len();
                 peeked.messages.extend(self.look(place, row)?);
@@ -117,8 +118,8 @@ impl<V: View> Walk<'_, V> {
         Ok(peeked)
     }
 
-    /// The parts of the message table where messages of the state can be, in order. No message lies
-    /// below the head in any lane; the scans of the two lanes that every partition has begin there.
+    /// Returns, in order, the key ranges that can contain messages in the requested state. No lane
+    /// has messages below the head, so the scans of the ordinary and indexed lanes start there.
     fn ranges(&self) -> [Range<Key>; 3] {
         let (head, end) = (self.row.head_seq, u64::MAX);
         let mature = self.row.mature_seq.max(head);
@@ -138,7 +139,7 @@ impl<V: View> Walk<'_, V> {
         ]
     }
 
-    /// The message, if it is in the state that was asked for.
+    /// Decodes a message and returns it if it is in the requested state.
     fn look(&self, place: PeekPlace, row: Bytes) -> Result<Option<PeekedRow>, StoreError> {
         let (head, _) = MessageHead::decode(&row)?;
         let fifo = self.settings.fifo;
@@ -182,7 +183,7 @@ impl<V: View> Walk<'_, V> {
         }))
     }
 
-    /// Whether the delay index has a message that was never received.
+    /// Returns `true` if a message that has never been received is in the delay index.
     fn is_delayed(&self, place: PeekPlace, head: &MessageHead) -> Result<bool, StoreError> {
         if head.due <= head.sent_at {
             return Ok(false);
@@ -210,6 +211,6 @@ impl<V: View> Walk<'_, V> {
                 seq: u64::from_be_bytes(*seq.first_chunk::<8>()?),
             })
         };
-        place().ok_or_else(|| corrupt("message key"))
+        place().ok_or_else(|| corrupt("malformed message key"))
     }
 }

@@ -1,7 +1,8 @@
-//! What FIFO topics remember: a publication's deduplication id blocks the same id for five minutes.
+//! Deduplication for FIFO topics.
 //!
-//! All topics of a shard share one sequence. The shard's clock never goes back, so records expire in
-//! the order of their positions.
+//! After a message is published, other messages with the same deduplication ID are discarded for
+//! five minutes. All topics on a shard share one sequence. The log clock is monotonic, so records
+//! expire in sequence order.
 
 use bytes::Bytes;
 use squorum_proto::queue::{
@@ -14,7 +15,8 @@ use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
 use crate::keys::ShardKeys;
 use crate::rows::{self, corrupt};
 
-/// Gives a publication its position, or names the one that it repeats.
+/// Assigns a sequence number to a new publication. For a duplicate, returns the sequence number and
+/// ID of the original instead.
 pub(crate) fn remember<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
@@ -59,7 +61,7 @@ pub(crate) fn remember<T: Txn>(
     })
 }
 
-/// Removes up to `budget` records whose time is over.
+/// Removes up to `budget` expired deduplication records.
 pub(crate) fn forget<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
@@ -72,12 +74,12 @@ pub(crate) fn forget<T: Txn>(
     let mut remembered = before;
     for seq in (before.first_seq..before.next_seq).take(budget) {
         let expiry: Option<PublicationExpiryRow> = rows::get(txn, &keys.publication_expiry(seq))?;
-        let expiry = expiry.ok_or_else(|| corrupt("expiry of a publication"))?;
+        let expiry = expiry.ok_or_else(|| corrupt("missing publication expiry row"))?;
         if expiry.expires_at_ms > now.0 {
             break;
         }
         let key = keys.publication(&expiry.deduplication_hash);
-        // A later publication may have taken the hash over.
+        // A later publication with the same hash may have replaced the record.
         if rows::get::<DeduplicationRow, _>(txn, &key)?.is_some_and(|record| record.seq == seq) {
             txn.delete(key);
         }

@@ -1,4 +1,4 @@
-//! Queues as a shard knows them: settings, version, whether they are dropped.
+//! The shard's copy of each queue's settings, version and dropped flag.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,10 +10,10 @@ use squorum_types::QueueId;
 use crate::keys::ShardKeys;
 use crate::rows;
 
-/// Rows in memory, at most.
+/// Maximum number of queue rows cached in memory.
 const CACHED_MAX: usize = 1024;
 
-/// Reads a queue's row.
+/// Reads a queue's row from the store.
 pub(crate) fn read<V: View>(
     view: &V,
     shard: ShardKeys,
@@ -22,12 +22,13 @@ pub(crate) fn read<V: View>(
     rows::get(view, &shard.queue(queue))
 }
 
-/// A queue that is not dropped and whose settings are known.
+/// A queue that has been configured on this shard and has not been dropped.
 #[derive(Clone, Debug)]
 pub(crate) struct LiveQueue(Arc<QueueRow>);
 
 impl LiveQueue {
-    /// A purge may know a queue before its settings come.
+    /// Returns `None` if the queue was dropped or has no settings. A row has no settings if a purge
+    /// reached the shard before the queue was configured.
     pub(crate) fn new(row: Arc<QueueRow>) -> Option<LiveQueue> {
         (!row.dropped && row.settings.is_some()).then_some(LiveQueue(row))
     }
@@ -41,17 +42,21 @@ impl LiveQueue {
     }
 
     pub(crate) fn settings(&self) -> &QueueSettings {
-        self.0.settings.as_ref().expect("a live queue has settings")
+        self.0
+            .settings
+            .as_ref()
+            .expect("a live queue must have settings")
     }
 
-    /// Where messages go that were received too often; `None` if nowhere, or the place is gone.
+    /// Returns the queue's dead-letter settings, or `None` if it has no dead-letter queue or that
+    /// queue was deleted.
     pub(crate) fn dead_letters(&self) -> Option<&DeadLetters> {
         let dead_letters = self.settings().dead_letters.as_ref();
         dead_letters.filter(|_| !self.0.dead_letters_gone)
     }
 }
 
-/// The rows of the queues in use.
+/// A cache of recently used queue rows.
 #[derive(Debug, Default)]
 pub(crate) struct Queues {
     cached: BTreeMap<QueueId, Arc<QueueRow>>,
@@ -74,7 +79,7 @@ impl Queues {
         Ok(row)
     }
 
-    /// The queue, if its partitions may be worked on.
+    /// Returns the queue if it has been configured and has not been dropped.
     pub(crate) fn live<V: View>(
         &mut self,
         view: &V,

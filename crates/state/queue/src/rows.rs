@@ -1,4 +1,4 @@
-//! Typed rows over raw ones.
+//! Helpers for reading and writing typed rows.
 
 use squorum_store::StoreError;
 pub(crate) use squorum_store::typed::{decode, get, insert, put};

@@ -1,17 +1,21 @@
-//! Exactly-once proposals.
+//! Exactly-once execution of proposals.
 //!
-//! A gateway numbers its commands. The shard keeps the outcome of each until the gateway has
-//! acknowledged it, so that a command proposed again gets the first outcome and runs once.
+//! A gateway assigns a number to each command in its session. The shard stores the outcome of each
+//! command until the gateway acknowledges it. If the gateway proposes a command again, the shard
+//! returns the stored outcome instead of executing the command a second time. The set of stored
+//! outcomes is called the window.
 //!
 //! Invariants:
 //!
-//! 1. A number runs at most once: it is refused when it was acknowledged, and answered from the
-//!    window when its outcome is there.
-//! 2. An outcome leaves the window only by acknowledgement or with its session; when the window is
-//!    full, new commands are refused.
-//! 3. Everything here is on disk too; memory holds numbers, not outcomes.
+//! 1. Each command number is executed at most once. A retry is rejected if the number was
+//!    acknowledged, and gets the stored outcome otherwise.
+//! 2. An outcome is removed from the window only when it is acknowledged or its session is removed.
+//!    New commands are rejected while the window is full.
+//! 3. All session state is persisted. Only the command numbers are cached in memory, not the
+//!    outcomes.
 //!
-//! The outcomes of one session in one entry are one row, so that a full entry pays for it once.
+//! All outcomes of a session within one entry are stored in a single row, so a large entry costs
+//! one write per session.
 
 use std::collections::BTreeMap;
 
@@ -23,12 +27,14 @@ use squorum_types::Timestamp;
 use crate::keys::{ShardKeys, trailing_seq};
 use crate::rows::{self, corrupt};
 
-/// Acknowledged ranges above the line, at most: more than a gateway can have between the numbers that
-/// it has open, which are no more than the window and its batches under way hold. A gateway says only
-/// once what it sees applied, so none of its ranges may be passed over.
+/// Maximum number of acknowledged ranges above the watermark.
+///
+/// A gateway stops sending a range once it sees the acknowledgement applied, so no range may be
+/// dropped. Ranges are separated by outstanding commands, and a gateway has at most a full window
+/// plus its pending batches outstanding. This limit is larger than that.
 const RANGES_MAX: usize = 16 * 1024;
 
-/// What is known of a number.
+/// The status of a command number within a session.
 #[derive(Debug)]
 pub(crate) enum Known {
     New,
@@ -40,14 +46,16 @@ pub(crate) enum Known {
 pub(crate) struct Session {
     id: u64,
     acknowledged_below: u64,
-    /// First and last number of each range above the line; disjoint.
+    /// Disjoint ranges of acknowledged numbers above `acknowledged_below`, as a map from first to
+    /// last number.
     acknowledged: BTreeMap<u64, u64>,
     last_seen: Timestamp,
-    /// The row that holds the outcome of each number, by its first number.
+    /// Maps each command number to the row that stores its outcome. A row is identified by its
+    /// first command number.
     row_of: BTreeMap<u64, u64>,
-    /// Numbers of a row that are not acknowledged.
+    /// Number of unacknowledged outcomes in each row.
     kept_in_row: BTreeMap<u64, usize>,
-    /// Outcomes of the entry that is being applied.
+    /// Outcomes produced by the current entry that have not been written yet.
     fresh: Vec<NumberedOutcome>,
 }
 
@@ -64,7 +72,7 @@ impl Session {
         }
     }
 
-    /// A session as its row and its outcomes have it.
+    /// Restores a session from its row and its stored outcomes.
     pub(crate) fn load<V: View>(
         view: &V,
         shard: ShardKeys,
@@ -84,7 +92,8 @@ impl Session {
         Ok(session)
     }
 
-    /// Loads the numbers of the rows from `first_kept` on; those below are deleted.
+    /// Loads the command numbers of the outcome rows, starting at `first_kept`. All earlier rows
+    /// have been deleted.
     fn load_outcomes<V: View>(
         &mut self,
         view: &V,
@@ -94,8 +103,9 @@ impl Session {
         let range = shard.outcomes(self.id, first_kept)..shard.outcomes(self.id, u64::MAX);
         let mut cursor = view.scan(&range.start..&range.end)?;
         while let Some((key, row)) = cursor.next()? {
-            let first = trailing_seq(key).ok_or_else(|| corrupt("outcomes key"))?;
-            let row = OutcomesRow::decode(row).map_err(|_| corrupt("outcomes row"))?;
+            let first = trailing_seq(key).ok_or_else(|| corrupt("malformed outcome key"))?;
+            let row = OutcomesRow::decode(row)
+                .map_err(|_| corrupt("missing or malformed outcome row"))?;
             for outcome in row.outcomes {
                 if !self.is_acknowledged(outcome.number) {
                     self.row_of.insert(outcome.number, first);
@@ -114,7 +124,7 @@ impl Session {
         self.last_seen = now;
     }
 
-    /// Outcomes that wait for acknowledgement.
+    /// Returns the number of unacknowledged outcomes.
     pub(crate) fn window_len(&self) -> usize {
         self.row_of.len() + self.fresh.len()
     }
@@ -136,12 +146,12 @@ impl Session {
         };
         let row = self.outcomes_row(view, shard, *first)?;
         let stored = row.outcomes.iter().find(|outcome| outcome.number == number);
-        Ok(Known::Outcome(outcome_of(
-            stored.ok_or_else(|| corrupt("outcomes row"))?,
-        )?))
+        Ok(Known::Outcome(outcome_of(stored.ok_or_else(|| {
+            corrupt("missing or malformed outcome row")
+        })?)?))
     }
 
-    /// Keeps the outcome of a number that was not known.
+    /// Stores the outcome of a new command.
     pub(crate) fn remember(&mut self, number: u64, outcome: Outcome) {
         self.fresh.push(NumberedOutcome {
             number,
@@ -149,7 +159,7 @@ impl Session {
         });
     }
 
-    /// Puts another outcome in the place of one that is kept.
+    /// Replaces a stored outcome.
     pub(crate) fn replace<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -168,7 +178,7 @@ impl Session {
         let first = *self
             .row_of
             .get(&number)
-            .ok_or_else(|| corrupt("outcomes row"))?;
+            .ok_or_else(|| corrupt("missing or malformed outcome row"))?;
         let mut row = self.outcomes_row(txn, shard, first)?;
         for stored in &mut row.outcomes {
             if stored.number == number {
@@ -179,7 +189,8 @@ impl Session {
         Ok(())
     }
 
-    /// Lets go of what the gateway has: every number below the line and those in the ranges.
+    /// Discards the outcomes that the gateway has acknowledged, namely all numbers less than
+    /// `below` and all numbers in `ranges`.
     pub(crate) fn acknowledge<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -194,7 +205,8 @@ impl Session {
             self.add_range(range.first, range.last);
         }
         self.raise_line();
-        // A number given up unheard may have run in this very entry.
+        // A gateway can abandon a command by acknowledging it without having seen its outcome, and
+        // that command may have run earlier in this entry.
         let fresh = std::mem::take(&mut self.fresh).into_iter();
         self.fresh = fresh
             .filter(|outcome| !self.is_acknowledged(outcome.number))
@@ -218,7 +230,7 @@ impl Session {
         }
     }
 
-    /// Writes what the entry changed.
+    /// Writes the changes made by the current entry.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, shard: ShardKeys) {
         let outcomes = std::mem::take(&mut self.fresh);
         if let Some(first) = outcomes.first().map(|outcome| outcome.number) {
@@ -243,7 +255,7 @@ impl Session {
         rows::put(txn, shard.session(self.id), &row);
     }
 
-    /// Removes every row of the session.
+    /// Deletes all rows that belong to the session.
     pub(crate) fn forget<T: Txn>(self, txn: &mut T, shard: ShardKeys) {
         for first in self.kept_in_row.keys() {
             txn.delete(shard.outcomes(self.id, *first));
@@ -256,8 +268,8 @@ impl Session {
         number < self.acknowledged_below || range.is_some_and(|(_, last)| number <= *last)
     }
 
-    /// Joins a range with those it touches. Acknowledgements only ever grow: an old batch that
-    /// comes late must not take one back.
+    /// Adds an acknowledged range and merges it with any overlapping or adjacent ranges. Ranges are
+    /// never narrowed, because a delayed batch must not revoke an acknowledgement.
     fn add_range(&mut self, mut first: u64, mut last: u64) {
         if first > last || last < self.acknowledged_below {
             return;
@@ -281,7 +293,7 @@ impl Session {
         }
     }
 
-    /// Drops ranges that the line has reached, and draws the line beyond them.
+    /// Advances `acknowledged_below` past any ranges that it has reached, and removes those ranges.
     fn raise_line(&mut self) {
         while let Some((&first, &last)) = self.acknowledged.first_key_value() {
             if first > self.acknowledged_below {
@@ -298,10 +310,14 @@ impl Session {
         shard: ShardKeys,
         first: u64,
     ) -> Result<OutcomesRow, StoreError> {
-        rows::get(view, &shard.outcomes(self.id, first))?.ok_or_else(|| corrupt("outcomes row"))
+        rows::get(view, &shard.outcomes(self.id, first))?
+            .ok_or_else(|| corrupt("missing or malformed outcome row"))
     }
 }
 
 fn outcome_of(stored: &NumberedOutcome) -> Result<Outcome, StoreError> {
-    stored.outcome.clone().ok_or_else(|| corrupt("outcome"))
+    stored
+        .outcome
+        .clone()
+        .ok_or_else(|| corrupt("missing command outcome"))
 }

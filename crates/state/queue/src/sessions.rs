@@ -1,4 +1,4 @@
-//! The sessions of a shard: one for each gateway that was heard of lately.
+//! The sessions of a shard. There is one session for each recently active gateway.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::session::Session;
 pub(crate) struct Sessions {
     shard: ShardKeys,
     by_id: BTreeMap<u64, Session>,
-    /// Those that the current entry has batches of.
+    /// The sessions that have a batch in the current entry.
     heard: BTreeSet<u64>,
 }
 
@@ -26,8 +26,8 @@ impl Sessions {
         let range = shard.table(Table::Session);
         let mut cursor = view.scan(&range.start..&range.end)?;
         while let Some((key, row)) = cursor.next()? {
-            let id = trailing_seq(key).ok_or_else(|| corrupt("session key"))?;
-            let row = SessionRow::decode(row).map_err(|_| corrupt("session row"))?;
+            let id = trailing_seq(key).ok_or_else(|| corrupt("malformed session key"))?;
+            let row = SessionRow::decode(row).map_err(|_| corrupt("malformed session row"))?;
             rows.insert(id, row);
         }
         let mut by_id = BTreeMap::new();
@@ -49,7 +49,8 @@ impl Sessions {
         self.by_id.get_mut(&id)
     }
 
-    /// Makes a session, unless it is there or there is no room.
+    /// Opens a session. Does nothing if the session already exists, or if the shard is at its
+    /// session limit and no session can be evicted.
     pub(crate) fn open<T: Txn>(&mut self, txn: &mut T, id: u64, now: Timestamp, limits: &Limits) {
         if self.by_id.contains_key(&id) {
             return;
@@ -62,8 +63,10 @@ impl Sessions {
         }
     }
 
-    /// Forgets the session that was silent for longest, if that is long enough: a gateway opens one
-    /// at each of its starts, and one that starts over and over must not keep the others out.
+    /// Evicts the least recently active session if it has been idle for at least `idle_ms`.
+    ///
+    /// A gateway opens a new session every time it starts. Without eviction, a node in a restart
+    /// loop could use up all sessions and lock out the other gateways.
     fn make_room<T: Txn>(&mut self, txn: &mut T, now: Timestamp, quiet_ms: u64) {
         let sessions = self.by_id.iter();
         let oldest = sessions.min_by_key(|(_, session)| session.last_seen());
@@ -74,8 +77,8 @@ impl Sessions {
         }
     }
 
-    /// Notes a batch of the session, if there is such a session, and the outcomes that its gateway
-    /// has.
+    /// Marks the batch's session as active and applies the batch's acknowledgements. Does nothing
+    /// if the session does not exist.
     pub(crate) fn hear<T: Txn>(&mut self, txn: &mut T, batch: &SessionBatch, now: Timestamp) {
         let Some(session) = self.by_id.get_mut(&batch.session) else {
             return;
@@ -86,7 +89,7 @@ impl Sessions {
         self.heard.insert(batch.session);
     }
 
-    /// Saves the sessions of this entry and forgets those that were silent for too long.
+    /// Saves the sessions used by the current entry and removes expired sessions.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, now: Timestamp, limits: &Limits) {
         let heard = std::mem::take(&mut self.heard);
         for id in &heard {

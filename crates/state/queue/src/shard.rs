@@ -1,4 +1,4 @@
-//! The shard: applies entries.
+//! The in-memory state of a shard.
 
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
@@ -22,16 +22,19 @@ use crate::{Discards, Limits};
 
 const FORMAT: u32 = 1;
 
-/// What an entry did.
+/// The result of applying a log entry to a shard.
 #[derive(Debug, Default)]
 pub struct ShardApplyResult {
-    /// In the order of the entry's commands.
+    /// The outcome of each command, in the order in which the commands appear in the entry.
     pub outcomes: Vec<CommandOutcome>,
-    /// Of every partition that the entry touched; `None` for one that is gone.
+    /// The status of each partition that the entry accessed, or `None` for a partition that was
+    /// dropped.
     pub statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
-    /// Whether there are rows to sweep: a leader proposes ticks until there are none.
+    /// Whether any rows are awaiting garbage collection. The leader proposes ticks until this is
+    /// `false`.
     pub background_work: bool,
-    /// Messages in the outbox: a leader's pump brings them to their shards.
+    /// Number of transfers in the outbox. The leader's outbox relay delivers them to their target
+    /// shards.
     pub transfers_waiting: u64,
     pub discards: Discards,
 }
@@ -41,17 +44,20 @@ pub struct CommandOutcome {
     pub session: u64,
     pub number: u64,
     pub outcome: Outcome,
-    /// The messages of a receive, if they are wanted; one that is gone by now is missing. Or the one
-    /// that a move task has no route for, but not when that outcome is asked for again.
+    /// The messages to include in the response, if bodies were requested.
+    ///
+    /// For a receive, these are the delivered messages that still exist. For a move task, this is
+    /// the message that has no route. A retried move command does not return that message again.
     pub messages: Vec<StoredMessage>,
-    /// The messages are wanted, but those of the batch's commands before make enough of an answer. The
-    /// same command brings them when it comes again.
+    /// Whether the messages were omitted because earlier commands in the batch reached the response
+    /// size limit. The gateway can fetch them by retrying the command.
     pub left_out: bool,
-    /// Messages have left for other shards. Not said again when the outcome is asked for again.
+    /// Whether the command moved messages to other shards. Always `false` for a retried command.
     pub moved: bool,
 }
 
-/// One shard's state machine. All state is in the store; what is here are caches.
+/// The state machine of one shard. All state is persisted in the store, and this struct only caches
+/// it.
 #[derive(Debug)]
 pub struct Shard {
     pub(crate) id: ShardId,
@@ -63,14 +69,15 @@ pub struct Shard {
     pub(crate) partitions: Partitions,
     pub(crate) garbage: Garbage,
     pub(crate) outbox: Outbox,
-    /// Bytes of bodies that left partitions, or that publishes copied, in the current entry.
+    /// Total size of the message bodies that the current entry has moved out of partitions or
+    /// copied for publications.
     pub(crate) moved_bytes: usize,
-    /// Messages that the current entry has discarded.
+    /// Counts of the messages discarded by the current entry.
     pub(crate) discards: Discards,
 }
 
 impl Shard {
-    /// Opens the shard's state as `view` has it; empty if there is none.
+    /// Loads the shard's state from `view`. Returns an empty shard if no state is stored.
     pub fn open<V: View>(view: &V, id: ShardId, limits: Limits) -> Result<Shard, StoreError> {
         let keys = ShardKeys::new(id);
         let new = ShardRow {
@@ -81,7 +88,7 @@ impl Shard {
         let row: ShardRow = rows::get(view, &keys.shard())?.unwrap_or(new);
         if row.format != FORMAT {
             return Err(corrupt(&format!(
-                "shard format {} is not known",
+                "unsupported shard format version {}",
                 row.format
             )));
         }
@@ -101,28 +108,32 @@ impl Shard {
         })
     }
 
-    /// The shard's clock: it only moves with entries.
+    /// Returns the shard's log clock, which advances only when an entry is applied.
     pub fn clock(&self) -> Timestamp {
         Timestamp(self.row.clock_ms)
     }
 
-    /// How far the members' wall clock is ahead of the shard's, as the last entry said.
+    /// Returns the offset of the cluster's wall clock from the log clock, as of the last entry.
     pub fn wall_ahead_ms(&self) -> i64 {
         self.row.wall_ahead_ms
     }
 
-    /// Equal on all replicas that applied the same entries.
+    /// Returns a digest of all writes so far. Replicas that have applied the same entries have the
+    /// same digest.
     pub fn digest(&self) -> u64 {
         self.row.digest
     }
 
-    /// `apply` does everything up to this level: see `FeatureLevel` of `squorum-meta`. It rises
-    /// with an entry, for all commands after the one that raises it.
+    /// Returns the highest feature level that is enabled on this shard. See `FeatureLevel` in
+    /// `squorum-meta`.
+    ///
+    /// The level is raised by a command, and the new level applies to every command that follows.
     pub fn feature_level(&self) -> u32 {
         self.row.feature_level.max(1)
     }
 
-    /// Raises the level; it never sinks. Fails if this program does not know `level`.
+    /// Raises the feature level, ignoring any attempt to lower it. Fails if this binary does not
+    /// support `level`.
     pub(crate) fn raise_feature_level(&mut self, level: u32) -> Result<(), StoreError> {
         check_level(level)?;
         if level > self.feature_level() {
@@ -131,23 +142,26 @@ impl Shard {
         Ok(())
     }
 
-    /// Whether a purge or a drop left rows to sweep.
+    /// Returns `true` if a purge or drop has left rows to garbage collect.
     pub fn has_background_work(&self) -> bool {
         !self.garbage.is_empty()
     }
 
-    /// Messages on their way to other shards.
+    /// Returns the number of transfers in the outbox.
     pub fn transfers_waiting(&self) -> u64 {
         self.outbox.len()
     }
 
-    /// For each shard that anything was sent to: all transfers below this number have arrived.
+    /// Returns, for each shard that has ever been a transfer target, the number below which all
+    /// transfers are complete.
     pub fn transfers_settled(&self) -> impl Iterator<Item = (ShardId, u64)> {
         self.outbox.first_numbers()
     }
 
-    /// Applies an entry. `wants_bodies` asks for the messages of outcomes; nothing else depends on
-    /// it. After an error the shard must not be used again.
+    /// Applies a log entry.
+    ///
+    /// If `wants_bodies` is `true`, the outcomes include the delivered messages. The flag has no
+    /// other effect. If this method returns an error, the shard must not be used again.
     pub fn apply<V: View>(
         &mut self,
         txn: &mut Overlay<'_, V>,
@@ -222,7 +236,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Runs a command, or answers what it answered when it ran before.
+    /// Executes a command, or returns its stored outcome if it has already been executed.
     fn once<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -273,10 +287,12 @@ impl Shard {
     }
 
     pub(crate) fn session(&mut self, id: u64) -> Result<&mut Session, StoreError> {
-        self.sessions.get_mut(id).ok_or_else(|| corrupt("session"))
+        self.sessions
+            .get_mut(id)
+            .ok_or_else(|| corrupt("missing session"))
     }
 
-    /// Runs `operation` on a partition, which is made if it is not there.
+    /// Runs `operation` on a partition, creating the partition if it does not exist.
     pub(crate) fn in_partition<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -315,7 +331,8 @@ impl Shard {
 fn check_level(level: u32) -> Result<(), StoreError> {
     if level > FEATURE_LEVEL {
         return Err(corrupt(&format!(
-            "shard needs feature level {level}, this version of squorum has {FEATURE_LEVEL}"
+            "shard needs feature level {level}, but this version of Squorum only supports \
+             levels up to {FEATURE_LEVEL}"
         )));
     }
     Ok(())

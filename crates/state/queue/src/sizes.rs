@@ -1,5 +1,7 @@
-//! Measures the bytes that messages occupy. No row stores this sum, so it is derived from the rows
-//! once, and from every batch of writes after that.
+//! Tracks the storage size of messages.
+//!
+//! The total is not persisted. It is computed once by scanning the rows, and then updated from each
+//! batch of writes.
 
 use std::ops::ControlFlow;
 
@@ -11,7 +13,8 @@ use squorum_types::{PartitionId, ShardId};
 use crate::keys::{GenerationKeys, ShardKeys, Table};
 use crate::rows::corrupt;
 
-/// A purge starts a new generation of a partition. The rows of earlier ones are garbage.
+/// One generation of a partition. Each purge starts a new generation and turns the rows of earlier
+/// generations into garbage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Generation {
     pub partition: PartitionId,
@@ -20,14 +23,15 @@ pub struct Generation {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SizeChange {
-    /// This is the partition's current generation.
+    /// The given generation is now the partition's current generation.
     Current(Generation),
     Dropped(PartitionId),
-    /// The messages of a generation grew or shrank by this many bytes.
+    /// The total size of a generation's messages changed by the given number of bytes.
     Bytes(Generation, i64),
 }
 
-/// Returns how a transaction changes sizes. Changes of partitions precede those of their messages.
+/// Returns the size changes caused by a transaction. Changes to partitions are listed before
+/// changes to their messages.
 pub fn size_changes<V: View>(
     txn: &Overlay<'_, V>,
     shard: ShardId,
@@ -54,7 +58,7 @@ pub fn size_changes<V: View>(
     Ok(changes)
 }
 
-/// Returns the current generation of every partition, and whether it holds messages.
+/// Returns the current generation of each partition, and whether that generation contains messages.
 pub fn read_generations<V: View>(
     view: &V,
     shard: ShardId,
@@ -69,7 +73,8 @@ pub fn read_generations<V: View>(
     Ok(generations)
 }
 
-/// Passes the size of each message of a generation to `visit`, until that breaks.
+/// Calls `visit` with the size of each message in a generation, stopping early if `visit` returns
+/// `Break`.
 pub fn scan_sizes<V: View>(
     view: &V,
     shard: ShardId,
@@ -86,7 +91,7 @@ pub fn scan_sizes<V: View>(
 }
 
 fn current(keys: ShardKeys, key: &[u8], row: &[u8]) -> Result<(Generation, bool), StoreError> {
-    let row = PartitionRow::decode(row).map_err(|_| corrupt("partition row"))?;
+    let row = PartitionRow::decode(row).map_err(|_| corrupt("malformed partition row"))?;
     let generation = Generation {
         partition: partition_of(keys, key)?,
         number: row.generation,
@@ -96,15 +101,15 @@ fn current(keys: ShardKeys, key: &[u8], row: &[u8]) -> Result<(Generation, bool)
 
 fn partition_of(keys: ShardKeys, key: &[u8]) -> Result<PartitionId, StoreError> {
     keys.partition_of(key)
-        .ok_or_else(|| corrupt("partition key"))
+        .ok_or_else(|| corrupt("malformed partition key"))
 }
 
-/// The key of a message starts like that of its partition, and continues with the generation.
+/// Decodes the generation from a message key, where it follows the partition ID.
 fn generation_of(keys: ShardKeys, key: &[u8]) -> Result<Generation, StoreError> {
     let prefix = key.get(..GenerationKeys::PREFIX_BYTES);
     let number = prefix.and_then(<[u8]>::last_chunk);
     Ok(Generation {
         partition: partition_of(keys, key)?,
-        number: u32::from_be_bytes(*number.ok_or_else(|| corrupt("message key"))?),
+        number: u32::from_be_bytes(*number.ok_or_else(|| corrupt("malformed message key"))?),
     })
 }

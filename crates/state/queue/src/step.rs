@@ -4,13 +4,15 @@ use squorum_types::Timestamp;
 use crate::outbox::Outbox;
 use crate::{Discards, Limits, StoredMessage};
 
-/// What time it is for an entry. The shard's clock counts durations, and all rows have its times; messages
-/// tell users, and other shards, the wall clock's.
+/// The time at which an entry is applied.
+///
+/// Durations are measured with the log clock, and stored rows use log clock timestamps. Timestamps
+/// sent to clients or to other shards are converted to wall-clock time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Now {
-    /// By the shard's clock.
+    /// The current time on the log clock.
     pub(crate) at: Timestamp,
-    /// How far the wall clock is ahead of it. 0 at feature level 1.
+    /// The offset of the wall clock from the log clock. Always 0 at feature level 1.
     pub(crate) wall_ahead_ms: i64,
 }
 
@@ -22,12 +24,12 @@ impl Now {
         }
     }
 
-    /// What the wall clock shows, by what it is ahead now, at a time of the shard's clock.
+    /// Converts a log clock timestamp to wall-clock time, using the current offset.
     pub(crate) fn shown(self, at: Timestamp) -> Timestamp {
         Timestamp(at.0.saturating_add_signed(self.wall_ahead_ms))
     }
 
-    /// The shard's time at which the wall clock shows this one.
+    /// Converts a wall-clock time to a log clock timestamp, using the current offset.
     pub(crate) fn counted(self, wall: Timestamp) -> Timestamp {
         Timestamp(
             wall.0
@@ -36,31 +38,32 @@ impl Now {
     }
 }
 
-/// What one command works with.
+/// The context in which a command runs on a partition.
 #[derive(Debug)]
 pub(crate) struct Step<'a, T> {
     pub(crate) txn: &'a mut T,
-    /// The shard's clock.
+    /// The current time on the log clock.
     pub(crate) now: Timestamp,
-    /// How far the wall clock is ahead of it.
+    /// The offset of the wall clock from the log clock.
     pub(crate) wall_ahead_ms: i64,
-    /// Messages may wait for a moment of the wall clock.
+    /// Whether the feature level allows messages to be scheduled by wall-clock time.
     pub(crate) has_scheduled_messages: bool,
     pub(crate) feature_level: u32,
     pub(crate) settings: &'a QueueSettings,
-    /// Where messages go that were received too often, if anywhere.
+    /// The queue's dead-letter settings, if dead-lettering is enabled.
     pub(crate) dead_letters: Option<&'a DeadLetters>,
     pub(crate) limits: &'a Limits,
-    /// The shard's next delivery number.
+    /// The next delivery number to allocate on this shard.
     pub(crate) next_delivery_number: &'a mut u64,
     pub(crate) outbox: &'a mut Outbox,
-    /// Bytes of bodies that left partitions in this entry.
+    /// Total size of the message bodies that the current entry has moved out of partitions.
     pub(crate) moved_bytes: &'a mut usize,
     pub(crate) discards: &'a mut Discards,
-    /// The partition's head is behind: messages beyond their retention may be among those to choose
-    /// from, and go when they are come upon.
+    /// Whether the partition may still contain messages past their retention period. If so, each
+    /// selected message is checked and removed if it has expired.
     pub(crate) may_be_expired: bool,
-    /// Whether bodies are wanted, and those read. No write depends on it.
+    /// Whether to collect the delivered messages in `messages`. This flag must not affect any
+    /// write.
     pub(crate) wants_bodies: bool,
     pub(crate) messages: Vec<StoredMessage>,
 }
@@ -73,7 +76,8 @@ impl<T> Step<'_, T> {
         }
     }
 
-    /// What users and other shards are told of a time of the shard's clock. 0: there is none.
+    /// Converts a log clock timestamp to the wall-clock time reported to clients and other shards.
+    /// The value 0 means "unset" and is returned unchanged.
     pub(crate) fn shown_ms(&self, at_ms: u64) -> u64 {
         match at_ms {
             0 => 0,
@@ -81,7 +85,8 @@ impl<T> Step<'_, T> {
         }
     }
 
-    /// The shard's time for one that another shard told. 0: there is none.
+    /// Converts a wall-clock time received from another shard to a log clock timestamp. The value 0
+    /// means "unset" and is returned unchanged.
     pub(crate) fn counted_ms(&self, shown_ms: u64) -> u64 {
         match shown_ms {
             0 => 0,
@@ -89,12 +94,13 @@ impl<T> Step<'_, T> {
         }
     }
 
-    /// Whether bodies may still leave partitions in this entry: each is written once more.
+    /// Returns `true` if the current entry may move more messages out of partitions. Moves are
+    /// limited because each one rewrites the message body.
     pub(crate) fn has_room_to_move(&self) -> bool {
         *self.moved_bytes < self.limits.moved_bytes_max
     }
 
-    /// Whether the retention of a message sent then is over.
+    /// Returns `true` if the retention period of a message sent at `sent_at` has expired.
     pub(crate) fn is_expired(&self, sent_at: Timestamp) -> bool {
         sent_at.plus_ms(self.settings.retention_ms) <= self.now
     }

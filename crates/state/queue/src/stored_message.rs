@@ -1,4 +1,6 @@
-//! A message's row: a short head that the state machine reads, then the envelope that it does not.
+//! The row format of a stored message.
+//!
+//! A row consists of a short header, which the state machine reads, followed by an opaque envelope.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use squorum_store::{StoreError, View};
@@ -10,36 +12,39 @@ use crate::rows::corrupt;
 use crate::step::Now;
 
 const VERSION: u8 = 1;
-/// The tenant follows the message group.
+/// The row version in which a tenant field follows the message group ID.
 const VERSION_WITH_TENANT: u8 = 2;
 const TENANT_BYTES: usize = 4;
 const FIXED_BYTES: usize = 1 + 8 + 8 + 1;
 
-/// A message as stored, for whoever answers a receive.
+/// A stored message, as returned to the gateway that handles a receive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredMessage {
     pub seq: u64,
-    /// By the wall clock where it is shown, by the shard's where it counts.
+    /// The send time. This is a log clock timestamp inside the state machine, and a wall-clock time
+    /// in outcomes and peek results.
     pub sent_at: Timestamp,
-    /// A `MessageEnvelope`.
+    /// An encoded `MessageEnvelope`.
     pub envelope: Bytes,
 }
 
-/// What the state machine reads of a message.
+/// The header of a message row, which contains the fields that the state machine needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct MessageHead {
     pub(crate) sent_at: Timestamp,
-    /// When the delay that it was sent with ends; `sent_at` if it had none.
+    /// The time at which the message's initial delay expires. Equal to `sent_at` if there is no
+    /// delay.
     pub(crate) due: Timestamp,
-    /// FIFO only; else empty. At most 128 bytes.
+    /// The message group ID, at most 128 bytes long. Empty in a standard queue.
     pub(crate) group_id: String,
-    /// Standard only; 0 if there is none.
+    /// The message's tenant, or 0 if it has none. Always 0 in a FIFO queue.
     pub(crate) tenant: u32,
 }
 
 impl MessageHead {
     pub(crate) fn encode(&self, envelope: &[u8]) -> Bytes {
-        let group_bytes = u8::try_from(self.group_id.len()).expect("group ids have ≤ 128 bytes");
+        let group_bytes =
+            u8::try_from(self.group_id.len()).expect("group IDs are at most 128 bytes long");
         let length = FIXED_BYTES + self.group_id.len() + TENANT_BYTES + envelope.len();
         let mut row = BytesMut::with_capacity(length);
         row.put_u8(if self.tenant == 0 {
@@ -58,10 +63,10 @@ impl MessageHead {
         row.freeze()
     }
 
-    /// The head, and where the envelope starts.
+    /// Decodes the header and returns it along with the offset of the envelope.
     pub(crate) fn decode(mut row: &[u8]) -> Result<(MessageHead, usize), StoreError> {
         if row.len() < FIXED_BYTES || ![VERSION, VERSION_WITH_TENANT].contains(&row[0]) {
-            return Err(corrupt("message row"));
+            return Err(corrupt("malformed message row"));
         }
         let has_tenant = row.get_u8() == VERSION_WITH_TENANT;
         let sent_at = Timestamp(row.get_u64());
@@ -69,13 +74,14 @@ impl MessageHead {
         let group_bytes = usize::from(row.get_u8());
         let group = row
             .get(..group_bytes)
-            .ok_or_else(|| corrupt("message row"))?;
-        let group_id = String::from_utf8(group.to_vec()).map_err(|_| corrupt("message row"))?;
+            .ok_or_else(|| corrupt("malformed message row"))?;
+        let group_id =
+            String::from_utf8(group.to_vec()).map_err(|_| corrupt("malformed message row"))?;
         let mut envelope_start = FIXED_BYTES + group_bytes;
         let mut tenant = 0;
         if has_tenant {
             let bytes = row[group_bytes..].first_chunk::<TENANT_BYTES>();
-            tenant = u32::from_be_bytes(*bytes.ok_or_else(|| corrupt("message row"))?);
+            tenant = u32::from_be_bytes(*bytes.ok_or_else(|| corrupt("malformed message row"))?);
             envelope_start += TENANT_BYTES;
         }
         let head = MessageHead {
@@ -89,7 +95,7 @@ impl MessageHead {
 }
 
 impl StoredMessage {
-    /// As users see it.
+    /// Converts the send time to wall-clock time for use in a response.
     pub(crate) fn shown(self, now: Now) -> StoredMessage {
         StoredMessage {
             sent_at: now.shown(self.sent_at),
@@ -108,7 +114,7 @@ impl StoredMessage {
     }
 }
 
-/// Reads a message that an outcome names; `None` if it is gone.
+/// Reads a message referenced by an outcome. Returns `None` if the message no longer exists.
 pub fn read_message<V: View>(
     view: &V,
     shard: ShardId,
@@ -123,7 +129,8 @@ pub fn read_message<V: View>(
     read_in(view, keys.generation(partition, generation), lane, seq)
 }
 
-/// The same in a generation that is known.
+/// Reads a message from a specific generation of a partition. Returns `None` if the message does
+/// not exist.
 pub(crate) fn read_in<V: View>(
     view: &V,
     keys: GenerationKeys,

@@ -1,4 +1,4 @@
-//! Records, and atomic changes to them.
+//! Record values and the atomic changes that modify them.
 
 use std::fmt;
 
@@ -10,19 +10,21 @@ use crate::{RecordKey, RecordKind};
 /// A record's value, with the revision at which it was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record<T> {
-    /// The revision of the change that wrote the record, or 0 if it is not stored yet.
+    /// The revision of the change that last wrote the record, or 0 if the record has not been
+    /// stored yet.
     pub revision: u64,
     pub value: T,
 }
 
 impl<T> Record<T> {
-    /// Returns a record that is not stored yet.
+    /// Creates a record that has not been stored yet.
     pub fn new(value: T) -> Record<T> {
         Record { revision: 0, value }
     }
 }
 
-/// Writes and deletes that are applied together, and only if every expected revision still holds.
+/// A set of writes and deletes that is applied atomically. The change is applied only if every
+/// record in `expected` still has the expected revision.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     pub expected: Vec<(Bytes, u64)>,
@@ -41,7 +43,8 @@ impl fmt::Debug for Hidden {
 }
 
 impl Change {
-    /// Requires that the record still has this revision. Revision 0 requires that it does not exist.
+    /// Adds the precondition that the record has the given revision. A revision of 0 requires the
+    /// record not to exist.
     pub fn expect(mut self, key: &RecordKey, revision: u64) -> Change {
         self.expected.push((key.as_bytes().clone(), revision));
         self
@@ -60,7 +63,7 @@ impl Change {
         self
     }
 
-    /// Deletes a record, provided that it still has this revision.
+    /// Deletes a record, provided that it still has the given revision.
     pub fn delete(self, key: &RecordKey, revision: u64) -> Change {
         self.expect(key, revision).remove(key)
     }
@@ -71,12 +74,12 @@ impl Change {
         self
     }
 
-    /// Returns true if the change writes and deletes nothing.
+    /// Returns `true` if the change contains no writes or deletes.
     pub fn is_empty(&self) -> bool {
         self.puts.is_empty() && self.deletes.is_empty()
     }
 
-    /// Returns true if every record that the change writes or deletes belongs to topics.
+    /// Returns `true` if the change writes and deletes only topic-related records.
     pub fn is_about_topics(&self) -> bool {
         let kinds = RecordKind::OF_TOPICS.map(|kind| kind as u8);
         let mut keys = self.puts.iter().map(|(key, _)| key).chain(&self.deletes);

@@ -1,9 +1,10 @@
-//! The keys of all records. They are part of the stored format and must never change.
+//! Record keys. The key layout is part of the on-disk format and must never change.
 
 use bytes::Bytes;
 use squorum_types::AccountId;
 
-/// The first byte of a key. A record's value is the protobuf message of the same name.
+/// The type of a record, stored as the first byte of its key. The record's value is the protobuf
+/// message with the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum RecordKind {
@@ -19,7 +20,7 @@ pub enum RecordKind {
     AccountKey = 10,
     PeerEncryption = 11,
     ServiceKeys = 12,
-    /// `squorum-topics` builds the keys of this kind and the next three.
+    /// The keys for this kind and the next three are built by `squorum-topics`.
     Topic = 13,
     Subscription = 14,
     OwnedSubscription = 15,
@@ -28,7 +29,8 @@ pub enum RecordKind {
 }
 
 impl RecordKind {
-    /// The kinds that contain secrets. They are encrypted on disk once the cluster has a master key.
+    /// The record kinds that contain secrets. These records are encrypted on disk once the cluster
+    /// has a master key.
     pub const SECRET: [RecordKind; 6] = [
         RecordKind::Access,
         RecordKind::Root,
@@ -38,7 +40,7 @@ impl RecordKind {
         RecordKind::KeyRing,
     ];
 
-    /// The kinds that belong to topics.
+    /// The record kinds that are related to topics.
     pub(crate) const OF_TOPICS: [RecordKind; 4] = [
         RecordKind::Topic,
         RecordKind::Subscription,
@@ -47,11 +49,11 @@ impl RecordKind {
     ];
 }
 
-/// The key of a record, or a prefix of such keys.
+/// The key of a record, or a key prefix.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecordKey(Bytes);
 
-/// Separates an account from a name. Neither can contain this byte.
+/// The byte that separates an account ID from a name in a key. It cannot occur in either.
 const SEPARATOR: u8 = 0;
 
 impl RecordKey {
@@ -79,7 +81,8 @@ impl RecordKey {
         RecordKey::named(RecordKind::Role, account, name)
     }
 
-    /// `queue` is its ARN.
+    /// Returns the key of the record that lists the principals of a queue. `queue` is the queue's
+    /// ARN.
     pub fn queue_principals(queue: &str) -> RecordKey {
         RecordKey::new(RecordKind::QueuePrincipals, &[queue.as_bytes()])
     }
@@ -96,7 +99,8 @@ impl RecordKey {
         RecordKey::new(RecordKind::PeerEncryption, &[])
     }
 
-    /// Account keys sort by their numbers, which start at 1.
+    /// Returns the record key for one of an account's encryption keys. The records sort by key
+    /// number, which starts at 1.
     pub fn account_key(account: &AccountId, number: u32) -> RecordKey {
         let parts = [
             account.as_str().as_bytes(),
@@ -106,7 +110,7 @@ impl RecordKey {
         RecordKey::new(RecordKind::AccountKey, &parts)
     }
 
-    /// Returns the prefix of all of an account's encryption keys.
+    /// Returns the key prefix shared by all of an account's encryption keys.
     pub fn account_keys(account: &AccountId) -> RecordKey {
         RecordKey::new(
             RecordKind::AccountKey,
@@ -114,7 +118,7 @@ impl RecordKey {
         )
     }
 
-    /// Returns the prefix of all records of a kind.
+    /// Returns the key prefix shared by all records of the given kind.
     pub fn all_of(kind: RecordKind) -> RecordKey {
         RecordKey::new(kind, &[])
     }
@@ -123,14 +127,14 @@ impl RecordKey {
         RecordKey::named(RecordKind::ManagedPolicy, account, name)
     }
 
-    /// Names are case-insensitive.
+    /// Returns the key of a named record in an account. Names are case-insensitive.
     pub fn named(kind: RecordKind, account: &AccountId, name: &str) -> RecordKey {
         let name = name.to_ascii_lowercase();
         let parts = [account.as_str().as_bytes(), &[SEPARATOR], name.as_bytes()];
         RecordKey::new(kind, &parts)
     }
 
-    /// The parts follow each other without a separator.
+    /// Builds a key by concatenating `parts` without separators.
     pub fn new(kind: RecordKind, parts: &[&[u8]]) -> RecordKey {
         RecordKey([&[kind as u8], &parts.concat()[..]].concat().into())
     }

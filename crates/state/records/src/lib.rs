@@ -1,8 +1,10 @@
-//! The record store: rows of the metadata group that hold users, roles, topics, subscriptions and keys.
+//! A replicated record store for users, roles, topics, subscriptions and keys.
 //!
-//! The metadata state machine does not interpret these rows. It only applies a [`Change`] if the
-//! revisions that it expects still hold; see [ADR 16]. Callers use [`Records::get`], [`Records::list`]
-//! and [`Records::update`].
+//! Records are stored in the metadata group, whose state machine treats them as opaque. The state
+//! machine applies a [`Change`] only if the affected records still have the expected revisions. See
+//! [ADR 16] for the design.
+//!
+//! Most callers only need [`Records::get`], [`Records::list`] and [`Records::update`].
 //!
 //! [ADR 16]: ../../../../docs/internals/adr/0016-identities-are-records.md
 

@@ -1,4 +1,4 @@
-//! The interface of the record store.
+//! The [`Records`] trait and its error types.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use tokio::time::{Instant, sleep};
 
 use crate::{Change, Record, RecordKey};
 
-/// Maximum time for which [`Records::update`] retries after conflicts.
+/// Maximum time that [`Records::update`] spends retrying after conflicts.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Upper bound of the random pause before a retry.
+/// Maximum random backoff before a retry, in milliseconds.
 const PAUSE_MS_MAX: u64 = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RecordError {
-    /// This node may have missed recent changes. The client can retry.
+    /// This node's replica may be out of date. The client can retry the request.
     #[error("service is unavailable: {reason}")]
     Unavailable { reason: &'static str },
     #[error("internal error: {reason}")]
@@ -31,14 +31,15 @@ pub enum ChangeError {
     Conflict,
     /// The cluster's feature level does not allow the change.
     #[error(
-        "not all nodes of the cluster have this version: finish the update first, by `squorum upgrade finish`"
+        "this operation requires a feature that the cluster has not enabled yet; upgrade \
+         all nodes, then run `squorum upgrade finish`"
     )]
     NotYet,
     #[error(transparent)]
     Store(#[from] RecordError),
 }
 
-/// Reads and changes the records of the metadata group. Reads come from this node's replica.
+/// Access to the records in the metadata group. Reads are served from the local replica.
 pub trait Records: Send + Sync + 'static {
     /// Returns a record's revision and encoded value.
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError>;
@@ -51,16 +52,19 @@ pub trait Records: Send + Sync + 'static {
         count_max: usize,
     ) -> Result<Vec<(u64, Bytes)>, RecordError>;
 
-    /// Applies a change once. Most callers need [`update`](Records::update), which retries conflicts.
+    /// Tries to apply a change, without retrying. Most callers should use
+    /// [`update`](Records::update), which retries on conflict.
     ///
-    /// This returns when every member knows the change. Changes to topics return as soon as this
-    /// node has applied them, because readers of topics catch up first.
+    /// The future completes once the change is in effect on every member. A change to topics
+    /// completes as soon as the local node has applied it, because nodes catch up before they read
+    /// topics.
     fn commit(&self, change: Change) -> impl Future<Output = Result<(), ChangeError>> + Send;
 
-    /// Returns the feature level that every member supports, and below which none can be rolled back.
+    /// Returns the cluster's feature level. Every member supports this level, and no member can be
+    /// rolled back to a version that does not.
     fn feature_level(&self) -> u32;
 
-    /// Returns the time according to the clocks of all members.
+    /// Returns the current cluster time, which is derived from the clocks of all members.
     fn now(&self) -> Timestamp;
 
     fn entropy(&self) -> &dyn Entropy;
@@ -80,8 +84,11 @@ pub trait Records: Send + Sync + 'static {
         rows.into_iter().map(decode).collect()
     }
 
-    /// Commits the change that `plan` derives from the current records, and returns the plan's result.
-    /// After a conflict, `plan` runs again. An empty change is not committed.
+    /// Calls `plan` to compute a change from the current records, commits the change, and returns
+    /// the plan's result.
+    ///
+    /// If the commit conflicts with another change, `plan` is called again. An empty change is not
+    /// committed.
     fn update<T: Send, E: From<ChangeError>>(
         &self,
         plan: impl Fn() -> Result<(Change, T), E> + Send,
@@ -109,7 +116,7 @@ fn decode<T: Message + Default>((revision, bytes): (u64, Bytes)) -> Result<Recor
     match T::decode(bytes) {
         Ok(value) => Ok(Record { revision, value }),
         Err(error) => Err(RecordError::Internal {
-            reason: format!("a record cannot be read: {error}"),
+            reason: format!("could not decode a stored record: {error}"),
         }),
     }
 }

@@ -1,4 +1,4 @@
-//! A record store in memory, for tests.
+//! An in-memory record store for tests.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,7 +9,7 @@ use squorum_types::{Entropy, Timestamp};
 
 use crate::{Change, ChangeError, RecordError, RecordKey, Records};
 
-/// A source of "random" numbers that counts upwards.
+/// A deterministic entropy source that returns consecutive integers.
 #[derive(Debug, Default)]
 pub struct Counting(AtomicU64);
 
@@ -38,7 +38,8 @@ impl InMemory {
     }
 }
 
-/// Implements [`Records`] for a fake service that contains an [`InMemory`] store.
+/// A fake service backed by an [`InMemory`] store. Every type with this trait automatically
+/// implements [`Records`].
 pub trait HasRecords: Send + Sync + 'static {
     fn records(&self) -> &InMemory;
 }
@@ -67,7 +68,8 @@ impl<T: HasRecords> Records for T {
     }
 
     async fn commit(&self, change: Change) -> Result<(), ChangeError> {
-        // Concurrent updates read the records before they change, as they would in a cluster.
+        // Yield so that concurrent updates can read the records before they change, as they would
+        // in a real cluster.
         tokio::task::yield_now().await;
         let mut records = self.records().records.lock();
         let revision = |key: &Bytes| records.get(key).map_or(0, |(revision, _)| *revision);

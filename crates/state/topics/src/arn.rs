@@ -4,7 +4,7 @@ use squorum_types::{AccountId, MessageId, QueueName, Region};
 
 const NAME_BYTES_MAX: usize = 256;
 
-/// `arn:aws:sns:REGION:ACCOUNT:NAME`.
+/// A topic ARN of the form `arn:aws:sns:REGION:ACCOUNT:NAME`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicArn {
     pub region: Region,
@@ -13,7 +13,9 @@ pub struct TopicArn {
 }
 
 impl TopicArn {
-    /// `None` unless the name has 1 to 256 letters, digits, hyphens and underscores, `.fifo` included.
+    /// Creates a topic ARN, or returns `None` if the name is invalid. A name consists of letters,
+    /// digits, hyphens and underscores, with an optional `.fifo` suffix. It must be 1 to 256
+    /// characters long, including the suffix.
     pub fn new(region: Region, account: AccountId, name: &str) -> Option<TopicArn> {
         let stem = name.strip_suffix(QueueName::FIFO_SUFFIX).unwrap_or(name);
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
@@ -33,7 +35,7 @@ impl TopicArn {
         TopicArn::new(region, AccountId::parse(parts.next()?)?, parts.next()?)
     }
 
-    /// What the ARNs of an account's topics in a region begin with.
+    /// Returns the ARN prefix shared by all of an account's topics in a region.
     pub fn prefix(region: &Region, account: &AccountId) -> String {
         format!("arn:{}:sns:{region}:{account}:", region.partition())
     }
@@ -54,12 +56,13 @@ impl fmt::Display for TopicArn {
     }
 }
 
-/// A UUID.
+/// The UUID that identifies a subscription.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SubscriptionId(pub [u8; 16]);
 
 impl SubscriptionId {
-    /// The id of this subscription's copy of a publication. Part of the persisted format: never change.
+    /// Returns the message ID of this subscription's copy of a publication. The derivation is part
+    /// of the on-disk format and must never change.
     pub fn copy_of(self, publication: MessageId) -> MessageId {
         MessageId::from_random(std::array::from_fn(|at| self.0[at] ^ publication.0[at]))
     }
@@ -76,7 +79,7 @@ impl fmt::Display for SubscriptionId {
     }
 }
 
-/// The topic's ARN, a colon, and the id.
+/// A subscription ARN, which consists of the topic ARN, a colon and the subscription ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubscriptionArn {
     pub topic: TopicArn,

@@ -1,34 +1,35 @@
-//! Reads the JSON that publishers send, without building a tree of values.
+//! A JSON reader for published messages that does not build a tree of values.
 //!
-//! A `serde_json::Value` can take 100 times the memory of its text. A [`Document`] only indexes the
-//! text, and decodes a value when it is read.
+//! A `serde_json::Value` can use 100 times as much memory as its source text. A [`Document`] only
+//! indexes the text, and decodes each value on demand.
 //!
-//! `serde_json` also rejects some valid documents: those with an unpaired surrogate escape, a number
-//! beyond the range of `f64`, or more than 127 levels of nesting. SNS accepts them, and treating them
-//! as "not JSON" would make a filter drop the message. Here, unpaired surrogates become U+FFFD and
-//! numbers saturate.
+//! `serde_json` also rejects valid documents that contain an unpaired surrogate escape, a number
+//! outside the range of `f64`, or more than 127 levels of nesting. SNS accepts such documents, and
+//! treating them as invalid would cause filters to drop the message. This reader replaces unpaired
+//! surrogates with U+FFFD and clamps out-of-range numbers.
 
 use std::borrow::Cow;
 
 use memchr::{memchr, memchr2};
 use serde::de::IgnoredAny;
 
-/// Containers nested deeper than this become `null`. A filter policy has at most 127 levels, and each
-/// may pass through an array.
+/// Maximum nesting depth. Deeper containers are treated as `null`. A filter policy has at most 127
+/// levels, and each level may pass through an array.
 const DEPTH_MAX: usize = 256;
 
-/// Valid JSON with an index, which takes at most three times the memory of the text.
+/// A validated JSON document with an index. The index uses at most three times as much memory as
+/// the text.
 ///
-/// An array directly inside an array is merged into it, because filters do not distinguish them.
+/// Directly nested arrays are flattened, because filters treat them as a single array.
 #[derive(Clone, Debug)]
 pub struct Document<'a> {
     text: Cow<'a, str>,
-    /// The offset in the text of each key and value. The entry of a container is followed by the
-    /// position in this list at which its content ends.
+    /// The byte offset of each key and value in the text. An array or object has a second entry,
+    /// which stores the index position at which its contents end.
     index: Vec<u32>,
 }
 
-/// A value of a document.
+/// A reference to a value in a [`Document`].
 #[derive(Clone, Copy, Debug)]
 pub struct Node<'a> {
     text: &'a str,
@@ -40,11 +41,11 @@ pub struct Node<'a> {
 pub enum Value<'a> {
     Null,
     Boolean(bool),
-    /// The number as it is written.
+    /// A number in its original text form.
     Number(&'a str),
     String(Cow<'a, str>),
     Array(Children<'a>),
-    /// Keys alternate with values. A key may occur more than once.
+    /// An object, represented as alternating keys and values. Duplicate keys are preserved.
     Object(Children<'a>),
 }
 
@@ -58,17 +59,17 @@ pub struct Children<'a> {
 struct Open {
     position: usize,
     is_array: bool,
-    /// Number of open arrays that are merged into this one.
+    /// Number of nested arrays that are currently open and are being flattened into this array.
     merged: usize,
 }
 
 pub fn is_valid(text: &str) -> bool {
-    // This checks the grammar only, and does not recurse.
+    // `IgnoredAny` only checks the syntax and does not recurse.
     serde_json::from_str::<IgnoredAny>(text).is_ok()
 }
 
 impl<'a> Document<'a> {
-    /// Returns `None` if the text is not valid JSON.
+    /// Parses and indexes `text`. Returns `None` if it is not valid JSON.
     pub fn parse(text: impl Into<Cow<'a, str>>) -> Option<Document<'a>> {
         let text = text.into();
         u32::try_from(text.len()).ok()?;
@@ -85,7 +86,7 @@ impl<'a> Document<'a> {
     }
 }
 
-/// Counts the keys and values of a text, without checking that it is valid.
+/// Counts the keys and values in `text` without validating it.
 pub fn count_tokens(text: &str) -> usize {
     let is_value = |offset: &usize| !matches!(text.as_bytes()[*offset], b']' | b'}');
     tokens(text.as_bytes()).filter(is_value).count()
@@ -129,9 +130,10 @@ fn token_length(text: &[u8]) -> usize {
     }
 }
 
-/// Indexes a text that is valid JSON and shorter than 4 GiB.
+/// Builds the index for `text`, which must be valid JSON and shorter than 4 GiB.
 fn index(text: &[u8]) -> Vec<u32> {
-    // This is enough for any text, so the index is never copied. Pages that stay unused take no memory.
+    // Reserve the worst-case capacity so that the index is never reallocated. Untouched pages do
+    // not use physical memory.
     let mut index = Vec::with_capacity(text.len() * 3 / 4 + 2);
     let mut stack = Vec::<Open>::new();
     // The number of open containers that are too deep to be indexed.
@@ -145,7 +147,7 @@ fn index(text: &[u8]) -> Vec<u32> {
             (b'[', Some(open)) if open.is_array => open.merged += 1,
             (b']', Some(open)) if open.merged > 0 => open.merged -= 1,
             (b'[' | b'{', _) if is_full => {
-                // An offset beyond the text stands for null.
+                // An out-of-range offset represents `null`.
                 index.push(u32::MAX);
                 skipped = 1;
             }
@@ -197,7 +199,8 @@ impl<'a> Node<'a> {
         self.rest().starts_with('[')
     }
 
-    /// Returns the last member with this key, if the value is an object.
+    /// Returns the last member with the given key, or `None` if there is no such member or this
+    /// value is not an object.
     pub fn get(self, key: &str) -> Option<Node<'a>> {
         let Value::Object(children) = self.value() else {
             return None;
@@ -206,13 +209,13 @@ impl<'a> Node<'a> {
         named.last().map(|(_, member)| member)
     }
 
-    /// Returns the text from the start of the value on.
+    /// Returns the remainder of the text, starting at this value.
     fn rest(self) -> &'a str {
         let offset = self.index[self.position] as usize;
         self.text.get(offset..).unwrap_or_default()
     }
 
-    /// Returns the position of the next value that is not part of this one.
+    /// Returns the index position just past this value and its children.
     fn end(self) -> usize {
         match self.text.as_bytes().get(self.index[self.position] as usize) {
             Some(b'[' | b'{') => self.index[self.position + 1] as usize,
@@ -241,10 +244,11 @@ impl<'a> Iterator for Children<'a> {
     }
 }
 
-/// Converts a [`Value::Number`]. It is rounded by `serde_json`, as the numbers of a filter policy are.
+/// Converts the text of a [`Value::Number`] to `f64`. The conversion uses `serde_json` so that it
+/// rounds the same way as the numbers in a filter policy.
 pub fn number(text: &str) -> f64 {
     let saturated = |_| text.parse().unwrap_or(0.0_f64).clamp(f64::MIN, f64::MAX);
-    // Small integers are the most frequent numbers, and need no rounding.
+    // Fast path for small integers, which are the most common numbers and need no rounding.
     match text.parse::<i32>() {
         Ok(integer) => integer.into(),
         Err(_) => serde_json::from_str(text).unwrap_or_else(saturated),
@@ -272,7 +276,8 @@ fn decode_string(literal: &str) -> Cow<'_, str> {
     Cow::Owned(decoded + rest)
 }
 
-/// Returns the UTF-16 code unit and the length of the valid escape at the start of `text`, if there is one.
+/// Decodes the escape sequence at the start of `text`, if there is one, and returns its UTF-16 code
+/// unit and its length. The escape sequence must be valid.
 fn escaped_unit(text: &str) -> Option<(u16, usize)> {
     Some(match text.strip_prefix('\\')?.as_bytes()[0] {
         b'u' => (u16::from_str_radix(&text[2..6], 16).unwrap_or(0xfffd), 6),

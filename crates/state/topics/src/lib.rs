@@ -1,16 +1,17 @@
-//! Topics: what front end and node both know of them. No IO.
+//! SNS topic types and logic shared by the API front end and the node. This crate performs no I/O.
 //!
-//! ```text
-//! service        what the front end asks of a node
-//! notification   what a queue's consumers see of a publication
-//! signer         signatures of notifications
-//! filter         which messages a subscription takes
-//! json           the JSON of published messages
-//! records        topics and subscriptions among the records of meta
-//! arn            their names
-//! ```
+//! | Module | Purpose |
+//! |---|---|
+//! | `service` | The topic operations that a node provides to the front end |
+//! | `notification` | Formats a published message for a queue's consumers |
+//! | `signer` | Signs notifications |
+//! | `filter` | Evaluates subscription filter policies |
+//! | `json` | Reads the JSON in published messages |
+//! | `records` | Stores topics and subscriptions in the metadata group |
+//! | `arn` | Parses and formats topic and subscription ARNs |
 //!
-//! The way of a publication: [ADR 20](../../../../docs/internals/adr/0020-topics.md).
+//! See [ADR 20](../../../../docs/internals/adr/0020-topics.md) for how a published message reaches
+//! its subscribers.
 
 mod arn;
 mod filter;
@@ -25,5 +26,6 @@ pub use self::filter::{FilterError, FilterPolicy, Filterable};
 pub use self::service::{Publication, Publish, Recipient, Topics};
 pub use self::signer::{SignatureVersion, Signer, SigningError};
 
-/// Who sends a topic's messages, to policies of queues and to receivers.
+/// The service principal that sends a topic's messages. Queue policies are evaluated against it,
+/// and consumers see it as the sender.
 pub const SERVICE_PRINCIPAL: &str = "sns.amazonaws.com";

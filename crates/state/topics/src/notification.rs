@@ -1,5 +1,8 @@
-//! A publication is stored in one form for all queues. The gateway that hands a message out makes of it
-//! what the subscription asked for: the bare message, or AWS's JSON document around it.
+//! Conversions between the stored and delivered forms of a published message.
+//!
+//! A publication is stored in the same form in every queue. When a consumer receives it, the
+//! gateway converts it to the format that the subscription requested, which is either the raw
+//! message or the SNS JSON document that wraps it.
 
 use aws_lc_rs::hmac;
 use base64::Engine;
@@ -16,16 +19,17 @@ use crate::{
     Publication, SERVICE_PRINCIPAL, SignatureVersion, Signer, SigningError, SubscriptionId,
 };
 
-/// AWS's sequence numbers have 20 digits.
+/// The offset added to sequence numbers so that they have 20 digits, as on AWS.
 const SEQUENCE_NUMBER_BASE: u128 = 10_000_000_000_000_000_000;
 const SEQUENCE_NUMBER_STEP: u128 = 1_000;
 
-/// The sequence number at a position; `None` for 0, the position of a standard topic's publications.
+/// Converts an internal sequence number to an SNS sequence number. Returns `None` for 0, which is
+/// used for all publications to standard topics.
 pub fn sequence_number(seq: u64) -> Option<u128> {
     (seq > 0).then(|| SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP)
 }
 
-/// What all recipients store.
+/// Builds the envelope that is stored in every recipient queue.
 pub fn stored(publication: &Publication) -> MessageEnvelope {
     MessageEnvelope {
         id: publication.id,
@@ -41,7 +45,8 @@ pub fn stored(publication: &Publication) -> MessageEnvelope {
     }
 }
 
-/// What one recipient hands out; `None` if what is stored is damaged.
+/// Converts a stored envelope to the message that a recipient's consumers receive. Returns `None`
+/// if the stored data is corrupt.
 pub fn delivered(
     mut envelope: MessageEnvelope,
     addressee: &Addressee,
@@ -64,7 +69,7 @@ pub fn delivered(
     Some(envelope)
 }
 
-/// The JSON document of a notification, byte for byte as AWS writes it.
+/// Formats a notification as JSON. The layout matches that of AWS byte for byte.
 pub fn document(
     notification: &Notification,
     id: MessageId,
@@ -105,14 +110,14 @@ pub fn document(
     object(&lines)
 }
 
-/// Returns the token that lets an unsigned request end a subscription. `key` is the topic's random id,
-/// which clients never see.
+/// Returns the token that allows an unsigned request to unsubscribe. `key` is the topic's random
+/// ID, which is never exposed to clients.
 pub fn unsubscribe_token(key: &[u8], subscription: SubscriptionId) -> String {
     let key = hmac::Key::new(hmac::HMAC_SHA256, key);
     URL_SAFE_NO_PAD.encode(&hmac::sign(&key, &subscription.0).as_ref()[..18])
 }
 
-/// The signature that [`document`] shows.
+/// Computes the signature that [`document`] includes in a notification.
 pub fn sign(
     notification: &Notification,
     id: MessageId,
@@ -122,7 +127,8 @@ pub fn sign(
     signer.sign(version, &text_to_sign(signed_fields(notification, id)))
 }
 
-/// Asks the owner of a queue to confirm a subscription that somebody else has made.
+/// A message that requests confirmation from a queue's owner for a subscription that someone else
+/// created.
 #[derive(Debug)]
 pub struct Confirmation<'a> {
     pub id: MessageId,
@@ -167,7 +173,7 @@ impl Confirmation<'_> {
 
 type Field = (&'static str, String);
 
-/// In the order of the document.
+/// Returns the fields covered by the signature, in document order.
 fn signed_fields(notification: &Notification, id: MessageId) -> Vec<Field> {
     let mut fields = vec![
         ("Type", "Notification".to_owned()),
@@ -222,7 +228,7 @@ fn object(lines: &[String]) -> String {
     format!("{{\n{}\n}}", lines.join(",\n"))
 }
 
-/// ISO 8601 with milliseconds.
+/// Formats a timestamp as ISO 8601 with millisecond precision.
 fn timestamp(at_ms: u64) -> String {
     calendar::iso_8601_with_milliseconds(Timestamp(at_ms).to_utc_or_epoch())
 }

@@ -1,5 +1,5 @@
-//! Topics and subscriptions are records of meta, as users are. Their keys are part of the persisted
-//! format: never change.
+//! Storage of topics and subscriptions as records in the metadata group. The record keys are part
+//! of the on-disk format and must never change.
 
 use squorum_proto::topic::Subscription;
 use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
@@ -7,31 +7,34 @@ use squorum_types::{Region, Timestamp};
 
 use crate::TopicArn;
 
-/// Subscriptions of a standard topic, at most: one command names them all.
+/// Maximum number of subscriptions to a standard topic. The number is limited because a single
+/// publish command lists every recipient.
 pub const SUBSCRIPTIONS_MAX: usize = 1_000;
 
-/// The key of a `Topic`. The start of ARNs gives the start of their keys; so for the others.
+/// Returns the key of a `Topic` record. Passing an ARN prefix yields a key prefix, which is also
+/// true for the other key functions in this module.
 pub fn topic(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::Topic, &[arn.as_bytes()])
 }
 
-/// The key of a `Subscription`.
+/// Returns the key of a `Subscription` record.
 pub fn subscription(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::Subscription, &[arn.as_bytes()])
 }
 
-/// The key by which an account finds a subscription that it made. The record holds the ARN.
+/// Returns the key that indexes a subscription by the account that created it. The record's value
+/// is the subscription ARN.
 pub fn owned_subscription(region: &Region, owner: &str, arn: &str) -> RecordKey {
     let name = format!("{region}:{owner}:{arn}");
     RecordKey::new(RecordKind::OwnedSubscription, &[name.as_bytes()])
 }
 
-/// The key of the `SigningKey`.
+/// Returns the key of the `SigningKey` record.
 pub fn signing_key() -> RecordKey {
     RecordKey::all_of(RecordKind::SigningKey)
 }
 
-/// All subscriptions of a topic in the order of their ARNs, also those that have expired.
+/// Returns all subscriptions to a topic in ARN order, including expired ones.
 pub fn subscriptions_of(
     records: &impl Records,
     topic: &TopicArn,
@@ -40,7 +43,7 @@ pub fn subscriptions_of(
     Ok(found.into_iter().map(|record| record.value).collect())
 }
 
-/// Adds the records of a subscription to a change of its topic.
+/// Adds the writes that store a subscription to `change`, which should also update the topic.
 pub fn put_subscription(change: Change, topic: &TopicArn, new: &Subscription) -> Change {
     let owned = owned_subscription(&topic.region, &new.owner, &new.arn);
     change
@@ -57,7 +60,8 @@ pub fn is_pending(subscription: &Subscription) -> bool {
     subscription.pending_until_ms > 0
 }
 
-/// Whether nobody has confirmed it in time. It counts as gone then.
+/// Returns `true` if the subscription was not confirmed in time. An expired subscription is treated
+/// as deleted.
 pub fn has_expired(subscription: &Subscription, now: Timestamp) -> bool {
     is_pending(subscription) && subscription.pending_until_ms <= now.0
 }

@@ -7,23 +7,27 @@ use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn};
 
 use crate::SubscriptionId;
 
-/// What a node does for topics. The front end reads their records, and decides who gets what.
+/// The topic operations that a node provides. The front end reads the topic records itself and
+/// chooses the recipients of each message.
 pub trait Topics: Send + Sync + 'static {
-    /// Returns when this node knows every change of records and queues that was answered before the call.
+    /// Waits until this node has applied every record and queue change that completed before the
+    /// call.
     fn catch_up(&self) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
-    /// Finds a subscribed queue. Fails with `QueueDoesNotExist` if there is none.
+    /// Looks up a subscribed queue. Fails with `QueueDoesNotExist` if the queue does not exist.
     fn recipient(
         &self,
         queue: &QueueArn,
     ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
 
-    /// Fails with `KeyDenied` or `KeyUnavailable` if a message for the queue cannot be encrypted now.
+    /// Checks that messages for the queue can currently be encrypted. Fails with `KeyDenied` or
+    /// `KeyUnavailable` if they cannot.
     fn check_key(&self, queue: &QueueInfo)
     -> impl Future<Output = Result<(), ServiceError>> + Send;
 
-    /// Every recipient of every publication gets it once, or none gets any. After `Unavailable` either may
-    /// be so.
+    /// Publishes messages atomically. Either every recipient gets each of its messages exactly
+    /// once, or no recipient gets any. If the call fails with `Unavailable`, either outcome is
+    /// possible.
     fn publish(
         &self,
         caller: &Caller,
@@ -33,25 +37,27 @@ pub trait Topics: Send + Sync + 'static {
 
 #[derive(Clone, Debug)]
 pub struct Publish {
-    /// It chooses the shard that orders and deduplicates.
+    /// The topic's ID, which determines the shard that orders and deduplicates its messages.
     pub topic_id: u128,
-    /// The number of the key for the topic's deduplication digests, or 0 if they are unkeyed.
+    /// The number of the key used for the topic's deduplication digests, or 0 if the digests are
+    /// unkeyed.
     pub deduplication_key: u32,
     pub publications: Vec<Publication>,
 }
 
-/// One message of a topic, and who gets it.
+/// A message published to a topic, together with its recipients.
 #[derive(Clone, Debug)]
 pub struct Publication {
     pub id: MessageId,
     pub notification: Notification,
-    /// For raw deliveries, in the front end's encoding.
+    /// The message attributes for raw deliveries, as encoded by the front end.
     pub attributes: Bytes,
-    /// These three are empty if there is none.
+    /// The message group ID. This field and the next two are empty if they are not set.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,
-    /// Identifies duplicates in a FIFO topic. The node applies the topic's key before storing it.
+    /// The hash that identifies duplicates in a FIFO topic. The node applies the topic's
+    /// deduplication key to the hash before storing it.
     pub deduplication_hash: Option<DeduplicationHash>,
     pub recipients: Vec<Recipient>,
 }

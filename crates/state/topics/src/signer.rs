@@ -10,7 +10,7 @@ use sha1::Sha1;
 use squorum_proto::topic::{Signature, SigningKey};
 use thiserror::Error;
 
-/// Which digest RSA signs.
+/// The SNS signature version, which selects the digest algorithm used with RSA.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignatureVersion {
     Sha1 = 1,
@@ -18,25 +18,25 @@ pub enum SignatureVersion {
 }
 
 #[derive(Clone, Debug, Error)]
-#[error("notifications cannot be signed: {0}")]
+#[error("could not sign the notification: {0}")]
 pub struct SigningError(String);
 
 /// Signs notifications with the cluster's key.
 pub struct Signer {
     with_sha1: rsa::pkcs1v15::SigningKey<Sha1>,
     with_sha256: RsaKeyPair,
-    /// In PEM.
+    /// The signing certificate in PEM format.
     pub certificate: String,
-    /// Where the SQS port serves it.
+    /// The URL path at which the SQS port serves the certificate.
     pub certificate_path: String,
 }
 
 impl Signer {
-    /// What the paths of certificates begin with.
+    /// The common prefix of all certificate paths.
     pub const PATH_PREFIX: &str = "/SimpleNotificationService-";
 
-    /// Makes an RSA key of 2,048 bits, which takes some tenths of a second. Its certificate does not
-    /// expire: messages that lie in queues name it.
+    /// Generates a 2,048-bit RSA key, which takes a few hundred milliseconds. The certificate never
+    /// expires, because messages stored in queues refer to it.
     pub fn generate() -> Result<SigningKey, SigningError> {
         let key = KeyPair::generate_for(&PKCS_RSA_SHA256).map_err(failed)?;
         let mut parameters = CertificateParams::default();

@@ -12,7 +12,8 @@ use crate::inbox::Inbox;
 use crate::outbox::targets_of;
 use crate::shard::Shard;
 
-/// Takes messages over from another shard, each once.
+/// Accepts messages from another shard. Each transfer is applied exactly once, even if it is sent
+/// repeatedly.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -30,7 +31,8 @@ pub(super) fn run<T: Txn>(
             return Ok(rejected(RejectionReason::Malformed));
         }
         for target in targets_of(transfer) {
-            // All or nothing: whoever asks makes the queue known and asks again.
+            // Reject the whole command before changing anything. The sender configures the missing
+            // queue on this shard and then retries.
             if !is_decided(shard, txn, QueueId(target.queue))? {
                 return Ok(rejected(RejectionReason::VersionUnknown));
             }
@@ -51,7 +53,8 @@ pub(super) fn run<T: Txn>(
     Ok(outcome)
 }
 
-/// The transfers from number `next` on; `None` if their numbers make no sense.
+/// Returns the transfers numbered `next` or higher. Returns `None` if the numbers have a gap or are
+/// out of order, or if there are too many transfers.
 fn new_transfers(transfers: &[Transfer], next: u64) -> Option<&[Transfer]> {
     let first = transfers.first().map_or(next, |transfer| transfer.number);
     let known = usize::try_from(next.checked_sub(first)?).ok()?;
@@ -66,13 +69,15 @@ fn target_of(transfer: &Transfer) -> Option<PartitionId> {
     PartitionId::try_from(transfer.target.as_ref()?).ok()
 }
 
-/// Whether the shard knows if the queue lives.
+/// Returns `true` if this shard has either the queue's settings or a record that the queue was
+/// dropped.
 fn is_decided<T: Txn>(shard: &mut Shard, txn: &mut T, queue: QueueId) -> Result<bool, StoreError> {
     let row = shard.queues.get(txn, shard.keys, queue)?;
     Ok(row.is_some_and(|row| row.dropped || row.settings.is_some()))
 }
 
-/// Stores a message or the copies of a parcel; false if the message has to go back.
+/// Stores a transferred message, or delivers a fan-out batch to its recipients. Returns `false` if
+/// the message must be returned to the source shard.
 fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<bool, StoreError> {
     if let Some(fan_out_batch) = &transfer.fan_out_batch {
         for recipient in &fan_out_batch.recipients {
@@ -84,7 +89,7 @@ fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<b
         return Ok(false);
     };
     let queue = shard.queues.live(txn, shard.keys, target.queue)?;
-    // A message without a group has no place in a FIFO queue.
+    // A FIFO queue requires a message group, and a standard queue does not accept one.
     let suits = |fifo: bool| fifo != message.group_id.is_empty();
     let Some(queue) = queue.filter(|queue| suits(queue.settings().fifo)) else {
         return Ok(false);
@@ -97,7 +102,8 @@ fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<b
     Ok(true)
 }
 
-/// Sends a queue its copy. A queue that was deleted after the publish takes its copy with it.
+/// Delivers a copy of a publication to one recipient. The copy is discarded if the queue was
+/// deleted after the message was published.
 pub(super) fn deliver<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -111,7 +117,8 @@ pub(super) fn deliver<T: Txn>(
         shard.discards.queue_deleted += 1;
         return Ok(());
     };
-    // Encoded messages that follow each other read as one with the fields of both.
+    // Concatenating two encoded protobuf messages merges their fields, so the addressee can be
+    // added without decoding the envelope.
     let label = MessageEnvelope {
         addressee: Some(Addressee {
             subscription: recipient.subscription.clone(),

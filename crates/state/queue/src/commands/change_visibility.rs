@@ -7,7 +7,8 @@ use super::entry_results;
 use crate::partition::Partition;
 use crate::step::Step;
 
-/// Moves the ends of visibility timeouts; zero makes a message visible at once.
+/// Changes the visibility timeouts of received messages. A timeout of zero makes a message visible
+/// immediately.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
@@ -32,7 +33,8 @@ fn change_one<T: Txn>(
     };
     let in_flight = delivery.deadline_ms > step.now.0;
     let current = delivery.delivery_number == reference.delivery_number;
-    // A standard queue takes any earlier handle, even if another consumer has the message by now.
+    // A FIFO queue accepts only the current receipt handle. A standard queue accepts any earlier
+    // handle, even if another consumer has received the message since.
     if step.settings.fifo && !(current && in_flight) {
         return Ok(EntryResult::NotAvailable);
     }
@@ -42,7 +44,8 @@ fn change_one<T: Txn>(
         return Ok(EntryResult::BeyondLimit);
     }
     if change.visibility_timeout_ms > 0 {
-        // Also if the timeout is over, but nobody else has the message yet (standard queues only).
+        // In a standard queue, this also hides a message whose timeout has already expired and that
+        // has not been received again.
         partition.hide_until(step, reference.seq, delivery, deadline.0)?;
     } else if delivery.deadline_ms > 0 {
         partition.return_from_flight(step, reference.seq, delivery)?;

@@ -6,7 +6,7 @@ use super::{done, rejected};
 use crate::partition::is_well_formed;
 use crate::shard::Shard;
 
-/// Makes a queue known, or gives it later settings.
+/// Registers a queue on this shard, or updates its settings to a newer version.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -27,7 +27,8 @@ pub(super) fn run<T: Txn>(
     let row = shard.queues.get(txn, shard.keys, queue)?;
     match &row {
         Some(row) if row.dropped => return Ok(rejected(RejectionReason::QueueDropped)),
-        // The kind of a queue is fixed: what its partitions hold depends on it.
+        // A queue cannot change between standard and FIFO, because the layout of its partitions
+        // depends on the type.
         Some(row)
             if row
                 .settings

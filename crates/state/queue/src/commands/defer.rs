@@ -6,7 +6,8 @@ use super::{done, rejected};
 use crate::partition::Partition;
 use crate::step::Step;
 
-/// Takes back deliveries that never reached a consumer, and hides their messages for a while.
+/// Revokes deliveries that never reached a consumer, and hides their messages for the requested
+/// delay.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,

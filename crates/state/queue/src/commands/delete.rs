@@ -5,7 +5,7 @@ use super::entry_results;
 use crate::partition::Partition;
 use crate::step::Step;
 
-/// Removes messages by their handles. Deleting a message that is gone already succeeds.
+/// Deletes messages by receipt handle. Deleting a message that no longer exists succeeds.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
@@ -15,7 +15,8 @@ pub(super) fn run<T: Txn>(
     let mut results = Vec::with_capacity(delete.deliveries.len());
     for reference in &delete.deliveries {
         let Some(delivery) = partition.delivery_row(step.txn, reference.seq)? else {
-            // The message has no delivery: it is gone, or its only receive was undone.
+            // There is no delivery row if the message was already removed, or if its only receive
+            // was undone.
             let held = step.settings.fifo && partition.exists(step.txn, reference.seq)?;
             results.push(if held {
                 EntryResult::Expired
@@ -24,8 +25,8 @@ pub(super) fn run<T: Txn>(
             });
             continue;
         };
-        // Standard queues take any handle that the message ever had; in a FIFO queue somebody else
-        // may hold the message by now.
+        // A standard queue accepts any handle ever issued for the message. A FIFO queue requires
+        // the current handle, because another consumer may have received the message since.
         let current = delivery.delivery_number == reference.delivery_number
             && delivery.deadline_ms > step.now.0;
         if step.settings.fifo && !current {

@@ -5,8 +5,8 @@ use squorum_types::QueueId;
 use super::done;
 use crate::shard::Shard;
 
-/// Drops a queue for ever. A mark of the drop stays, because a late command could make the queue
-/// again.
+/// Permanently drops a queue. The shard keeps a tombstone so that a delayed command cannot recreate
+/// the queue.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

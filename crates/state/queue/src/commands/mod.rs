@@ -1,4 +1,5 @@
-//! One file a command: what it does to the shard, and its outcome.
+//! Command handlers. Each submodule applies one type of command to the shard and returns its
+//! outcome.
 
 mod accept_transfers;
 mod change_visibility;
@@ -31,10 +32,10 @@ use crate::shard::Shard;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
-/// Transfers of one command, at most.
+/// Maximum number of transfers in a single command.
 const TRANSFERS_MAX: usize = 1024;
 
-/// An outcome, and the messages for its answer.
+/// The outcome of a command, together with the messages to include in the response.
 #[derive(Debug)]
 pub(crate) struct Ran {
     pub(crate) outcome: Outcome,
@@ -50,7 +51,7 @@ impl From<Outcome> for Ran {
     }
 }
 
-/// Runs a command that has not run before.
+/// Executes a command. The caller must have checked that the command is not a retry.
 pub(crate) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -123,8 +124,8 @@ pub(crate) fn run<T: Txn>(
     }
 }
 
-/// Runs `operation` on a partition after everything due there has happened. Refuses if the queue or
-/// its version is not as the gateway assumed.
+/// Runs `operation` on a partition. Rejects the command if the queue is unknown or dropped, or if
+/// its version differs from the version that the gateway used.
 fn with_partition<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

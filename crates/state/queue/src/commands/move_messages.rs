@@ -7,7 +7,7 @@ use super::{Ran, TRANSFERS_MAX, rejected};
 use crate::partition::is_well_formed;
 use crate::shard::Shard;
 
-/// Sends messages of one partition on, for a move task.
+/// Moves messages out of one partition on behalf of a message move task.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

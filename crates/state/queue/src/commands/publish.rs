@@ -13,10 +13,11 @@ use super::rejected;
 use crate::publications;
 use crate::shard::Shard;
 
-/// The feature level that brings this command.
+/// The feature level that introduced the `Publish` command.
 const LEVEL: u32 = 4;
 
-/// Delivers publications or puts them into the outbox, for all their recipients or for none.
+/// Delivers publications to their recipients, either directly or through the outbox. The command is
+/// atomic, so it succeeds for all recipients or for none.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -71,8 +72,11 @@ pub(super) fn run<T: Txn>(
     })
 }
 
-/// Spares a parcel for this shard's own queues the outbox. False if it has to go there: it would overtake a
-/// FIFO topic's earlier ones, the entry has copied enough, or only the pump can tell of one of its queues.
+/// Delivers a fan-out batch directly to queues on this shard, bypassing the outbox.
+///
+/// Returns `false` if the batch must go through the outbox instead. This happens if the batch would
+/// overtake earlier publications of a FIFO topic, if the entry has reached its limit on copied
+/// bytes, or if a recipient queue is not live on this shard, which the outbox relay has to resolve.
 fn deliver_here<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -102,7 +106,8 @@ fn deliver_here<T: Txn>(
     Ok(true)
 }
 
-/// One parcel for each shard; more where a shard's copies would be more than `bytes_max`.
+/// Splits a fan-out batch into one batch per shard. A shard gets several batches if its copies
+/// would total more than `bytes_max` bytes.
 fn split(fan_out_batch: &FanOutBatch, seq: u64, bytes_max: usize) -> Vec<(ShardId, FanOutBatch)> {
     let mut recipients = fan_out_batch.recipients.clone();
     recipients.sort_by_key(shard_of);
@@ -130,7 +135,9 @@ fn recipients_of(publication: &Publication) -> impl Iterator<Item = &Recipient> 
 }
 
 fn shard_of(recipient: &Recipient) -> ShardId {
-    ShardId(u16::try_from(recipient.shard).expect("the publication is well formed"))
+    ShardId(
+        u16::try_from(recipient.shard).expect("shard numbers were validated with the publication"),
+    )
 }
 
 fn is_well_formed(publication: &Publication) -> bool {

@@ -5,8 +5,8 @@ use squorum_types::QueueId;
 use super::{done, rejected};
 use crate::shard::Shard;
 
-/// Begins a new generation of every partition that the queue has here: the old one is out of sight
-/// at once and swept in the background.
+/// Purges a queue by starting a new generation of each of its partitions on this shard. The old
+/// generation becomes invisible immediately, and its rows are deleted in the background.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

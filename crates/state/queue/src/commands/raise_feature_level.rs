@@ -4,8 +4,10 @@ use squorum_store::StoreError;
 use super::done;
 use crate::shard::Shard;
 
-/// Only replicas of this program may get this command: the first release does not know the command
-/// and passes over it.
+/// Raises the shard's feature level.
+///
+/// This command must not be proposed while any replica runs the first release, because that release
+/// does not recognize the command and would silently skip it.
 pub(super) fn run(shard: &mut Shard, raise: &RaiseFeatureLevel) -> Result<Outcome, StoreError> {
     shard.raise_feature_level(raise.level)?;
     Ok(done())

@@ -7,7 +7,7 @@ use super::rejected;
 use crate::partition::{AttemptHash, Partition, Replay};
 use crate::step::Step;
 
-/// Chooses messages and hands them out.
+/// Selects visible messages and delivers them to a consumer.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
@@ -42,7 +42,7 @@ pub(super) fn run<T: Txn>(
     } else {
         receive_standard(partition, step, count, timeout_ms)?
     };
-    // The message at the head may have left.
+    // The receive may have expired or dead-lettered the message at the head.
     partition.advance_head(step)?;
     Ok(received(deliveries, receive))
 }

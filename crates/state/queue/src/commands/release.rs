@@ -9,7 +9,8 @@ use crate::session::Known;
 use crate::shard::Shard;
 use crate::step::Step;
 
-/// Undoes a receive whose client has gone; if the receive is yet to come, fences it.
+/// Undoes a receive whose client has disconnected. If the receive has not been applied yet, it is
+/// fenced so that it has no effect when it arrives.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -59,7 +60,8 @@ fn undo_in<T: Txn>(
     received: &Received,
 ) -> Result<(), StoreError> {
     partition.advance(step)?;
-    // The client may have repeated the receive and got the same deliveries from the repetition.
+    // Keep the deliveries if the client has also obtained them by retrying the same receive
+    // attempt.
     if let Some(attempt) = received.attempt_hash.first_chunk::<16>()
         && !partition.release_attempt(step, *attempt, &received.messages)?
     {

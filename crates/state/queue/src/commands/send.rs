@@ -11,7 +11,8 @@ use crate::stored_message::MessageHead;
 
 const GROUP_ID_BYTES_MAX: usize = 128;
 
-/// Stores messages, each unless its deduplication hash is remembered.
+/// Stores new messages. In a FIFO queue, a message is skipped if its hash matches an unexpired
+/// deduplication record.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
@@ -105,7 +106,8 @@ fn send_one<T: Txn>(
     })
 }
 
-/// When a message that is sent at `sent_at` becomes visible; never before `sent_at`.
+/// Returns the time at which a message sent at `sent_at` becomes visible. The result is never
+/// earlier than `sent_at`.
 fn due_of<T>(step: &Step<'_, T>, message: &NewMessage, sent_at: Timestamp) -> Timestamp {
     let deliver_at = Timestamp(message.deliver_at_ms);
     match message.deliver_at_ms {

@@ -6,10 +6,11 @@ use super::{done, rejected};
 use crate::publications;
 use crate::shard::Shard;
 
-/// Partitions of one tick, at most.
+/// Maximum number of partitions in a single tick.
 const PARTITIONS_MAX: usize = 1024;
 
-/// Lets what is due happen in the named partitions, and sweeps.
+/// Processes expired timeouts in the listed partitions, then performs one round of garbage
+/// collection.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

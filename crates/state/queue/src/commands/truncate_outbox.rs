@@ -5,7 +5,8 @@ use squorum_types::{PartitionId, QueueId, ShardId};
 use super::{TRANSFERS_MAX, done, rejected};
 use crate::shard::Shard;
 
-/// Forgets the transfers that the target has answered for. Messages that it did not take return.
+/// Removes the transfers that the target shard has acknowledged from the outbox. Messages that the
+/// target rejected are returned to their source partitions.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -24,7 +25,8 @@ pub(super) fn run<T: Txn>(
     Ok(done())
 }
 
-/// Tells the partition that a message left what became of the message, if the queue is still there.
+/// Records the result of a transfer in the message's source partition, if the source queue still
+/// exists.
 fn settle<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -60,7 +62,8 @@ fn settle<T: Txn>(
     Ok(())
 }
 
-/// Stops a queue whose dead-letter queue is gone from moving messages, until it is configured anew.
+/// Disables dead-lettering for a queue whose dead-letter queue has been deleted. Reconfiguring the
+/// queue enables it again.
 fn note_target_gone<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

@@ -1,4 +1,4 @@
-//! What time does to a partition. Every command on it starts here.
+//! Time-based state changes, which are processed before every command on a partition.
 
 use squorum_store::{StoreError, Txn};
 
@@ -10,8 +10,10 @@ use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 impl Partition {
-    /// Lets everything due happen, each kind within the step budget. What is left shows in the
-    /// status as due. False if messages beyond their retention may be left.
+    /// Processes all expired timeouts, delays and retention periods, spending at most one step
+    /// budget on each kind. Any remaining work is reported as due in the partition's status.
+    ///
+    /// Returns `false` if the partition may still contain messages past their retention period.
     pub(crate) fn advance<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<bool, StoreError> {
         self.return_due(step)?;
         if step.settings.fifo {
@@ -27,7 +29,7 @@ impl Partition {
         Ok(!behind && !arrivals_behind)
     }
 
-    /// Messages in flight whose deadline has come become visible.
+    /// Makes in-flight messages visible again once their visibility timeout has expired.
     fn return_due<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let floor = &mut self.row.deadline_floor;
@@ -44,7 +46,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Standard: messages whose delay has ended become visible.
+    /// Makes the messages of a standard queue visible once their delay has elapsed.
     fn end_delays<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let floor = &mut self.row.delay_floor;
@@ -60,7 +62,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Shows a message of an index of delayed ones, with the tenant that it has there.
+    /// Moves a message out of the delay index and makes it visible. `tenant` is the value stored
+    /// with the index key.
     pub(super) fn end_delay<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -77,8 +80,11 @@ impl Partition {
         self.change_state(step, seq, State::Delayed { tenant, due_ms }, ready)
     }
 
-    /// FIFO: moves the maturity line over messages whose delay has ended. The delay is the queue's
-    /// as it is now, so a change applies to stored messages; what was mature stays so.
+    /// Advances the maturity watermark of a FIFO partition past the messages whose delay has
+    /// elapsed.
+    ///
+    /// The queue's current delay setting is used, so changing it also affects stored messages. A
+    /// message that is already below the watermark is never delayed again.
     fn mature<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let seq = self.row.mature_seq;

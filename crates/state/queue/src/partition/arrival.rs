@@ -1,9 +1,12 @@
-//! Messages that come from another queue, with their history: their receive counts go on from those
-//! there, and a standard message keeps the time when it was sent.
+//! Messages transferred from another queue.
 //!
-//! Such a message has a delivery row from the start, as one that is visible again. Standard ones may
-//! be older than their neighbours, so the walk from the head does not find them when their retention
-//! is over: the expiry index does.
+//! A transferred message keeps its receive count, and in a standard queue it also keeps its
+//! original send time. It has a delivery row from the start, like a message that was received and
+//! became visible again.
+//!
+//! In a standard queue, a transferred message may be older than the messages stored before it. The
+//! retention scan from the head of the partition would miss it, so it is tracked in the expiry
+//! index.
 
 use bytes::{Bytes, BytesMut};
 use squorum_proto::queue::id_change::Kind;
@@ -18,19 +21,20 @@ use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
-/// Field numbers in `queue.proto`.
+/// Field numbers of `MessageEnvelope` in `queue.proto`.
 const ENVELOPE_DEAD_LETTER_SOURCE: u32 = 10;
 const ENVELOPE_ID_CHANGES: u32 = 12;
 
 impl Partition {
-    /// Stores a message from another queue, and writes its `dead_letter_source` into the envelope.
+    /// Stores a message transferred from another queue, and sets `dead_letter_source` in its
+    /// envelope.
     pub(crate) fn arrive<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         message: &TransferredMessage,
     ) -> Result<(), StoreError> {
-        // A field appended to an encoded message replaces earlier ones of the same number, even if
-        // it is empty: so the envelope need not be decoded.
+        // In protobuf, the last occurrence of a field wins, even if it is empty. Appending the
+        // field therefore overwrites it without decoding the envelope.
         let source = &message.dead_letter_source;
         let mut envelope = BytesMut::from(&message.envelope[..]);
         prost::encoding::string::encode(ENVELOPE_DEAD_LETTER_SOURCE, source, &mut envelope);
@@ -43,8 +47,9 @@ impl Partition {
         self.settle_in(step, message, message.source, &envelope)
     }
 
-    /// As on AWS, a message moved by a task gets a new id, and a FIFO dead letter's id becomes its
-    /// deduplication id.
+    /// Returns the ID change to record for an arriving message, if any. As on AWS, a message moved
+    /// by a task gets a new ID, and a dead-lettered FIFO message uses its message ID as its
+    /// deduplication ID.
     fn id_change<T>(&self, step: &Step<'_, T>, message: &TransferredMessage) -> Option<IdChange> {
         let kind = if !Feature::NewIdsOnMove.is_enabled_at(step.feature_level) {
             None
@@ -60,7 +65,8 @@ impl Partition {
         })
     }
 
-    /// Takes back a message that had left for a queue that is gone: unchanged, but at the end.
+    /// Restores a message whose destination queue no longer exists. The message is unchanged, but
+    /// it is appended to the end of the partition.
     pub(crate) fn come_back<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -74,7 +80,7 @@ impl Partition {
         self.settle_in(step, message, origin, &message.envelope)
     }
 
-    /// Stores a message as one that was sent now.
+    /// Stores a transferred message as if it had just been sent.
     fn begin<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -116,7 +122,8 @@ impl Partition {
         let sent_at = if fifo {
             self.send_time(step)
         } else {
-            // Never after what is sent next, whatever the wall clock did meanwhile.
+            // Clamp the send time to the present, so that it is never later than that of the next
+            // message, even if the wall clock has been adjusted.
             Timestamp(step.counted_ms(message.sent_at_ms)).min(step.now)
         };
         let lane = if fifo { ORDINARY_LANE } else { INDEXED_LANE };
@@ -154,7 +161,8 @@ impl Partition {
         self.put_visible(step, seq, State::Absent, delivery)
     }
 
-    /// Removes messages of the expiry index whose retention is over. True if the budget ended it.
+    /// Removes the messages in the expiry index whose retention period has expired. Returns `true`
+    /// if the step budget ran out first.
     pub(super) fn expire_arrivals<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -171,12 +179,13 @@ impl Partition {
         Ok(true)
     }
 
-    /// The message of the expiry index that was sent first, and its position.
+    /// Returns the send time and sequence number of the oldest message in the expiry index.
     pub(super) fn oldest_arrival<V: View>(
         &mut self,
         view: &V,
     ) -> Result<Option<(Timestamp, u64)>, StoreError> {
-        // Nothing to look for, nor a floor to move, where no message ever came from another queue.
+        // A floor of 0 means that the partition has never received a transfer. Skip the lookup and
+        // leave the floor unchanged.
         if self.row.expiry_floor == 0 {
             return Ok(None);
         }

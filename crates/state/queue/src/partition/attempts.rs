@@ -1,5 +1,8 @@
-//! Receive attempts: a FIFO receive repeated with its attempt id gives the same messages under the
-//! same handles. It is rejected if one of them was deleted or had its visibility changed since.
+//! Receive attempts in FIFO queues.
+//!
+//! Retrying a receive with the same attempt ID returns the same messages and receipt handles. The
+//! retry is rejected if any of those messages has since been deleted or had its visibility timeout
+//! changed.
 
 use bytes::Bytes;
 use squorum_proto::queue::{AttemptRow, DeliveredMessage, DeliveryRow};
@@ -18,13 +21,15 @@ pub(crate) type AttemptHash = [u8; 16];
 #[derive(Debug)]
 pub(crate) enum Replay {
     Repeated(Vec<DeliveredMessage>),
-    /// The attempt is unknown or its visibility timeout has expired, so the receive is a new one.
+    /// The attempt is unknown or its visibility timeout has expired, so the request is treated as a
+    /// new receive.
     Nothing,
     NotRetryable,
 }
 
 impl Partition {
-    /// The deliveries that the attempt got before, their visibility timeouts restarted.
+    /// Returns the deliveries previously made for this attempt and restarts their visibility
+    /// timeouts.
     pub(crate) fn replay_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -71,7 +76,7 @@ impl Partition {
         Ok(Replay::Repeated(attempt.deliveries))
     }
 
-    /// Remembers what an attempt received.
+    /// Records the deliveries made for an attempt so that a retry can return them.
     pub(crate) fn remember_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -98,9 +103,10 @@ impl Partition {
         Ok(())
     }
 
-    /// Notes that one of the receives that gave an attempt's deliveries is undone. True if it was
-    /// the last such receive: nobody has the deliveries then. Also false if the attempt has no
-    /// record any more.
+    /// Records that one of the receives that returned an attempt's deliveries was undone.
+    ///
+    /// Returns `true` if every such receive has now been undone, which means that no client holds
+    /// the deliveries. Returns `false` if the attempt's record no longer exists.
     pub(crate) fn release_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -121,7 +127,7 @@ impl Partition {
         Ok(true)
     }
 
-    /// Removes an attempt's record, if there is one.
+    /// Removes an attempt's record, if it exists.
     pub(crate) fn forget_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -136,7 +142,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Removes records whose time is over.
+    /// Removes expired attempt records.
     pub(crate) fn forget_attempts<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -155,7 +161,8 @@ impl Partition {
     }
 }
 
-/// Whether a delivery whose original visibility timeout has expired is still in flight.
+/// Returns `true` if a delivery is still in flight after its original visibility timeout has
+/// expired.
 fn is_extended(row: &DeliveryRow, delivered: &DeliveredMessage) -> bool {
     row.delivery_number == delivered.delivery_number && row.deadline_ms > 0
 }

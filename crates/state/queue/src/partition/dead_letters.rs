@@ -1,5 +1,7 @@
-//! Messages that are removed instead of handed out: those received too often leave for the
-//! dead-letter queue, those beyond their retention are deleted.
+//! Checks that run before a selected message is delivered.
+//!
+//! A message that has reached its maximum receive count is moved to the dead-letter queue, and a
+//! message past its retention period is deleted.
 
 use squorum_proto::queue::{DeadLetters, TransferTarget, TransferredMessage};
 use squorum_store::{StoreError, Txn};
@@ -10,20 +12,21 @@ use crate::rows::corrupt;
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
-/// What becomes of a message that was chosen.
+/// The action taken for a message that was selected for delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
     HandedOut,
-    /// It is not there any more.
+    /// The message expired or was dead-lettered, and is no longer in the partition.
     Gone,
-    /// It has to leave, but enough have left in this entry. Neither it nor what comes behind it is
-    /// handed out now.
+    /// The message must be dead-lettered, but the current entry has reached its limit on moved
+    /// bytes. This command delivers neither the message nor any that follow it.
     Waits,
 }
 
 impl<T> Step<'_, T> {
-    /// Where a message goes that was received too often; `None` if it is handed out. While the
-    /// outbox is full, such a message is handed out once more, and leaves later.
+    /// Returns the dead-letter settings if `candidate` has reached its maximum receive count, or
+    /// `None` if it should be delivered. While the outbox is full, such a message is delivered
+    /// again and dead-lettered later.
     pub(crate) fn dead_letters_of(&self, candidate: &Candidate) -> Option<&DeadLetters> {
         let receives = candidate.delivery.as_ref()?.receive_count;
         let dead_letters = self.dead_letters?;
@@ -33,7 +36,8 @@ impl<T> Step<'_, T> {
 }
 
 impl Partition {
-    /// Deletes a visible message whose retention is over, and moves one that was received too often.
+    /// Deletes a visible message if it has expired, or moves it to the outbox if it has reached its
+    /// maximum receive count.
     pub(super) fn expire_or_move<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -53,7 +57,7 @@ impl Partition {
         let target = dead_letters.target.unwrap_or_default();
         let (partition, shard) = choose_target(&target, &candidate.group_id, candidate.seq);
         let stored = self.read_message(step, candidate.lane, candidate.seq)?;
-        let stored = stored.ok_or_else(|| corrupt("a delivery without its message"))?;
+        let stored = stored.ok_or_else(|| corrupt("a delivery row refers to a missing message"))?;
         let message = TransferredMessage {
             envelope: stored.envelope,
             sent_at_ms: step.shown_ms(stored.sent_at.0),
@@ -71,7 +75,8 @@ impl Partition {
         Ok(Fate::Gone)
     }
 
-    /// Removes a visible message if its retention is over; false if it is not.
+    /// Removes a visible message if its retention period has expired. Returns `true` if the message
+    /// was removed.
     fn end_expired<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -80,7 +85,7 @@ impl Partition {
         let row = step
             .txn
             .get(&self.keys.message(candidate.lane, candidate.seq))?;
-        let row = row.ok_or_else(|| corrupt("a chosen message is not there"))?;
+        let row = row.ok_or_else(|| corrupt("a selected message is missing"))?;
         let (head, _) = MessageHead::decode(&row)?;
         if !step.is_expired(head.sent_at) {
             return Ok(false);
@@ -94,7 +99,7 @@ impl Partition {
     }
 }
 
-/// Whether a partition and its shard can be chosen.
+/// Returns `true` if the target's partition count and shard count are both valid.
 pub(crate) fn is_well_formed(target: &TransferTarget) -> bool {
     let counts = [target.partition_count, target.shard_count];
     counts
@@ -102,13 +107,16 @@ pub(crate) fn is_well_formed(target: &TransferTarget) -> bool {
         .all(|count| (1..=u32::from(u16::MAX)).contains(count))
 }
 
-/// The partition that a message goes to, and its shard.
+/// Returns the destination partition for a message, and the shard that hosts that partition.
 pub(super) fn choose_target(
     target: &TransferTarget,
     group_id: &str,
     seq: u64,
 ) -> (PartitionId, ShardId) {
-    assert!(is_well_formed(target), "settings and commands were checked");
+    assert!(
+        is_well_formed(target),
+        "transfer targets are validated before use"
+    );
     let (queue, count) = (QueueId(target.queue), target.partition_count as u16);
     let partition = if group_id.is_empty() {
         let index = (seq % u64::from(count)) as u16;

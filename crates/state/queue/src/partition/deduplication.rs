@@ -1,5 +1,7 @@
-//! Deduplication records: a FIFO message's id blocks the same id for five minutes from the first
-//! send, whatever happens to the message.
+//! Deduplication records for FIFO queues.
+//!
+//! After a message is sent, other messages with the same deduplication ID are discarded for five
+//! minutes, even if the original is deleted in that time.
 
 use bytes::Bytes;
 use squorum_proto::queue::DeduplicationRow;
@@ -12,7 +14,7 @@ use crate::rows;
 use crate::step::Step;
 
 impl Partition {
-    /// The record of the first message with this hash. It may have expired.
+    /// Returns the deduplication record for `hash`, if any. The record may have expired.
     pub(crate) fn deduplication_record<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -21,8 +23,8 @@ impl Partition {
         rows::get(step.txn, &self.keys.hashed(Table::Deduplication, hash))
     }
 
-    /// Remembers a new message's hash. `expired` is the old record that the new one replaces, if it
-    /// was not swept yet.
+    /// Creates the deduplication record for a new message. If an expired record with the same hash
+    /// has not been removed yet, it must be passed as `expired`.
     pub(crate) fn remember_deduplication<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -53,7 +55,7 @@ impl Partition {
             .insert(step.txn, self.keys, floor, expiry, Bytes::new());
     }
 
-    /// Removes records whose time is over.
+    /// Removes expired deduplication records.
     pub(crate) fn forget_deduplication<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

@@ -1,8 +1,8 @@
-//! Deliveries that a gateway takes back because it cannot decrypt their messages.
+//! Deferral of deliveries whose messages the gateway cannot decrypt.
 //!
-//! A deferred message is in flight without a consumer. In a FIFO queue it therefore holds up its own
-//! group only. In a standard queue it returns behind the other messages, so any number of deferred
-//! messages cannot starve them.
+//! A deferred message is in flight, but no consumer holds it. In a FIFO queue, it blocks only its
+//! own message group. In a standard queue, it returns at the back of the queue, so deferred
+//! messages cannot starve the others no matter how many there are.
 
 use squorum_proto::queue::{AttemptRow, DeliveryReference};
 use squorum_store::{StoreError, Txn};
@@ -14,7 +14,7 @@ use crate::rows;
 use crate::step::Step;
 
 impl Partition {
-    /// Removes a delivery from its message's receive count, and hides the message until `until`.
+    /// Subtracts a delivery from the message's receive count and hides the message until `until`.
     pub(crate) fn defer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -24,21 +24,24 @@ impl Partition {
         let Some(mut row) = self.delivery_row(step.txn, delivery.seq)? else {
             return Ok(());
         };
-        // The visibility timeout may have ended, and another receive may hold the message by now.
+        // The visibility timeout may have expired, and another consumer may have received the
+        // message since.
         let is_current = row.delivery_number == delivery.delivery_number;
         let has_other_delivery = !is_current && row.delivery_number != 0;
-        // Undoing a delivery deletes a row whose count reaches 0, but a message that came from another
-        // queue must keep its row.
+        // Undoing a delivery deletes the row when its receive count drops to 0. A transferred
+        // message must keep its row, so its count is kept above 0.
         let has_arrived = row.sent_at_ms > 0 || row.source.is_some();
         if row.receive_count > u64::from(has_other_delivery) + u64::from(has_arrived) {
             row.receive_count -= 1;
         }
         if is_current {
-            // No handle has this number, and a later release of the receive skips the message.
+            // No receipt handle has delivery number 0, so a later release of the receive skips this
+            // message.
             row.delivery_number = 0;
             row.is_deferred = true;
         }
-        // A visible FIFO message has already moved its group behind the others.
+        // If a FIFO message is already visible again, its group has already moved to the back of
+        // the queue, so the message does not need to be hidden.
         if is_current && (row.deadline_ms > 0 || !step.settings.fifo) {
             return self.hide_until(step, delivery.seq, row, until.0);
         }
@@ -46,7 +49,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Leaves deferred deliveries out of the result that a repeated receive attempt returns.
+    /// Removes deferred deliveries from an attempt's record, so that a retry of the attempt does
+    /// not return them.
     pub(crate) fn remove_from_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

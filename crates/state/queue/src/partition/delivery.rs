@@ -1,4 +1,4 @@
-//! What every delivery does, standard or FIFO.
+//! Delivery logic shared by standard and FIFO queues.
 
 use squorum_proto::queue::{DeliveredMessage, DeliveryRow};
 use squorum_store::{StoreError, Txn};
@@ -9,27 +9,27 @@ use crate::rows;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
-/// From this count on, a standard message that comes back goes behind the others (AWS's
-/// documentation).
+/// Receive count at which a message in a standard queue moves to the back of the queue when it
+/// becomes visible again. The value comes from the AWS documentation.
 const BACK_OF_QUEUE_RECEIVE_COUNT: u64 = 3;
 
-/// A message chosen for delivery.
+/// A message selected for delivery.
 #[derive(Debug)]
 pub(crate) struct Candidate {
     pub(crate) seq: u64,
     pub(crate) lane: u32,
-    /// Standard only; 0 if there is none.
+    /// The message's tenant, or 0 if it has none. Always 0 in a FIFO queue.
     pub(crate) tenant: u32,
-    /// `None` before its first delivery.
+    /// The message's delivery row, or `None` if it has never been delivered.
     pub(crate) delivery: Option<DeliveryRow>,
-    /// FIFO only.
+    /// The message group ID. Empty in a standard queue.
     pub(crate) group_id: String,
-    /// The message's row, if the scan has read it and bodies are wanted.
+    /// The stored message, if the caller needs bodies and the scan has already read it.
     pub(crate) message: Option<StoredMessage>,
 }
 
 impl Candidate {
-    /// One that was never received and has neither tenant nor group.
+    /// Creates a candidate for a message that has never been received and has no tenant or group.
     pub(crate) fn fresh(seq: u64, lane: u32) -> Candidate {
         Candidate {
             seq,
@@ -41,14 +41,15 @@ impl Candidate {
         }
     }
 
-    /// Its state at this order of an index.
+    /// Returns the `Ready` state for this message at the given order.
     pub(super) fn ready(&self, order: u64) -> State {
         State::ready(self.tenant, order, self.lane)
     }
 }
 
 impl Partition {
-    /// Hands a visible message out. Whoever calls has taken it from the index that made it visible.
+    /// Delivers a visible message. The caller must already have removed the message from the index
+    /// that listed it as visible.
     pub(crate) fn deliver<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -80,7 +81,7 @@ impl Partition {
         });
         assert!(
             delivery.deadline_ms == 0,
-            "a message in flight is not handed out"
+            "cannot deliver a message that is already in flight"
         );
         if std::mem::take(&mut delivery.is_deferred) && delivery.receive_count == 0 {
             delivery.first_received_at_ms = now;
@@ -97,7 +98,8 @@ impl Partition {
             lane,
         };
         if visibility_timeout_ms == 0 {
-            // The message stays visible: only its receive count shows the delivery.
+            // With a zero timeout the message stays visible, so the delivery only increases its
+            // receive count.
             self.put_visible(step, seq, State::Visible, delivery)?;
         } else {
             let deadline_ms = now.saturating_add(visibility_timeout_ms);
@@ -115,7 +117,8 @@ impl Partition {
         Ok(delivered)
     }
 
-    /// Hides a message that was received, and is in flight or visible again, until `deadline_ms`.
+    /// Hides a previously received message until `deadline_ms`. The message may be either in flight
+    /// or visible.
     pub(crate) fn hide_until<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -129,7 +132,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Makes a message visible again.
+    /// Makes a previously received message visible again.
     pub(super) fn put_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -168,7 +171,7 @@ impl Partition {
         rows::insert(step.txn, self.keys.delivery(seq), delivery);
     }
 
-    /// Ends a delivery: the message in flight becomes visible.
+    /// Ends a delivery and makes the in-flight message visible again.
     pub(crate) fn return_from_flight<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -185,7 +188,7 @@ impl Partition {
         delivery: DeliveryRow,
         order: GroupOrder,
     ) -> Result<(), StoreError> {
-        assert!(delivery.deadline_ms > 0, "the message is in flight");
+        assert!(delivery.deadline_ms > 0, "the message must be in flight");
         let group_id = delivery.group_id.clone();
         self.put_visible(step, seq, self.state_of(step, seq, &delivery), delivery)?;
         if step.settings.fifo {
@@ -194,29 +197,33 @@ impl Partition {
         Ok(())
     }
 
-    /// Undoes a delivery as if it had not been: the message in flight becomes visible with its
-    /// count as before.
+    /// Undoes a delivery. The in-flight message becomes visible again, and its previous receive
+    /// count is restored.
     pub(crate) fn undo_delivery<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
         mut delivery: DeliveryRow,
     ) -> Result<(), StoreError> {
-        assert!(delivery.receive_count > 0, "a delivery was counted");
+        assert!(
+            delivery.receive_count > 0,
+            "a delivered message must have a nonzero receive count"
+        );
         delivery.receive_count -= 1;
-        // No handle has number 0, so the handle of the delivery that is undone becomes invalid.
+        // No receipt handle has delivery number 0, so this invalidates the handle of the undone
+        // delivery.
         delivery.delivery_number = 0;
         if delivery.receive_count > 0 {
             return self.end_flight(step, seq, delivery, GroupOrder::OfHead);
         }
-        assert!(delivery.deadline_ms > 0, "the message is in flight");
+        assert!(delivery.deadline_ms > 0, "the message must be in flight");
         let from = self.state_of(step, seq, &delivery);
         self.change_state(step, seq, from, State::Visible)?;
         step.txn.delete(self.keys.delivery(seq));
         if step.settings.fifo {
             return self.head_appears(step, &delivery.group_id, seq, GroupOrder::OfHead);
         }
-        // The cursor has passed it, so an index must know it.
+        // The cursor has already passed this message, so the message must be added to an index.
         let ready = State::ready(delivery.tenant, seq, delivery.lane);
         self.change_state(step, seq, State::Visible, ready)
     }
@@ -232,9 +239,9 @@ impl Partition {
     }
 }
 
-/// Gives a delivery its deadline, and answers its state from then on.
+/// Sets the deadline of a delivery and returns the corresponding in-flight state.
 fn in_flight(delivery: &mut DeliveryRow, deadline_ms: u64) -> State {
-    assert!(deadline_ms > 0, "a deadline lies after the epoch");
+    assert!(deadline_ms > 0, "a visibility deadline must be nonzero");
     (delivery.deadline_ms, delivery.ready_order) = (deadline_ms, 0);
     State::InFlight {
         tenant: delivery.tenant,

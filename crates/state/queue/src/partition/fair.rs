@@ -1,14 +1,18 @@
-//! Which message of a standard partition with tenants goes next.
+//! Fair scheduling of messages among the tenants of a standard partition.
 //!
-//! A tenant is noisy, as AWS has it, while it takes more than a tenth of the consumers: of the
-//! messages in flight, if some tens of them are its own, or of the time that messages were recently
-//! in flight. The lowest message that is not of a noisy tenant goes first, so quiet ones keep the
-//! order in which they came. If there is none, the lowest message of the noisy tenant with the
-//! fewest in flight goes; among equals, the tenant with the smallest recent share. So a tenant that
-//! is hardly noisy does not wait behind a flood. Messages without a tenant are never held back.
+//! As on AWS, a tenant is *noisy* while it uses more than a tenth of the consumers' capacity. This
+//! is the case if it has more than a tenth of the in-flight messages (and at least a few dozen), or
+//! more than a tenth of the recent time that messages spent in flight. All other tenants are
+//! *quiet*.
 //!
-//! Few tenants can be noisy at once, so the first quiet one is found after few noisy ones, however many
-//! tenants there are.
+//! The next message to deliver is the earliest one that does not belong to a noisy tenant, so quiet
+//! tenants are served in arrival order. Messages without a tenant are never deprioritized. If only
+//! noisy tenants have messages, the tenant with the fewest in-flight messages is served first, and
+//! ties go to the tenant with the smallest recent share. This keeps a slightly noisy tenant from
+//! waiting behind one that floods the queue.
+//!
+//! Only a few tenants can be noisy at the same time, so the search for a quiet tenant is short
+//! regardless of the total number of tenants.
 
 use std::collections::BTreeMap;
 
@@ -25,54 +29,56 @@ use crate::rows::corrupt;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
-/// The part of the consumers above which a tenant is noisy: one in so many.
+/// A tenant is noisy when it uses more than `1 / NOISY_SHARE` of the consumers' capacity.
 const NOISY_SHARE: u64 = 10;
 
-/// What a receive has taken so far, which is not in flight yet.
+/// Counts of the messages that the current receive has selected but not yet put in flight.
 #[derive(Debug, Default)]
 struct Taken {
     by_tenant: BTreeMap<u32, u64>,
     messages: u64,
 }
 
-/// A tenant's first message.
+/// The first visible message of a tenant.
 #[derive(Clone, Copy, Debug)]
 struct Turn {
     place: Place,
     tenant: u32,
 }
 
-/// How noisy a noisy tenant is.
+/// The load caused by a noisy tenant, used to rank it against other noisy tenants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Noise {
     in_flight: u64,
-    /// The tenant's share of the recent time in flight, in millionths.
+    /// The tenant's share of recent in-flight time, in parts per million.
     share: u64,
 }
 
-/// What a look at the tenants' first messages finds.
+/// The result of scanning the first visible message of each tenant.
 #[derive(Debug, Default)]
 struct Turns {
-    /// The lowest first message of a quiet tenant.
+    /// The earliest message that belongs to a quiet tenant.
     quiet: Option<Turn>,
-    /// The first message of the least noisy of the other tenants.
+    /// The first message of the noisy tenant with the lowest load.
     noisy: Option<(Noise, Turn)>,
-    /// Noisy tenants whose first messages come before that of the first quiet one.
+    /// Number of noisy tenants whose first message precedes that of the first quiet tenant.
     noisy_tenants: u64,
 }
 
-/// Where the next message is.
+/// The source of the next message to deliver.
 enum Next {
     Ready(Place, u32),
     Fresh,
     Turn(Turn),
 }
 
-/// Messages that were never received and have no tenant, as one scan found them.
+/// The messages found by one scan from the cursor. They have never been received and have no
+/// tenant.
 type Fresh = std::iter::Peekable<std::vec::IntoIter<(u64, Option<StoredMessage>)>>;
 
 impl Partition {
-    /// As [`choose_standard`](Self::choose_standard), where tenants have visible messages.
+    /// Selects messages like [`choose_standard`](Self::choose_standard), for a partition in which
+    /// tenants have visible messages.
     pub(super) fn choose_fairly<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -80,7 +86,7 @@ impl Partition {
     ) -> Result<Vec<Candidate>, StoreError> {
         let mut chosen = Vec::with_capacity(count);
         let mut taken = Taken::default();
-        // Where all that is visible is of tenants, no scan is needed.
+        // The scan can be skipped if every visible message belongs to a tenant.
         let others = self.row.visible - self.visible_of_tenants();
         let fresh = match others {
             0 => Vec::new(),
@@ -137,7 +143,8 @@ impl Partition {
         }))
     }
 
-    /// Whose turn it is as far as tenants go, and who is passed over.
+    /// Scans the tenant head index up to the first quiet tenant, and ranks the noisy tenants
+    /// skipped along the way.
     fn turns<V: View>(
         &mut self,
         view: &V,
@@ -171,7 +178,7 @@ impl Partition {
         Ok(found)
     }
 
-    /// `None` for a quiet tenant.
+    /// Returns the load of a noisy tenant, or `None` if the tenant is quiet.
     fn noise<V: View>(
         &mut self,
         view: &V,
@@ -194,7 +201,8 @@ impl Partition {
         }))
     }
 
-    /// Tenants that are passed over for being noisy, and whether nothing else is visible.
+    /// Returns the number of tenants that are being skipped because they are noisy, and whether all
+    /// visible messages belong to noisy tenants.
     pub(super) fn held_back<V: View>(
         &mut self,
         view: &V,
@@ -214,7 +222,8 @@ impl Partition {
         self.row.flight.map_or(0, |flight| flight.visible)
     }
 
-    /// The next message, and its place unless it is at the cursor.
+    /// Returns the candidate for `next` along with its sort key. A message read at the cursor has
+    /// no sort key.
     fn candidate<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -223,7 +232,9 @@ impl Partition {
     ) -> Result<(Candidate, Option<Place>), StoreError> {
         let (place, tenant, lane) = match next {
             Next::Fresh => {
-                let (seq, message) = fresh.next().ok_or_else(|| corrupt("message table"))?;
+                let (seq, message) = fresh
+                    .next()
+                    .ok_or_else(|| corrupt("missing row in the message table"))?;
                 let fresh = Candidate::fresh(seq, ORDINARY_LANE);
                 return Ok((Candidate { message, ..fresh }, None));
             }
@@ -239,9 +250,9 @@ impl Partition {
     }
 }
 
-/// A lane or a tenant, as the value of an index.
+/// Decodes the lane or tenant stored as the value of an index entry.
 pub(super) fn lane_of(value: &[u8]) -> Result<u32, StoreError> {
     let bytes = value.first_chunk::<4>();
-    let bytes = bytes.ok_or_else(|| corrupt("index value"))?;
+    let bytes = bytes.ok_or_else(|| corrupt("malformed index value"))?;
     Ok(u32::from_be_bytes(*bytes))
 }

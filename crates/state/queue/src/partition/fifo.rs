@@ -1,17 +1,18 @@
-//! FIFO partitions: messages are found through their groups.
+//! Message selection in FIFO partitions, where messages are located through their message groups.
 //!
 //! Invariants:
 //!
-//! 1. A group has a row while it has messages; the row names the lowest one, the head.
-//! 2. A group is in the available index, under its row's position, exactly while its head is
-//!    neither in flight nor delayed. So one look at the index finds every group that can give
-//!    something, and a group whose head is in flight gives nothing: the lock.
-//! 3. What a group can give is the run of messages from its head to the first that is in flight or
-//!    delayed: nothing overtakes a message in flight.
+//! 1. A group has a row as long as it has messages. The row points to the group's earliest message,
+//!    called the head.
+//! 2. A group is in the available index, at the position stored in its row, if and only if its head
+//!    is neither in flight nor delayed. A single index lookup therefore finds every group with a
+//!    deliverable message, and a group is locked while its head is in flight.
+//! 3. The deliverable messages of a group run from its head up to the first message that is in
+//!    flight or delayed. No message overtakes an in-flight message in the same group.
 //!
-//! A group's position is its head's, so the group with the oldest message goes first. One whose head
-//! was received and comes back goes behind the others, as AWS's does, so that consumers see them all
-//! whatever becomes of one group.
+//! A group's position is normally the sequence number of its head, so the group with the oldest
+//! message is served first. As on AWS, a group moves to the back of the queue when its head becomes
+//! visible again after a receive. This prevents one failing group from starving the others.
 
 use bytes::Bytes;
 use squorum_proto::queue::GroupRow;
@@ -23,28 +24,30 @@ use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
 
-/// Messages that one search in a group finds: the others of a full receive, and the head after them.
+/// Number of messages to read ahead when scanning a group. This covers the rest of a full receive
+/// plus the group's next head.
 const READ_AHEAD: usize = 10;
 
-/// A group that a receive takes messages from.
+/// A message group from which the current receive takes messages.
 #[derive(Debug)]
 pub(crate) struct Served {
     group_id: String,
     row: GroupRow,
 }
 
-/// Where a group stands among those that can give something.
+/// The position at which a group is inserted into the available index.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum GroupOrder {
-    /// By the age of its head.
+    /// The group is ordered by the age of its head message.
     OfHead,
-    /// Behind all others.
+    /// The group is placed after all other groups.
     Last,
 }
 
 impl Partition {
-    /// Chooses up to `count` messages of available groups, after removing those that are not handed
-    /// out. The groups stay as they are: see [`groups_served`](Self::groups_served).
+    /// Selects up to `count` messages from the available groups, expiring or dead-lettering
+    /// messages along the way. The selected groups are not locked until the caller invokes
+    /// [`groups_served`](Self::groups_served).
     pub(crate) fn choose_fifo<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -82,8 +85,8 @@ impl Partition {
             if chosen.len() >= count {
                 break;
             }
-            let group_id =
-                String::from_utf8(group_id.to_vec()).map_err(|_| corrupt("available group"))?;
+            let group_id = String::from_utf8(group_id.to_vec())
+                .map_err(|_| corrupt("malformed group ID in the available index"))?;
             let wanted = count - chosen.len();
             let row = self.group(step, &group_id)?;
             let wanted = usize::try_from(row.count).map_or(wanted, |count| count.min(wanted));
@@ -105,7 +108,8 @@ impl Partition {
         Ok((chosen, served))
     }
 
-    /// Locks the groups of a receive, or moves them behind the others if nothing became invisible.
+    /// Locks the groups that a receive took messages from. If the visibility timeout is zero, the
+    /// groups move to the back of the queue instead.
     pub(crate) fn groups_served<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -123,7 +127,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Adds a new message at the end of its group: delayed, or visible if the queue has no delay.
+    /// Appends a new message to its group. The message starts out delayed unless the queue has no
+    /// delay.
     pub(crate) fn join_group<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -164,7 +169,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Takes a message, whose delivery row is gone already, out of its group.
+    /// Removes a message from its group. The message's delivery row must already have been deleted.
     pub(crate) fn group_remove<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -190,7 +195,7 @@ impl Partition {
         Ok(())
     }
 
-    /// A message became visible: if it is its group's head, the group is available.
+    /// Makes a group available if the message that just became visible is the group's head.
     pub(crate) fn head_appears<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -210,7 +215,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Makes a group available at its head's place if its head can be given.
+    /// Makes a group available, at the position of its head, if the head is deliverable.
     fn offer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -234,7 +239,7 @@ impl Partition {
     ) {
         assert!(
             group.position == 0 && position > 0,
-            "the group is in the index once"
+            "a group must enter the available index once, at a nonzero position"
         );
         group.position = position;
         let floor = &mut self.row.available_floor;
@@ -256,10 +261,11 @@ impl Partition {
 
     fn group<T: Txn>(&self, step: &Step<'_, T>, group_id: &str) -> Result<GroupRow, StoreError> {
         let group = rows::get(step.txn, &self.keys.message_group(group_id))?;
-        group.ok_or_else(|| corrupt("a message without its group"))
+        group.ok_or_else(|| corrupt("a message refers to a missing group"))
     }
 
-    /// The first `count` messages of a group that has as many.
+    /// Returns the sequence numbers of the first `count` messages in a group. The group must have
+    /// at least that many messages.
     fn first_of_group<V: View>(
         &mut self,
         view: &V,
@@ -276,7 +282,8 @@ impl Partition {
         Ok(seqs)
     }
 
-    /// The message behind `seq` in a group that has one. A search finds some more, for those who ask next.
+    /// Returns the sequence number that follows `seq` in a group, which must have a later message.
+    /// If a scan is needed, it reads ahead and caches the results for subsequent calls.
     fn next_in_group<V: View>(
         &mut self,
         view: &V,
@@ -294,9 +301,11 @@ impl Partition {
         while seqs.len() <= READ_AHEAD
             && let Some((key, _)) = cursor.next()?
         {
-            seqs.push(trailing_seq(key).ok_or_else(|| corrupt("group message key"))?);
+            seqs.push(trailing_seq(key).ok_or_else(|| corrupt("malformed group message key"))?);
         }
         self.successors.found(&seqs);
-        seqs.get(1).copied().ok_or_else(|| corrupt("group count"))
+        seqs.get(1)
+            .copied()
+            .ok_or_else(|| corrupt("a group has fewer messages than its row records"))
     }
 }

@@ -1,16 +1,18 @@
-//! Rows that this replica knows not to be there.
+//! A negative cache of rows that are known not to exist.
 //!
-//! A row that is missing costs the most to look for: the search goes through every layer of the store.
-//! What is known here depends on what the replica did lately, and only spares searches.
+//! Looking up a missing row is the most expensive kind of read, because it searches every level of
+//! the store. The contents of this cache depend on the replica's recent activity, so the cache is
+//! only ever used to skip lookups.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-/// Words of one table that are kept, at most.
+/// Maximum number of bitmap words cached for each table.
 const WORDS_MAX: usize = 8 * 1024;
 const WORD_BITS: u64 = u64::BITS as u64;
 
-/// Some of the positions that have no row in a table. They lie close together, so each is a bit of a word.
+/// A subset of the sequence numbers that have no row in a table. The numbers tend to be clustered,
+/// so they are stored as a sparse bitmap.
 #[derive(Debug, Default)]
 pub(super) struct Missing(BTreeMap<u64, u64>);
 
@@ -21,7 +23,8 @@ impl Missing {
         }
     }
 
-    /// The row is written, or nobody will look for it.
+    /// Removes `seq` from the cache. Call this when the row is written, or when it will never be
+    /// looked up again.
     pub(super) fn forget(&mut self, seq: u64) {
         if let Entry::Occupied(mut word) = self.0.entry(seq / WORD_BITS) {
             *word.get_mut() &= !bit(seq);

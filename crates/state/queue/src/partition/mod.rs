@@ -1,23 +1,24 @@
-//! One partition: messages in the order sent, what consumers hold of them, and the indexes that
-//! find the next one.
+//! A single queue partition, consisting of its messages in send order, their delivery state, and
+//! the indexes used to select the next message.
 //!
-//! A message is in one of four states. Its delivery row, which it has from its first delivery on,
-//! and the indexes tell which:
+//! Each message is in one of four states. The state is determined by the indexes and by the
+//! message's delivery row, which is created on first delivery.
 //!
-//! | state | standard | FIFO |
+//! | State | Standard queue | FIFO queue |
 //! |---|---|---|
-//! | fresh | ordinary lane, at or above the cursor | no delivery row, below the maturity line |
-//! | delayed | delay index, or [`scheduled_messages`] | at or above the maturity line |
-//! | in flight | delivery row with a deadline, deadline index | the same |
-//! | visible again | ready index | delivery row without deadline |
+//! | Fresh | In the ordinary lane, at or above the cursor | No delivery row, below the maturity watermark |
+//! | Delayed | In the delay index, or in [`scheduled_messages`] | At or above the maturity watermark |
+//! | In flight | Delivery row with a deadline, in the deadline index | Same as standard |
+//! | Visible again | In the ready index | Delivery row without a deadline |
 //!
-//! [`state`] moves a message between them.
+//! The [`state`] module implements the transitions between these states.
 //!
-//! A message that came from another queue is visible again from the start ([`arrival`]). One of a
-//! standard queue's tenant is in its tenant's order while it is visible, fresh or again ([`tenants`]).
+//! A message transferred from another queue starts in the "visible again" state (see [`arrival`]).
+//! In a standard queue, a visible message that belongs to a tenant is tracked in a per-tenant
+//! index, whether or not it has been received before (see [`tenants`]).
 //!
-//! FIFO partitions find messages through their groups ([`fifo`]), standard ones through the ready
-//! index and the cursor ([`standard`]).
+//! FIFO partitions locate messages through their groups (see [`fifo`]). Standard partitions use the
+//! ready index and the cursor (see [`standard`]).
 
 mod advance;
 mod arrival;
@@ -61,39 +62,41 @@ pub(crate) use scheduled_messages::{scheduled_message, scheduled_message_of};
 pub(crate) use state::State;
 pub use status::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 
-/// A partition in memory: its row, and windows of its indexes.
+/// The in-memory state of a partition, consisting of its row and the cached windows of its indexes.
 #[derive(Debug)]
 pub(crate) struct Partition {
     pub(crate) id: PartitionId,
     pub(crate) keys: GenerationKeys,
     pub(crate) row: PartitionRow,
-    /// The row as the transaction has it.
+    /// The row as it was last read from or written to the transaction.
     saved: Option<PartitionRow>,
     deadlines: Index<(u64, u64)>,
     ready: Index<(u64, u64)>,
     delays: Index<(u64, u64)>,
-    /// Delays too, in the same table: until a moment of the wall clock.
+    /// Messages that are delayed until a wall-clock time. This index shares its table with
+    /// `delays`.
     scheduled_messages: Index<(u64, u64)>,
     available: Index<(u64, u64)>,
     deduplication_expiries: Index<(u64, [u8; 16])>,
     attempt_expiries: Index<(u64, [u8; 16])>,
-    /// Messages sent before their neighbours, by the time when they were sent.
+    /// Transferred messages, ordered by send time. They may be older than the messages stored
+    /// before them.
     expiries: Index<(u64, u64)>,
-    /// The first visible message of each tenant.
+    /// Index of the first visible message of each tenant.
     turns: Index<(u64, u64)>,
     tenants: Tenants,
-    /// FIFO only.
+    /// Cached links between consecutive messages of a group. Used only by FIFO queues.
     successors: Successors,
-    /// Messages that were removed, until the head passes them.
+    /// Sequence numbers of removed messages that the head has not passed yet.
     missing_messages: Missing,
-    /// FIFO messages that were never received.
+    /// Sequence numbers of FIFO messages that have never been received.
     missing_deliveries: Missing,
-    /// When the message at the head was sent, while that is known.
+    /// The cached send time of the message at the head, if known.
     head_sent_at_ms: Option<u64>,
 }
 
 impl Partition {
-    /// Loads a partition, or makes a new one.
+    /// Loads a partition from the store, or creates an empty one if it does not exist.
     pub(crate) fn load<V: View>(
         view: &V,
         shard: ShardKeys,
@@ -125,7 +128,7 @@ impl Partition {
         })
     }
 
-    /// Writes the rows that changed.
+    /// Writes any modified rows to the transaction.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, shard: ShardKeys) {
         self.tenants.save(txn, self.keys);
         if self.saved != Some(self.row) {
@@ -134,7 +137,8 @@ impl Partition {
         }
     }
 
-    /// Keys of all indexes in memory, links between messages, and positions of missing rows.
+    /// Returns the number of cached entries, counting index keys, successor links and the negative
+    /// caches.
     pub(crate) fn window_len(&self) -> usize {
         self.deadlines.len()
             + self.ready.len()
@@ -161,13 +165,13 @@ impl Partition {
         rows::get(view, &self.keys.delivery(seq))
     }
 
-    /// The delivery row of a message that has one.
+    /// Returns the delivery row of a message. A missing row is reported as corruption.
     fn received<V: View>(&self, view: &V, seq: u64) -> Result<DeliveryRow, StoreError> {
         let delivery = self.delivery_row(view, seq)?;
-        delivery.ok_or_else(|| corrupt("an index without its delivery"))
+        delivery.ok_or_else(|| corrupt("an index entry refers to a missing delivery row"))
     }
 
-    /// The position of a new message.
+    /// Allocates the sequence number for a new message.
     pub(crate) fn take_seq<T>(&mut self, step: &Step<'_, T>) -> u64 {
         let seq = self.row.next_seq;
         self.row.next_seq += 1;
@@ -177,25 +181,27 @@ impl Partition {
         seq
     }
 
-    /// A place behind everything that is there, also behind what has gone to the back before.
+    /// Allocates an order that sorts after every stored message, including those previously moved
+    /// to the back of the queue.
     fn take_back_place(&mut self) -> u64 {
         self.row.back_place = self.row.next_seq.max(self.row.back_place + 1);
         self.row.back_place
     }
 
-    /// The time of a message sent now: it never decreases with the position.
+    /// Returns the send time for a new message. Send times never decrease as sequence numbers
+    /// increase.
     pub(crate) fn send_time<T>(&mut self, step: &Step<'_, T>) -> Timestamp {
         let sent_at = Timestamp(self.row.last_sent_at_ms).max(step.now);
         self.row.last_sent_at_ms = sent_at.0;
         sent_at
     }
 
-    /// Whether the message is there.
+    /// Returns `true` if the message exists.
     pub(crate) fn exists<V: View>(&self, view: &V, seq: u64) -> Result<bool, StoreError> {
         Ok(self.find_message(view, seq)?.is_some())
     }
 
-    /// A message's lane and row.
+    /// Looks up a message and returns its lane and its encoded row.
     fn find_message<V: View>(
         &self,
         view: &V,
@@ -207,7 +213,7 @@ impl Partition {
         let lanes = match self.row.flight {
             _ if seq > self.row.last_delayed_seq => &[ORDINARY_LANE][..],
             None => &[ORDINARY_LANE, INDEXED_LANE],
-            // Where tenants are, most messages are likely theirs.
+            // If the partition has tenants, most messages are likely to be in the indexed lane.
             Some(_) => &[INDEXED_LANE, ORDINARY_LANE],
         };
         for lane in lanes {
@@ -219,7 +225,7 @@ impl Partition {
     }
 }
 
-/// The row of a partition without messages, whose next one is `next_seq`.
+/// Returns the row for an empty partition whose next sequence number is `next_seq`.
 pub(crate) fn empty_row(generation: u32, next_seq: u64) -> PartitionRow {
     PartitionRow {
         generation,
@@ -237,7 +243,7 @@ pub(crate) fn empty_row(generation: u32, next_seq: u64) -> PartitionRow {
     }
 }
 
-/// The current generation of a partition; `None` if there is no such partition.
+/// Returns the current generation of a partition, or `None` if the partition does not exist.
 pub(crate) fn generation_of<V: View>(
     view: &V,
     shard: ShardKeys,

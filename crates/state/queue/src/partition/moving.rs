@@ -1,4 +1,5 @@
-//! Move tasks: a dead-letter queue's messages go on to other queues, as new ones.
+//! Message move tasks, which redrive the messages in a dead-letter queue to other queues as new
+//! messages.
 
 use squorum_proto::queue::{
     Move, MoveMessages, MoveProgress, MoveRoute, TransferTarget, TransferredMessage, Unrouted,
@@ -12,7 +13,8 @@ use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 impl Partition {
-    /// Takes note of a task that is new here. An older one that comes late finds nothing to do.
+    /// Starts tracking `task` if it is newer than the partition's current task. Delayed commands
+    /// from an older task have no effect.
     pub(crate) fn begin_move(&mut self, task: u64) {
         let known = self.row.move_progress.map_or(0, |progress| progress.task);
         if task > known {
@@ -24,9 +26,12 @@ impl Partition {
         }
     }
 
-    /// Lets up to the command's count of visible messages leave, each by the route that is for it.
-    /// The caller gets the first message that has no route: the message names the queue that it
-    /// came from, and another queue may have that name by now.
+    /// Moves up to `command.count` visible messages to the outbox, each according to its matching
+    /// route.
+    ///
+    /// Stops at the first message that has no route and returns that message to the caller. The
+    /// message contains the name of its source queue, which the caller needs because a different
+    /// queue may now have that name.
     pub(crate) fn send_on<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -68,7 +73,8 @@ impl Partition {
         Ok(())
     }
 
-    /// A message that was sent on has arrived, or was refused and comes back.
+    /// Updates the progress of a task after a moved message was accepted or rejected by its
+    /// destination.
     pub(crate) fn settle_move(&mut self, task: u64, arrived: bool) {
         if let Some(progress) = &mut self.row.move_progress
             && progress.task == task
@@ -89,7 +95,8 @@ impl Partition {
         }
     }
 
-    /// Undoes the choice. A FIFO message was never taken out of its group.
+    /// Returns a selected message to its index. This is a no-op for FIFO queues, where selection
+    /// does not remove a message from its group.
     fn put_back<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -105,7 +112,7 @@ impl Partition {
         self.change_state(step, candidate.seq, State::Visible, candidate.ready(order))
     }
 
-    /// Moves a chosen message to the outbox.
+    /// Moves a selected message to the outbox.
     fn leave_for<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -123,7 +130,7 @@ impl Partition {
         } = candidate;
         let (partition, shard) = choose_target(target, group_id, *seq);
         let stored = self.read_message(step, *lane, *seq)?;
-        let stored = stored.ok_or_else(|| corrupt("a chosen message is not there"))?;
+        let stored = stored.ok_or_else(|| corrupt("a selected message is missing"))?;
         let sent_at = stored.sent_at;
         let known = delivery.clone().unwrap_or_default();
         let message = TransferredMessage {
@@ -161,7 +168,7 @@ impl Partition {
     }
 }
 
-/// The queue that a message was transferred from; 0 if it was not.
+/// Returns the ID of the queue that a message was transferred from, or 0 if it was sent directly.
 fn origin_of(candidate: &Candidate) -> u64 {
     let source = candidate.delivery.as_ref().and_then(|row| row.source);
     source.map_or(0, |source| source.queue)

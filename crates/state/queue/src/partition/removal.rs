@@ -1,4 +1,4 @@
-//! Messages that go: deleted by their consumer, or expired.
+//! Removal of deleted and expired messages.
 
 use squorum_proto::queue::DeliveryRow;
 use squorum_store::{StoreError, Txn, View};
@@ -10,7 +10,8 @@ use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 impl Partition {
-    /// Removes a message that was received at least once, in flight or visible again.
+    /// Removes a message that has been received at least once. The message may be either in flight
+    /// or visible.
     pub(crate) fn remove_received<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -23,7 +24,8 @@ impl Partition {
         self.remove_rows(step, delivery.lane, seq, &delivery.group_id)
     }
 
-    /// Removes a standard message that was chosen, so that no index makes it visible any more.
+    /// Removes a selected message from a standard queue. Selection has already taken the message
+    /// out of its index.
     pub(super) fn remove_chosen<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -49,7 +51,7 @@ impl Partition {
         step.txn.delete(self.keys.delivery(seq));
     }
 
-    /// Removes a message that was never received (or whose only receive was undone).
+    /// Removes a message that has never been received, or whose only receive was undone.
     pub(super) fn remove_unreceived<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -71,8 +73,8 @@ impl Partition {
         self.remove_rows(step, lane, seq, &head.group_id)
     }
 
-    /// Whether a standard message that was never received and that the cursor does not find is visible
-    /// all the same; else it is delayed.
+    /// Returns `true` if a message is visible, or `false` if it is delayed. Applies only to
+    /// standard messages that have never been received and are not covered by the cursor.
     fn is_shown<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -105,9 +107,11 @@ impl Partition {
         Ok(())
     }
 
-    /// Moves the head to the lowest message there is, removing messages older than the retention
-    /// on the way. True if the step budget ran out and messages beyond their retention may be left.
-    /// None are left if the last message found was not too old: later messages are younger.
+    /// Advances the head to the earliest stored message, removing expired messages along the way.
+    ///
+    /// Returns `true` if the step budget ran out and expired messages may remain. Send times
+    /// increase with the sequence number, so no expired messages remain if the last message
+    /// examined had not expired.
     pub(crate) fn advance_head<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -144,8 +148,8 @@ impl Partition {
         Ok(step.is_expired(Timestamp(self.row.sent_floor_ms)))
     }
 
-    /// When the message at the head expires, if there is one. In the past while the head is yet to
-    /// be moved to it.
+    /// Returns the time at which the head message expires, or `None` if the partition is empty. If
+    /// the head has not yet been advanced to a stored message, the result is in the past.
     pub(super) fn head_expires_at<V: View>(
         &mut self,
         view: &V,
@@ -163,8 +167,8 @@ impl Partition {
         Ok(Some(self.head_sent_at_ms.map_or(Timestamp(0), expires_at)))
     }
 
-    /// When the message at the head was sent, if [`head_expires_at`](Self::head_expires_at) found
-    /// it.
+    /// Returns the send time of the head message, as cached by
+    /// [`head_expires_at`](Self::head_expires_at).
     pub(super) fn head_sent_at(&self) -> Option<Timestamp> {
         self.head_sent_at_ms.map(Timestamp)
     }

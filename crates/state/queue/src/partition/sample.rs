@@ -1,35 +1,40 @@
-//! How much of the consumers' time went to one tenant of late: the time in flight of its messages and
-//! that of all messages, since it has had visible messages without a break.
+//! Measures a tenant's recent share of consumer time.
 //!
-//! A few messages can make a large share by chance: while a tenant has one of three in flight, it
-//! has a third, however seldom that is. So a tenant's first messages, ten for a share of one in
-//! ten, do not count until the sample is long.
+//! A sample compares the in-flight time of the tenant's messages with that of all messages. It
+//! covers the period during which the tenant has continuously had visible messages.
+//!
+//! Small samples can be misleading. For example, if three messages are in flight, a tenant that
+//! owns one of them has a one-third share, even if it rarely sends anything. To compensate, the
+//! tenant's first few messages (ten, for a threshold of one tenth) are discounted until the sample
+//! covers a long enough period.
 
 use squorum_proto::queue::{Flight, TenantRow};
 use squorum_types::Timestamp;
 
-/// A sample that reaches this length is halved, so that the distant past fades.
+/// Sample duration at which the accumulated times are halved, so that older activity gradually
+/// loses weight.
 const SAMPLE_MS_MAX: u64 = 60_000;
-/// A sample of this length counts with few messages too: each of them takes long then.
+/// Sample duration after which the first messages are no longer discounted. If a sample this long
+/// has only a few messages, those messages are slow to process.
 const SAMPLE_MS_LONG: u64 = SAMPLE_MS_MAX / 2;
 
-/// The part of a tenant's row that is the sample.
+/// Operations on the sample fields of a `TenantRow`.
 pub(super) struct Sample;
 
 impl Sample {
-    /// The time in flight of a partition's messages together, until now.
+    /// Returns the total in-flight time of all messages in the partition, up to `now`.
     pub(super) fn sum(flight: &Flight, in_flight: u64, now: Timestamp) -> u64 {
         flight.message_ms + in_flight * (now.0 - flight.at_ms)
     }
 
-    /// Starts anew. `flight_ms` is the partition's sum of time in flight.
+    /// Starts a new sample. `flight_ms` is the partition's total in-flight time.
     pub(super) fn begin(row: &mut TenantRow, flight_ms: u64, now: Timestamp) {
         (row.held_ms, row.of_ms) = (0, 0);
         (row.since_ms, row.at_ms, row.flight_ms) = (now.0, now.0, flight_ms);
         row.messages = row.in_flight;
     }
 
-    /// Adds what has passed since the last count.
+    /// Adds the in-flight time that has accumulated since the last update.
     pub(super) fn count(row: &mut TenantRow, flight_ms: u64, now: Timestamp) {
         (row.held_ms, row.of_ms) = Sample::until(row, flight_ms, now);
         (row.at_ms, row.flight_ms) = (now.0, flight_ms);
@@ -40,7 +45,7 @@ impl Sample {
         }
     }
 
-    /// Whether the tenant had more than one in `share` of the time.
+    /// Returns `true` if the tenant accounts for more than `1 / share` of the in-flight time.
     pub(super) fn exceeds(row: &TenantRow, share: u64, flight_ms: u64, now: Timestamp) -> bool {
         let (held_ms, of_ms) = Sample::until(row, flight_ms, now);
         let is_long = now.0 - row.since_ms >= SAMPLE_MS_LONG;
@@ -53,14 +58,14 @@ impl Sample {
         held_ms * share * telling > of_ms * messages
     }
 
-    /// The tenant's share of the time, in millionths.
+    /// Returns the tenant's share of the in-flight time, in parts per million.
     pub(super) fn share(row: &TenantRow, flight_ms: u64, now: Timestamp) -> u64 {
         let (held_ms, of_ms) = Sample::until(row, flight_ms, now);
         let share = u128::from(held_ms) * 1_000_000 / u128::from(of_ms.max(1));
         u64::try_from(share).unwrap_or(u64::MAX)
     }
 
-    /// The time in flight of the tenant's messages, and that of all, until now.
+    /// Returns the in-flight time of the tenant's messages and of all messages, up to `now`.
     fn until(row: &TenantRow, flight_ms: u64, now: Timestamp) -> (u64, u64) {
         let held_ms = row.held_ms + row.in_flight * (now.0 - row.at_ms);
         (held_ms, row.of_ms + (flight_ms - row.flight_ms))

@@ -1,8 +1,12 @@
-//! Standard messages that wait for a moment of the wall clock, which may be set right meanwhile.
+//! Scheduled messages, which become visible at a given wall-clock time even if the wall clock is
+//! adjusted while they wait.
 //!
-//! They are in the table of the delay index, behind all that wait for a time of the shard's clock, and
-//! the due times of their heads say so. Only since feature level 2: before, such a message waits like one
-//! with a delay.
+//! Scheduled messages exist only in standard queues. They share a table with the delay index. The
+//! high bit of their due time is set, which marks them as scheduled and sorts them after all
+//! messages that are delayed by the log clock.
+//!
+//! This behavior requires feature level 2. At lower levels, a scheduled message is treated as an
+//! ordinary delayed message.
 
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::Timestamp;
@@ -10,21 +14,22 @@ use squorum_types::Timestamp;
 use super::Partition;
 use crate::step::{Now, Step};
 
-/// Orders from here on are moments of the wall clock.
+/// Flag bit that marks a due time as a wall-clock time.
 pub(super) const SCHEDULED: u64 = 1 << 63;
 
-/// The due time of a message that waits for this moment of the wall clock.
+/// Encodes a wall-clock time as the due time of a scheduled message.
 pub(crate) fn scheduled_message(moment: Timestamp) -> Timestamp {
     Timestamp(SCHEDULED | moment.0)
 }
 
-/// The moment that a message waits for, if it is one of the wall clock.
+/// Decodes the wall-clock time from a due time. Returns `None` if the message is not a scheduled
+/// message.
 pub(crate) fn scheduled_message_of(due: Timestamp) -> Option<Timestamp> {
     due.0.checked_sub(SCHEDULED).map(Timestamp)
 }
 
 impl Partition {
-    /// Messages whose moment has come become visible.
+    /// Makes scheduled messages visible once their delivery time has been reached.
     pub(super) fn keep_scheduled_messages<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -42,7 +47,8 @@ impl Partition {
         Ok(())
     }
 
-    /// When the next one is due, by the shard's clock as it stands to the wall clock now.
+    /// Returns the due time of the next scheduled message, converted to the log clock using the
+    /// current wall-clock offset.
     pub(super) fn next_scheduled_message<V: View>(
         &mut self,
         view: &V,
@@ -58,7 +64,8 @@ impl Partition {
         view: &V,
     ) -> Result<Option<(Timestamp, u64, bytes::Bytes)>, StoreError> {
         let floor = &mut self.row.schedule_floor;
-        // Nothing to look for, nor a floor to move, where there never was one.
+        // A floor of 0 means that the partition has never had a scheduled message. Skip the lookup
+        // and leave the floor unchanged.
         if *floor == 0 {
             return Ok(None);
         }

@@ -1,5 +1,7 @@
-//! Standard partitions: messages that came back or whose delay ended are in the ready index, those
-//! never received lie at the cursor. Whichever is lower in order goes first.
+//! Message selection in standard partitions.
+//!
+//! Messages that became visible after a timeout or a delay are in the ready index. Messages that
+//! have never been received are read at the cursor. A receive merges the two sources in order.
 
 use bytes::Bytes;
 use squorum_store::{Cursor, StoreError, Txn};
@@ -15,8 +17,8 @@ use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
 impl Partition {
-    /// Takes up to `count` visible messages out of the ready index and from the cursor. Those that
-    /// were received too often leave instead, within the step budget.
+    /// Selects up to `count` visible messages from the ready index and the cursor. Messages that
+    /// have reached their maximum receive count are dead-lettered instead, up to the step budget.
     pub(crate) fn choose_standard<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -36,7 +38,8 @@ impl Partition {
         Ok(chosen)
     }
 
-    /// True if a message went instead, so that another look may find more.
+    /// Runs one round of selection. Returns `true` if a message was removed instead of selected, in
+    /// which case another round may find more.
     fn choose_some<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -46,7 +49,8 @@ impl Partition {
         let floor = &mut self.row.ready_floor;
         let ready = self.ready.first_many(step.txn, self.keys, floor, count)?;
         let mut ready = ready.into_iter().peekable();
-        // Nothing fresh is lower than the cursor: if enough ready ones are, no scan is needed.
+        // Fresh messages never sort below the cursor, so the scan can be skipped if enough ready
+        // messages do.
         let below_cursor = |key: &(u64, u64)| key.0 <= self.row.cursor_seq;
         let scan = ready.len() < count || !ready.clone().all(|(key, _)| below_cursor(&key));
         let fresh = if scan {
@@ -78,7 +82,8 @@ impl Partition {
         Ok(some_went)
     }
 
-    /// Takes a message from its place in an index, or from the cursor, unless it has to wait there.
+    /// Takes a candidate out of its index, or advances the cursor past it. A blocked candidate is
+    /// left in place.
     pub(super) fn take<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -108,7 +113,8 @@ impl Partition {
         })
     }
 
-    /// The next messages that were never received, with their rows where bodies are wanted.
+    /// Returns up to `count` messages that have never been received, starting at the cursor. The
+    /// stored rows are included if the caller needs bodies.
     pub(super) fn scan_fresh<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -116,7 +122,7 @@ impl Partition {
     ) -> Result<Vec<(u64, Option<StoredMessage>)>, StoreError> {
         let mut fresh = Vec::with_capacity(count);
         let mut seq = self.row.cursor_seq;
-        // Messages that were sent a moment ago are known without a search.
+        // Recently sent messages are still in memory and can be read without a scan.
         while fresh.len() < count
             && seq < self.row.next_seq
             && let Some(Some(row)) = step.txn.glance(&self.keys.message(ORDINARY_LANE, seq))
@@ -131,8 +137,10 @@ impl Partition {
         let range = self.keys.messages_from(seq);
         let mut cursor = step.txn.scan(&range.start..&range.end)?;
         while fresh.len() < count && cursor.advance()? {
-            let (key, _) = cursor.row().ok_or_else(|| corrupt("message table"))?;
-            let seq = trailing_seq(key).ok_or_else(|| corrupt("message key"))?;
+            let (key, _) = cursor
+                .row()
+                .ok_or_else(|| corrupt("missing row in the message table"))?;
+            let seq = trailing_seq(key).ok_or_else(|| corrupt("malformed message key"))?;
             let row = step.wants_bodies.then(|| cursor.value_bytes()).flatten();
             let message = row.map(|row| StoredMessage::decode(seq, row));
             fresh.push((seq, message.transpose()?));
@@ -140,7 +148,7 @@ impl Partition {
         Ok(fresh)
     }
 
-    /// Makes a message visible outside the cursor's order.
+    /// Adds a message to the ready index, which makes it visible independently of the cursor.
     pub(super) fn insert_ready<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -152,7 +160,7 @@ impl Partition {
             .insert(step.txn, self.keys, &mut self.row.ready_floor, key, lane);
     }
 
-    /// Keeps a message that was sent with a delay until it is due.
+    /// Adds a message to the delay index, where it stays until it is due.
     pub(super) fn insert_delayed<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

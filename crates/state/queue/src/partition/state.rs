@@ -1,4 +1,4 @@
-//! The states of a message, and the one function that changes them.
+//! Message states and the transitions between them.
 
 use bytes::Bytes;
 use squorum_proto::queue::DeliveryRow;
@@ -8,20 +8,24 @@ use super::Partition;
 use super::scheduled_messages::SCHEDULED;
 use crate::step::Step;
 
-/// Which counter includes a message, and which index finds it. A tenant of 0 is none.
+/// The state of a message, which determines the counter and the index that include it. A `tenant`
+/// of 0 means that the message has no tenant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum State {
-    /// Not stored yet, or not any more.
+    /// The message has not been stored yet, or has been removed.
     Absent,
-    /// Visible, and in no index: the cursor or its group finds it, or a command has chosen it.
+    /// The message is visible but not in any index. It is reachable through the cursor or its
+    /// group, or the current command has selected it.
     Visible,
-    /// Visible in the ready index, or in its tenant's order. Standard only.
+    /// The message is visible and is in the ready index or its tenant's index. Used only by
+    /// standard queues.
     Ready { tenant: u32, order: u64, lane: u32 },
-    /// In the delay index. Standard only.
+    /// The message is in the delay index. Used only by standard queues.
     Delayed { tenant: u32, due_ms: u64 },
-    /// Delayed, at or above the maturity line. FIFO only.
+    /// The message is delayed because it is at or above the maturity watermark. Used only by FIFO
+    /// queues.
     Immature,
-    /// In the deadline index.
+    /// The message is in flight and is in the deadline index.
     InFlight { tenant: u32, deadline_ms: u64 },
 }
 
@@ -36,8 +40,8 @@ impl State {
 }
 
 impl Partition {
-    /// Moves a message from one state to another, with its counters and indexes. Its rows and its group
-    /// are the caller's.
+    /// Moves a message from one state to another and updates the counters and indexes. The caller
+    /// is responsible for updating the message's rows and its group.
     pub(crate) fn change_state<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -49,7 +53,7 @@ impl Partition {
         self.enter(step, seq, to)
     }
 
-    /// The state of a message that has a delivery row.
+    /// Returns the state of a message that has a delivery row.
     pub(super) fn state_of<T>(
         &self,
         step: &Step<'_, T>,
@@ -67,7 +71,7 @@ impl Partition {
         }
     }
 
-    /// The state of a FIFO message that is not in flight.
+    /// Returns the state of a FIFO message that is not in flight.
     pub(super) fn state_in_group(&self, seq: u64) -> State {
         match seq < self.row.mature_seq {
             true => State::Visible,

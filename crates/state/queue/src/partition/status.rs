@@ -1,4 +1,4 @@
-//! What the node's runtime needs to know of a partition after an entry.
+//! The partition status that is reported to the node after an entry is applied.
 
 use prost::Message;
 use squorum_proto::queue::{PartitionRow, QueueSettings};
@@ -12,23 +12,25 @@ use crate::rows;
 use crate::step::Now;
 use crate::stored_message::MessageHead;
 
-/// Counts, and when something happens next by itself.
+/// The message counts of a partition, and the time of its next scheduled state change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PartitionStatus {
     pub visible: u64,
     pub in_flight: u64,
     pub delayed: u64,
-    /// How many receives could get something: visible messages, or groups that can give some.
+    /// Maximum number of receives that could each return a message. This is the number of visible
+    /// messages in a standard queue, or the number of available groups in a FIFO queue.
     pub deliverable: u64,
-    /// When the counts change by themselves. In the past if work was left over.
+    /// The next time at which a timeout, delay or retention period expires. The time is in the past
+    /// if the last entry left work unfinished.
     pub next_due: Option<Timestamp>,
-    /// Of the first message that is not deleted. `None` without messages, and until an entry has
-    /// touched the partition.
+    /// The send time of the oldest message. `None` if the partition is empty, or if no entry has
+    /// accessed it yet.
     pub oldest_sent_at: Option<Timestamp>,
-    /// Tenants whose messages stand before those of others and wait all the same, because they are
-    /// noisy.
+    /// Number of tenants whose messages are next in order but are being skipped because the tenants
+    /// are noisy.
     pub noisy_tenants: u64,
-    /// All that is visible is of noisy tenants.
+    /// Whether all visible messages belong to noisy tenants.
     pub noisy_only: bool,
 }
 
@@ -52,7 +54,8 @@ impl PartitionStatus {
 }
 
 impl Partition {
-    /// Also moves the floors of the indexes, so it is part of what an entry does.
+    /// Computes the partition's status. This also raises the index floors, which are persisted, so
+    /// every replica must call it as part of applying an entry.
     pub(crate) fn status<V: View>(
         &mut self,
         view: &V,
@@ -103,8 +106,10 @@ impl Partition {
     }
 }
 
-/// A partition's status as stored, for a node that has not applied an entry for it yet. `None` if
-/// there is no such partition. Anything that could be due is reported as due.
+/// Reads a partition's status from the store, or returns `None` if the partition does not exist.
+///
+/// A node uses this function until it has applied an entry for the partition. Exact due times are
+/// not stored, so any partition with messages is reported as due.
 pub fn read_status<V: View>(
     view: &V,
     shard: ShardId,
@@ -117,7 +122,7 @@ pub fn read_status<V: View>(
     Ok(Some(stored_status(view, keys, partition.queue, &row)?))
 }
 
-/// The statuses of all partitions of a shard that hold messages, as stored.
+/// Reads the stored status of every non-empty partition in a shard.
 pub fn read_statuses<V: View>(
     view: &V,
     shard: ShardId,
@@ -125,7 +130,7 @@ pub fn read_statuses<V: View>(
     read_some(view, shard, |_| true)
 }
 
-/// Those of partitions where messages may wait for a moment of the wall clock.
+/// Reads the stored status of every partition that may contain scheduled messages.
 pub fn read_scheduled_message_statuses<V: View>(
     view: &V,
     shard: ShardId,
@@ -147,8 +152,9 @@ fn read_some<V: View>(
     while let Some((key, row)) = cursor.next()? {
         let id = keys
             .partition_of(key)
-            .ok_or_else(|| rows::corrupt("partition key"))?;
-        let row = PartitionRow::decode(row).map_err(|_| rows::corrupt("partition row"))?;
+            .ok_or_else(|| rows::corrupt("malformed partition key"))?;
+        let row =
+            PartitionRow::decode(row).map_err(|_| rows::corrupt("malformed partition row"))?;
         if !is_wanted(&row) {
             continue;
         }

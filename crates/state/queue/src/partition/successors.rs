@@ -1,23 +1,23 @@
-//! Which message follows which in its group, while that is known.
+//! A cache of the links between consecutive messages in a FIFO group.
 //!
-//! The table of a group's messages tells it too, for a search. What is known here depends on what this
-//! replica did lately, so it must never change what a command does: whoever asks makes sure that the
-//! message is still there.
+//! The cache avoids scans of the group message table. Its contents depend on the replica's recent
+//! activity, so they must never affect the result of a command. Callers must verify that a cached
+//! successor still exists.
 
 use std::collections::BTreeMap;
 
-/// Links kept at most. All are forgotten beyond.
+/// Maximum number of cached entries. The cache is cleared when it reaches this size.
 const LINKS_MAX: usize = 64 * 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct Successors {
-    /// The last message of each group.
+    /// The sequence number of the last message in each group.
     last: BTreeMap<String, u64>,
     next: BTreeMap<u64, u64>,
 }
 
 impl Successors {
-    /// A message joins its group, behind all others.
+    /// Records that a message was appended to its group.
     pub(super) fn joined(&mut self, group_id: &str, seq: u64) {
         self.make_room();
         if let Some(last) = self.last.get_mut(group_id) {
@@ -27,7 +27,8 @@ impl Successors {
         }
     }
 
-    /// A search found these messages of a group next to each other. None can come between them later.
+    /// Records a run of consecutive messages found by scanning a group. Messages are only ever
+    /// appended, so no message can be inserted into the run later.
     pub(super) fn found(&mut self, seqs: &[u64]) {
         self.make_room();
         self.next
@@ -40,7 +41,8 @@ impl Successors {
         }
     }
 
-    /// The message that followed this one when it joined, or at the last search.
+    /// Returns the cached successor of `seq`. The successor may have been removed since it was
+    /// cached.
     pub(super) fn after(&self, seq: u64) -> Option<u64> {
         self.next.get(&seq).copied()
     }
@@ -49,7 +51,7 @@ impl Successors {
         self.next.remove(&seq);
     }
 
-    /// The group's only message has left.
+    /// Records that the last remaining message of a group was removed.
     pub(super) fn emptied(&mut self, group_id: &str, seq: u64) {
         self.left(seq);
         self.last.remove(group_id);

@@ -1,15 +1,20 @@
-//! Tenants of a standard partition: whose messages wait, in what order, and what consumers spend on
-//! them. Which one goes next is decided in [`fair`](super::fair).
+//! Per-tenant state in a standard partition.
 //!
-//! A tenant's messages lie where the cursor does not find them; those that are visible, fresh or come
-//! back, are in an order of the tenant's own. Invariants:
+//! This module tracks each tenant's visible messages and the consumer time spent on them. The
+//! [`fair`](super::fair) module uses this state to choose the next message.
 //!
-//! 1. A tenant has a row exactly while it has messages visible or in flight; so what there is on disk
-//!    does not grow with the tenants that there ever were.
-//! 2. The first of its visible messages is in the row and in the turn index, the others are in the
-//!    table of messages behind: one look at the turn index finds every tenant that can give something,
-//!    in the order of their first messages.
-//! 3. A partition that never had a tenant's message has no sum of flight either, and does nothing here.
+//! A tenant's messages are stored in the indexed lane, which the cursor does not read. Its visible
+//! messages are kept in a per-tenant order, whether or not they have been received before.
+//!
+//! Invariants:
+//!
+//! 1. A tenant has a row if and only if it has visible or in-flight messages. Disk usage therefore
+//!    does not grow with the number of past tenants.
+//! 2. A tenant's first visible message is recorded in its row and in the tenant head index. Its
+//!    other visible messages are in the tenant message table. A single scan of the head index finds
+//!    every tenant with a deliverable message, ordered by first message.
+//! 3. A partition that has never had a tenant does not track in-flight time, and skips all of this
+//!    bookkeeping.
 
 use std::collections::BTreeMap;
 
@@ -23,10 +28,10 @@ use crate::keys::{GenerationKeys, INDEXED_LANE};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
 
-/// The place of a visible message: its order, then its position.
+/// The sort key of a visible message, consisting of its order and its sequence number.
 pub(super) type Place = (u64, u64);
 
-/// The rows of tenants that the current entry works with. They are written at its end.
+/// The tenant rows accessed by the current entry. They are written back at the end of the entry.
 #[derive(Debug, Default)]
 pub(super) struct Tenants {
     rows: BTreeMap<u32, Loaded>,
@@ -35,7 +40,7 @@ pub(super) struct Tenants {
 #[derive(Debug)]
 struct Loaded {
     row: TenantRow,
-    /// The row as the transaction has it.
+    /// The row as it was read from the transaction.
     saved: Option<TenantRow>,
 }
 
@@ -72,7 +77,7 @@ impl Tenants {
 }
 
 impl Partition {
-    /// Makes a message visible that the cursor does not find: of a tenant, or 0.
+    /// Adds a visible message to its tenant's index, or to the ready index if `tenant` is 0.
     pub(super) fn show<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -111,7 +116,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Takes a message out of what makes it visible.
+    /// Removes a visible message from its tenant's index, or from the ready index if `tenant` is 0.
     pub(super) fn hide<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -136,14 +141,15 @@ impl Partition {
         }
         let range = self.keys.tenant_messages_behind(tenant, place);
         let next = first_place(step.txn, &range.start, &range.end)?;
-        let next = next.ok_or_else(|| corrupt("a tenant's count of visible messages"))?;
+        let next = next
+            .ok_or_else(|| corrupt("a tenant has fewer visible messages than its row records"))?;
         (row.head_order, row.head_seq) = next;
         step.txn.delete(self.keys.tenant_message(tenant, next));
         self.give_turn(step, tenant, next);
         Ok(())
     }
 
-    /// Makes a standard message visible that was stored now.
+    /// Makes a newly stored standard message visible.
     pub(crate) fn show_new<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -151,7 +157,7 @@ impl Partition {
         tenant: u32,
     ) -> Result<(), StoreError> {
         if tenant == 0 {
-            // The cursor finds it.
+            // Messages without a tenant are read at the cursor, so they need no index entry.
             return self.change_state(step, seq, State::Absent, State::Visible);
         }
         self.row.last_delayed_seq = seq;
@@ -165,7 +171,8 @@ impl Partition {
         self.turns.insert(step.txn, self.keys, floor, place, value);
     }
 
-    /// What is known of the partition's flight, from the first tenant's message on.
+    /// Returns the partition's in-flight statistics, creating them when the first message with a
+    /// tenant arrives.
     fn flight<T>(&mut self, step: &Step<'_, T>) -> &mut Flight {
         if self.row.flight.is_none() {
             self.row.turn_floor = u64::MAX;
@@ -176,7 +183,8 @@ impl Partition {
         })
     }
 
-    /// A message goes into flight, or comes out of it.
+    /// Updates the counters and the tenant's sample when a message enters (`change` is 1) or leaves
+    /// (`change` is -1) the in-flight state.
     pub(super) fn change_flight<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -201,10 +209,10 @@ impl Partition {
 
 fn changed(count: u64, change: i64) -> u64 {
     let changed = count.checked_add_signed(change);
-    changed.expect("what comes out of flight was counted")
+    changed.expect("the in-flight count must not underflow")
 }
 
-/// The lowest place in a range of keys that end in one.
+/// Returns the first sort key in a range of the tenant message table.
 fn first_place<V: View>(view: &V, start: &[u8], end: &[u8]) -> Result<Option<Place>, StoreError> {
     let mut cursor = view.scan(start..end)?;
     let Some((key, _)) = cursor.next()? else {
@@ -212,9 +220,9 @@ fn first_place<V: View>(view: &V, start: &[u8], end: &[u8]) -> Result<Option<Pla
     };
     let (rest, seq) = key
         .split_last_chunk::<8>()
-        .ok_or_else(|| corrupt("tenant message"))?;
+        .ok_or_else(|| corrupt("malformed tenant message key"))?;
     let order = rest
         .last_chunk::<8>()
-        .ok_or_else(|| corrupt("tenant message"))?;
+        .ok_or_else(|| corrupt("malformed tenant message key"))?;
     Ok(Some((u64::from_be_bytes(*order), u64::from_be_bytes(*seq))))
 }

@@ -1,4 +1,5 @@
-//! A gateway that has very many answers under way acknowledges in pieces, from anywhere.
+//! Tests a gateway with many outstanding commands that acknowledges them in fragments and out of
+//! order.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -9,7 +10,7 @@ use crate::replica::Replica;
 
 const OPEN: u64 = 4_000;
 
-/// Applies a batch, and answers which refusal its last command got.
+/// Applies a batch and returns the rejection reason for its last command, if any.
 fn apply(
     replica: &mut Replica,
     numbers: impl IntoIterator<Item = u64>,
@@ -49,7 +50,7 @@ fn apply(
 fn no_acknowledgement_is_passed_over() {
     let mut replica = Replica::new(Limits::default());
     apply(&mut replica, 1..=2 * OPEN, &[]);
-    // Every second one, the highest first.
+    // Acknowledge every second command, starting with the highest number.
     let closed: Vec<u64> = (1..=OPEN).rev().map(|number| 2 * number).collect();
     for piece in closed.chunks(300) {
         apply(&mut replica, [], piece);
@@ -59,7 +60,7 @@ fn no_acknowledgement_is_passed_over() {
         let rejected = apply(&mut replica, [*number], &[]);
         assert_eq!(rejected, Some(proto::RejectionReason::Session), "{number}");
     }
-    // There is room for as many outcomes as were acknowledged.
+    // Each acknowledged outcome frees one slot in the window.
     let room = 8_192 - OPEN;
     let next = 2 * OPEN + 1;
     let last = apply(&mut replica, next..next + room, &[]);

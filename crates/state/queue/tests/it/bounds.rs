@@ -1,4 +1,5 @@
-//! What one entry may cost, whatever the size of bodies and the length of gaps.
+//! Tests that the cost of an entry is bounded, regardless of message sizes and gaps in the
+//! sequence.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;
@@ -31,7 +32,8 @@ fn receives_beyond_the_bound_of_an_answer_bring_their_bodies_when_asked_again() 
         told.map(|one| (given(one), one.messages.len(), one.left_out))
             .collect()
     };
-    // The second one is the last with bodies; the fourth found nothing, so nothing is left out.
+    // The second receive is the last to include bodies. The fourth finds no messages, so it has
+    // nothing to omit.
     let expected = [
         (10, 10, false),
         (10, 10, false),
@@ -46,7 +48,10 @@ fn receives_beyond_the_bound_of_an_answer_bring_their_bodies_when_asked_again() 
     };
     let again = story.run_all(vec![third]);
     assert_eq!(told(&again), [(5, 5, false)]);
-    assert_eq!(again[0].outcome, outcomes[2].outcome, "it ran once");
+    assert_eq!(
+        again[0].outcome, outcomes[2].outcome,
+        "the receive must run only once"
+    );
 }
 
 fn dead_letters() -> proto::QueueSettings {
@@ -65,7 +70,7 @@ fn dead_letters() -> proto::QueueSettings {
     }
 }
 
-/// Messages that were received too often, with bodies whose sum no entry may carry.
+/// Dead-letters messages whose combined size exceeds the limit for a single entry.
 #[test]
 fn few_bodies_leave_in_one_entry() {
     for tenant in [NOBODY, 5] {
@@ -78,7 +83,8 @@ fn few_bodies_leave_in_one_entry() {
         story.now_ms += 1_000;
         story.send_of(tenant, body(), 5);
         for left in [20, 40, 60] {
-            // None is handed out a second time, and what is fresh waits for its turn.
+            // No message is delivered twice, and the new messages wait until the old ones have been
+            // moved.
             let outcomes = story.run_together(vec![receive(10, 1_000); 3]);
             let fresh = outcomes.iter().map(given).sum::<usize>();
             assert_eq!(story.replica.shard.transfers_waiting(), left);
@@ -87,8 +93,8 @@ fn few_bodies_leave_in_one_entry() {
     }
 }
 
-/// A message that nobody deletes expires; behind it lie more positions deleted long ago than one entry
-/// passes. What was sent since is handed out all the same.
+/// An undeleted message at the head expires, and is followed by more deleted messages than one
+/// entry can skip. Newer messages must still be delivered.
 #[test]
 fn a_long_gap_behind_an_expired_head_holds_nothing_up() {
     for (fifo, tenant) in [(true, NOBODY), (false, NOBODY), (false, 5)] {
@@ -114,19 +120,20 @@ fn a_long_gap_behind_an_expired_head_holds_nothing_up() {
         assert_eq!(
             deliveries.len(),
             3,
-            "those that are not expired, fifo {fifo}"
+            "only unexpired messages should be delivered (fifo: {fifo})"
         );
         for _ in 0..60 {
             assert_eq!(
                 story.receive(10, 30_000).0.len(),
                 0,
-                "each once, none expired"
+                "no duplicate or expired message should be delivered"
             );
         }
     }
 }
 
-/// The story's own session is the first; there is room for two, and ten minutes make a third.
+/// The shard allows two sessions, and the scenario has already opened session 1. A third session
+/// can open only after session 1 has been idle for ten minutes.
 #[test]
 fn in_a_full_house_the_session_that_was_silent_for_longest_makes_room() {
     let mut story = Story::begin();
@@ -134,14 +141,18 @@ fn in_a_full_house_the_session_that_was_silent_for_longest_makes_room() {
     assert!(story.opens(2));
     assert!(!story.opens(3));
     story.now_ms += 599_998;
-    assert!(!story.opens(3), "a millisecond early");
+    assert!(
+        !story.opens(3),
+        "session 1 must not be evicted a millisecond early"
+    );
     story.now_ms += 1;
-    assert!(story.opens(3), "in the place of the first");
-    assert!(story.opens(2), "still there");
+    assert!(story.opens(3), "session 3 should replace session 1");
+    assert!(story.opens(2), "session 2 should still be open");
     assert!(!story.opens(1));
 }
 
-/// A restart forgets which message follows which, and a scan is the dearest thing that a store does.
+/// Scans are the most expensive store operation. A restart clears the successor cache, so
+/// read-ahead must keep the number of scans low.
 #[test]
 fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
     let fifo = proto::QueueSettings {
@@ -161,7 +172,7 @@ fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
             }
             story.replica.scans.get()
         };
-        // The first ones load the indexes.
+        // Warm up, because the first receives also load the indexes.
         scans_for(10);
         assert_eq!(scans_for(90), 9, "in batches of {batch}");
     }

@@ -1,4 +1,5 @@
-//! Many random runs by seed: `SQUORUM_SEED=n` plays one of them, `SQUORUM_LONG=1` many more.
+//! Randomized tests. Set `SQUORUM_SEED=n` to replay a single run, or `SQUORUM_LONG=1` to execute
+//! many more runs.
 
 use std::panic::{set_hook, take_hook};
 
@@ -10,12 +11,13 @@ use crate::{seed, size};
 
 const COMMANDS_PER_RUN: usize = 2_000;
 
-/// A kind of run: what it is held against, and how much work one command may do.
+/// The configuration of a series of runs, consisting of the checks to perform and the work budget
+/// per command.
 #[derive(Clone, Copy, Debug)]
 struct Campaign {
     checks: Checks,
     step_budget: usize,
-    /// Ticks in which every record of a run expires and every purged row goes, at most.
+    /// Maximum number of ticks allowed for all records to expire and all purged rows to be deleted.
     ticks_to_sweep: usize,
 }
 
@@ -25,8 +27,9 @@ const UNBOUNDED: Campaign = Campaign {
     ticks_to_sweep: 100,
 };
 
-/// So little that work is left over all the time. The reference knows no budgets, so only the
-/// properties and the agreement of the replicas are checked, and that all comes right in the end.
+/// A campaign whose budget is so small that commands constantly leave work unfinished. The
+/// reference model has no budgets, so this campaign checks only the history properties, the
+/// agreement between replicas, and the final state.
 const TIGHT: Campaign = Campaign {
     checks: Checks {
         reference: false,
@@ -36,7 +39,8 @@ const TIGHT: Campaign = Campaign {
     ticks_to_sweep: 20_000,
 };
 
-/// Plays steps and then drains every queue, counting the steps that were played.
+/// Executes `steps` and then drains every queue. `played` is incremented for each step that is
+/// started.
 fn play(
     profile: &Profile,
     campaign: Campaign,
@@ -44,7 +48,8 @@ fn play(
     played: &mut usize,
 ) -> Result<(), String> {
     let mut checks = campaign.checks.chosen();
-    // Outcomes do not tell which messages leave: only the reference does.
+    // The history check cannot track transfers, because outcomes do not identify the moved
+    // messages. Only the reference model can.
     checks.history &= !profile.transfers;
     let mut run = Run::new(profile.rules, checks, campaign.step_budget);
     for step in steps {
@@ -58,7 +63,7 @@ fn play(
     Ok(())
 }
 
-/// Plays many runs, and ends at the first that fails.
+/// Executes `runs` random runs and stops at the first failure.
 fn play_all(campaign: Campaign, runs: u64) {
     let seeds = match seed() {
         Some(seed) => seed..seed + 1,
@@ -74,7 +79,7 @@ fn play_all(campaign: Campaign, runs: u64) {
     }
 }
 
-/// Shows the failure of a run in as few steps as possible.
+/// Shrinks a failing run to as few steps as possible and panics with the result.
 fn report(seed: u64, campaign: Campaign, failure: Failure) -> ! {
     let at = format!(
         "SQUORUM_SEED={seed} failed at step {}: {}",
@@ -97,9 +102,10 @@ fn report(seed: u64, campaign: Campaign, failure: Failure) -> ! {
         "{at}\n\nshrunk to {} steps with {profile:?}:\n{}\n\n{}",
         steps.len(),
         steps.join("\n"),
-        shrunk
-            .err()
-            .map_or_else(|| "(fails no more)".to_owned(), |failure| failure.what),
+        shrunk.err().map_or_else(
+            || "(the failure no longer reproduces)".to_owned(),
+            |failure| failure.what
+        ),
     );
 }
 

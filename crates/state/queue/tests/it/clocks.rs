@@ -1,4 +1,4 @@
-//! What a shard does when the wall clock steps: from feature level 2 on it knows.
+//! Tests how a shard handles wall-clock adjustments, which it tracks from feature level 2.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -33,14 +33,14 @@ fn send_at(story: &mut Story, deliver_at_ms: u64) {
     }));
 }
 
-/// Whether a message has come, after which it is visible again at once.
+/// Returns `true` if a message can be received. The message remains visible afterwards.
 fn comes(story: &mut Story) -> bool {
     !story.receive(1, 0).0.is_empty()
 }
 
 #[test]
 fn a_message_for_a_time_of_its_own_waits_for_the_wall_clock_which_may_be_set_meanwhile() {
-    // The wall clock is set forward by half a minute, back by one, or not at all.
+    // The wall clock moves forward by 30 seconds, moves back by a minute, or stays unchanged.
     for (step_ms, waits_ms) in [
         (30_000, MINUTE_MS - 30_000),
         (-60_000, 2 * MINUTE_MS),
@@ -85,7 +85,7 @@ fn messages_tell_the_wall_clocks_time_and_are_as_old_as_they_are_when_it_is_set_
         assert_eq!(outcome.messages[0].sent_at.0, shown_ms);
         let first_ms = shown_ms + 1_000;
         let Some(proto::outcome::Kind::Received(received)) = outcome.outcome.kind else {
-            panic!("nothing was received");
+            panic!("expected a `Received` outcome");
         };
         assert_eq!(received.messages[0].first_received_at_ms, first_ms);
         let partition = PartitionId::try_from(&PARTITION.unwrap()).unwrap();

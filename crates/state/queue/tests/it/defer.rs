@@ -1,4 +1,4 @@
-//! Deliveries that a gateway takes back because it cannot decrypt them.
+//! Tests deferral of deliveries that the gateway cannot decrypt.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;

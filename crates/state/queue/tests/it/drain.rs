@@ -1,4 +1,4 @@
-//! After a run: everything that is left is received and deleted, then nothing may be left.
+//! Drains all queues at the end of a run and checks that no data is left behind.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::RejectionReason;
@@ -9,7 +9,7 @@ use squorum_queue::PartitionStatus;
 use crate::model::PartitionKey;
 use crate::run::{Run, same};
 
-/// Longer than any visibility timeout, delay and session lives.
+/// An idle period longer than any visibility timeout, delay or session lifetime.
 const SILENCE_MS: u64 = 13 * 3_600_000;
 const DRAINING_SESSION: u64 = 1 << 50;
 
@@ -20,10 +20,10 @@ struct Drainer<'a> {
     ticks_to_sweep: usize,
 }
 
-/// Receives and deletes everything, and checks that it is everything, and that the store is as
-/// empty as that makes it.
+/// Receives and deletes all messages. Checks that no message was lost and that the store contains
+/// only the expected permanent rows.
 pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> {
-    // Older sessions end with this entry, so that there is room for the drainer's.
+    // This entry expires the existing sessions, so that the drainer can open its own.
     let now_ms = run.clock_ms() + SILENCE_MS;
     run.apply(
         &proto::Entry {
@@ -50,7 +50,7 @@ pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> 
 }
 
 impl Drainer<'_> {
-    /// Runs one command, all before it being acknowledged.
+    /// Runs one command and acknowledges all earlier commands.
     fn command(&mut self, operation: Operation) -> Result<proto::Outcome, String> {
         self.number += 1;
         let command = proto::Command {
@@ -71,7 +71,9 @@ impl Drainer<'_> {
             batches: vec![batch],
         };
         let mut outcomes = self.run.apply(&entry, true)?;
-        outcomes.pop().ok_or_else(|| "no outcome".to_owned())
+        outcomes
+            .pop()
+            .ok_or_else(|| "the entry produced no outcome".to_owned())
     }
 
     fn drain_partition(&mut self, key: PartitionKey, version: u64) -> Result<(), String> {
@@ -79,7 +81,8 @@ impl Drainer<'_> {
             queue: key.0,
             index: key.1,
         });
-        // Bounded by far: each round takes a message, or does some of the work that was left over.
+        // This bound is generous, because each round either receives a message or makes progress on
+        // unfinished work.
         for _ in 0..100_000 {
             let receive = proto::Receive {
                 partition,
@@ -96,7 +99,11 @@ impl Drainer<'_> {
                 {
                     proto::Received::default()
                 }
-                _ => return Err(format!("receive while draining {key:?}: {outcome:?}")),
+                _ => {
+                    return Err(format!(
+                        "unexpected receive outcome while draining {key:?}: {outcome:?}"
+                    ));
+                }
             };
             if received.messages.is_empty() {
                 if self.run.is_behind(key) {
@@ -106,11 +113,16 @@ impl Drainer<'_> {
                 }
                 let status = self.run.status(key);
                 if status.deliverable > 0 {
-                    // The budget went into moving the head: the next receive will have some.
+                    // This receive spent its budget on advancing the head. A later receive will
+                    // return messages.
                     continue;
                 }
                 let empty = PartitionStatus::default();
-                return same(&format!("status of {key:?}, drained"), &empty, &status);
+                return same(
+                    &format!("status of {key:?} after draining"),
+                    &empty,
+                    &status,
+                );
             }
             let deliveries = received
                 .messages
@@ -126,10 +138,11 @@ impl Drainer<'_> {
                 deliveries,
             }))?;
         }
-        Err(format!("{key:?} does not become empty"))
+        Err(format!("could not drain partition {key:?}"))
     }
 
-    /// Lets records expire and garbage go, and counts the rows that stay.
+    /// Waits for records to expire and for garbage collection to finish, then checks the number of
+    /// remaining rows.
     fn sweep(&mut self) -> Result<(), String> {
         let now_ms = self.run.clock_ms() + SILENCE_MS;
         self.run.apply(
@@ -151,7 +164,8 @@ impl Drainer<'_> {
         let tick = proto::Tick {
             partitions: named.collect(),
         };
-        // The shard, the session, the outcome of the last tick, and what is kept for ever.
+        // The shard row, the session row and the outcome of the last tick remain, along with the
+        // permanent partition and queue rows.
         let kept = 3 + partitions.len() + self.run.history.queues_count();
         for _ in 0..self.ticks_to_sweep {
             self.command(Operation::Tick(tick.clone()))?;

@@ -1,5 +1,6 @@
-//! Fair queues as AWS describes them, told in order: a tenant floods a standard queue, and what the
-//! others send meanwhile goes first. The campaigns hold every rule against the reference.
+//! Scenario tests for fair queues as AWS documents them. When one tenant floods a standard queue,
+//! messages from other tenants are delivered first. The randomized tests check each rule against
+//! the reference model.
 
 mod dwell;
 
@@ -25,14 +26,14 @@ fn thirty_in_flight_and_a_tenth_of_all_make_a_tenant_noisy() {
     let mut story = Story::begin();
     story.send(FLOOD, 100);
     story.send(QUIET, 3);
-    // No time passes, so only numbers count: the flood's first 30 are in flight, then the quiet one's
-    // turn has come.
+    // No time passes, so only message counts matter. The quiet tenant gets priority once the
+    // flooding tenant has 30 messages in flight.
     for _ in 0..3 {
         assert_eq!(story.receive(10, 30_000).0, [FLOOD; 10]);
     }
     let (tenants, _) = story.receive(5, 30_000);
     assert_eq!(tenants, [QUIET, QUIET, QUIET, FLOOD, FLOOD]);
-    // What has no tenant is never held back.
+    // Messages without a tenant are never deprioritized.
     story.send(NOBODY, 1);
     assert_eq!(story.receive(1, 30_000).0, [NOBODY]);
 }
@@ -56,9 +57,11 @@ fn the_first_ten_messages_of_a_backlog_tell_nothing() {
     assert_eq!(story.receive(10, 600_000).0, [FLOOD; 10]);
     story.send(QUIET, 1);
     story.now_ms += 1_000;
-    // All that was in flight was the flood's, but it was only ten.
+    // The flooding tenant owns all of the in-flight time, but its first ten messages are
+    // discounted.
     assert_eq!(story.receive(1, 600_000).0, [FLOOD]);
-    // One of eleven tells: less than a tenth of the time. Two of twelve: more.
+    // With 1 of 11 messages counted, the tenant's share is below a tenth. With 2 of 12, it is
+    // above.
     assert_eq!(story.receive(1, 600_000).0, [FLOOD]);
     assert_eq!(story.receive(2, 600_000).0, [QUIET, FLOOD]);
 }
@@ -71,11 +74,11 @@ fn a_noisy_tenant_gets_what_quiet_ones_leave_and_is_quiet_without_a_backlog() {
     held.extend(story.receive(5, 600_000).1);
     story.send(QUIET, 1);
     story.now_ms += 50;
-    // All capacity is the flood's while there is nobody else.
+    // The noisy tenant gets all the capacity that no other tenant needs.
     let (tenants, more) = story.receive(10, 600_000);
     assert_eq!(tenants, [QUIET, FLOOD, FLOOD]);
     story.delete([held, more].concat());
-    // Its backlog is gone: it begins anew.
+    // The tenant's backlog has been drained, so it starts with a new sample.
     story.send(FLOOD, 1);
     story.send(QUIET, 1);
     assert_eq!(story.receive(2, 600_000).0, [FLOOD, QUIET]);
@@ -90,7 +93,8 @@ fn what_comes_back_does_not_go_before_quiet_tenants() {
     story.now_ms += 500;
     story.send(QUIET, 1);
     story.now_ms += 500;
-    // All are visible again, before the quiet one in order; but the flood had all of the time.
+    // The flooding tenant's messages are visible again and sort first, but that tenant used all of
+    // the in-flight time.
     assert_eq!(story.receive(3, 1_000).0, [QUIET, FLOOD, FLOOD]);
 }
 
@@ -104,12 +108,13 @@ fn of_noisy_tenants_the_one_with_fewest_in_flight_goes_first() {
     }
     story.send(FLOOD, 10);
     story.now_ms += 50;
-    // Quiet, as far as its first ten messages tell.
+    // The second tenant is still considered quiet, because its first ten messages are discounted.
     for _ in 0..2 {
         assert_eq!(story.receive(7, 600_000).0, [OTHER; 7]);
     }
     story.now_ms += 300;
-    // Both are noisy now: the other one's turn, until it has more in flight.
+    // Both tenants are now noisy. The second tenant is served until it has more messages in flight
+    // than the first.
     assert_eq!(
         story.receive(8, 600_000).0,
         [OTHER, OTHER, OTHER, OTHER, OTHER, OTHER, OTHER, FLOOD]

@@ -1,4 +1,4 @@
-//! How a shard comes to do what is new.
+//! Tests raising a shard's feature level.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -23,7 +23,7 @@ fn a_shard_keeps_the_highest_level_that_it_was_told() {
     }
 }
 
-/// Going on without what the others do would split the replicas.
+/// A replica that continued without the new features would diverge from the other replicas.
 #[test]
 fn a_level_that_the_program_does_not_know_ends_it() {
     let mut story = Story::begin();

@@ -1,5 +1,5 @@
-//! Golden bytes of everything that is persisted: a change here breaks every log and every store
-//! there is. Each value has every field set, each to something else.
+//! Golden tests for all persisted formats. Changing the expected bytes breaks compatibility with
+//! every existing log and store. The test values set each field to a distinct value.
 
 mod entry;
 mod outcome;
@@ -9,7 +9,7 @@ mod tenant;
 
 use prost::Message;
 
-/// Encodes to these bytes, and decodes from them.
+/// Asserts that `value` encodes to the hex string `golden` and survives a round trip.
 fn check<M: Message + Default + PartialEq + std::fmt::Debug>(name: &str, value: &M, golden: &str) {
     let hex: String = value
         .encode_to_vec()
@@ -22,10 +22,10 @@ fn check<M: Message + Default + PartialEq + std::fmt::Debug>(name: &str, value: 
         Ok(value),
         "{name}"
     );
-    assert_ne!(*value, M::default(), "{name} says nothing");
+    assert_ne!(*value, M::default(), "{name} must not be the default value");
 }
 
-/// Sixteen bytes.
+/// Returns `byte` repeated 16 times.
 fn sixteen(byte: u8) -> bytes::Bytes {
     vec![byte; 16].into()
 }

@@ -1,14 +1,18 @@
-//! Properties of whole histories, judged by commands, outcomes and the shard's clock alone. It
-//! knows nothing of how a shard chooses; what it checks is what users were promised:
+//! Checks user-visible guarantees over the complete history of a run.
 //!
-//! - P1: nothing sent is lost, unless it was deleted, purged, dropped or may have expired.
-//! - P2: nobody gets a message while another's visibility timeout runs, or before its delay ends.
-//! - P3: a group's messages come in the order they were sent; nothing overtakes a living message.
-//! - P4, P7: one deduplication id makes one message within its window, also after a delete,
-//!   a restart or a copy; and a command sent again gets its first outcome.
-//! - P6: what was deleted, purged or dropped never comes again.
-//! - P9: a refusal, or a result other than OK, changes nothing.
-//! - Delivery numbers never repeat in the shard, receive counts count.
+//! The checker sees only commands, outcomes and the log clock, so it does not depend on how a shard
+//! selects messages. It verifies the following properties:
+//!
+//! - P1: A message is never lost, unless it was deleted, purged or dropped, or may have expired.
+//! - P2: A message is never delivered during its visibility timeout or before its delay has
+//!   elapsed.
+//! - P3: Messages in a group are delivered in send order, and never overtake an earlier message
+//!   that still exists.
+//! - P4, P7: A deduplication ID creates only one message within its window, even after a delete,
+//!   restart or snapshot copy. A retried command returns its original outcome.
+//! - P6: A deleted, purged or dropped message is never delivered again.
+//! - P9: A rejected command, or an entry result other than OK, has no effect.
+//! - Delivery numbers are unique within the shard, and receive counts are accurate.
 
 mod message;
 mod session;
@@ -30,7 +34,7 @@ use crate::model::PartitionKey;
 struct PartitionHistory {
     messages: BTreeMap<u64, MessageHistory>,
     last_seq: u64,
-    /// The first send of each deduplication id: when, and what it made.
+    /// The send time and sequence number of the first message with each deduplication ID.
     first_sends: BTreeMap<Bytes, (u64, u64)>,
 }
 
@@ -52,7 +56,7 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// The partitions that are there now, and the versions of their queues.
+    /// Returns the existing partitions along with the versions of their queues.
     pub(crate) fn partitions(&self) -> Vec<(PartitionKey, u64)> {
         self.partitions
             .keys()
@@ -60,12 +64,12 @@ impl History {
             .collect()
     }
 
-    /// Queues that the shard ever heard of.
+    /// Returns the number of queues that have a row on the shard, including dropped queues.
     pub(crate) fn queues_count(&self) -> usize {
         self.queues.len()
     }
 
-    /// P1, after everything was received and deleted.
+    /// Checks property P1. Call this after all messages have been received and deleted.
     pub(crate) fn nothing_lost(&self) -> Result<(), String> {
         for (key, partition) in &self.partitions {
             if let Some(lost) = partition
@@ -86,7 +90,7 @@ impl History {
         outcomes: &[CommandOutcome],
     ) -> Result<(), String> {
         if clock_ms < self.clock_ms {
-            return Err(format!("the clock went back to {clock_ms}"));
+            return Err(format!("the log clock moved backwards to {clock_ms}"));
         }
         self.clock_ms = clock_ms;
         self.expire();
@@ -103,7 +107,8 @@ impl History {
         Ok(())
     }
 
-    /// Messages older than the retention may go from now on, whatever happens to it later.
+    /// Marks messages past the retention period as possibly expired. The mark stays even if the
+    /// retention period is extended later.
     fn expire(&mut self) {
         for (key, partition) in &mut self.partitions {
             let retention_ms = self.queues[&key.0].settings.retention_ms;
@@ -119,11 +124,11 @@ impl History {
         command: &proto::Command,
         outcome: &proto::Outcome,
     ) -> Result<(), String> {
-        let kind = outcome.kind.as_ref().ok_or("an outcome without kind")?;
+        let kind = outcome.kind.as_ref().ok_or("the outcome has no kind")?;
         let operation = command
             .operation
             .as_ref()
-            .ok_or("a command without operation")?;
+            .ok_or("the command has no operation")?;
         if let Kind::Rejected(rejected) = kind {
             let kept = [
                 proto::RejectionReason::Session,
@@ -177,14 +182,14 @@ impl History {
                 }
                 Ok(())
             }
-            _ => Err("an outcome of another kind of command".to_owned()),
+            _ => Err("the outcome does not match the command type".to_owned()),
         }
     }
 
     fn configure(&mut self, configure: &proto::Configure) -> Result<(), String> {
         let queue = self.queues.entry(configure.queue).or_default();
         if queue.dropped {
-            return Err("P6: a dropped queue comes back".to_owned());
+            return Err("P6: a dropped queue was recreated".to_owned());
         }
         if configure.version > queue.version {
             queue.version = configure.version;
@@ -213,7 +218,7 @@ impl History {
     fn settings(&self, key: PartitionKey) -> Result<proto::QueueSettings, String> {
         match self.queues.get(&key.0) {
             Some(queue) if queue.version > 0 && !queue.dropped => Ok(queue.settings.clone()),
-            _ => Err("a command ran on a queue that is not there".to_owned()),
+            _ => Err("a command ran on a queue that does not exist".to_owned()),
         }
     }
 
@@ -222,23 +227,25 @@ impl History {
         let settings = self.settings(key)?;
         let partition = self.partitions.entry(key).or_default();
         if send.messages.len() != sent.messages.len() {
-            return Err("not one answer per message sent".to_owned());
+            return Err("expected one result per sent message".to_owned());
         }
         for (new, sent) in send.messages.iter().zip(&sent.messages) {
             let first = partition.first_sends.get(&new.deduplication_hash).copied();
             let first = first.filter(|(at_ms, _)| at_ms + DEDUPLICATION_WINDOW_MS > self.clock_ms);
             if let (true, Some((_, seq))) = (settings.fifo, first) {
                 if sent.seq != seq || sent.duplicate_of != partition.messages[&seq].id {
-                    return Err(format!("P4: not the message {seq} that was sent first"));
+                    return Err(format!(
+                        "P4: the duplicate does not refer to the original message {seq}"
+                    ));
                 }
                 continue;
             }
             if !sent.duplicate_of.is_empty() {
-                return Err("P4: a duplicate of nothing, so P1: lost".to_owned());
+                return Err("P1, P4: a new message was discarded as a duplicate".to_owned());
             }
             if sent.seq != partition.last_seq + 1 {
                 return Err(format!(
-                    "message {} follows {}",
+                    "unexpected sequence number {} after {}",
                     sent.seq, partition.last_seq
                 ));
             }
@@ -262,9 +269,10 @@ impl History {
         let key = key_of(&receive.partition)?;
         let settings = self.settings(key)?;
         if received.messages.len() > receive.messages_max as usize {
-            // An attempt that is repeated gives what it gave, whatever is asked now.
+            // A retried attempt returns its original messages, regardless of the count requested
+            // now.
             if receive.attempt_hash.is_empty() {
-                return Err("more messages than were asked for".to_owned());
+                return Err("received more messages than requested".to_owned());
             }
         }
         let deadline_ms = self.clock_ms + receive.visibility_timeout_ms;
@@ -273,27 +281,38 @@ impl History {
         for delivered in &received.messages {
             let seq = delivered.seq;
             if before.contains(&seq) {
-                return Err(format!("P2: {seq} twice in one receive"));
+                return Err(format!(
+                    "P2: message {seq} was delivered twice in one receive"
+                ));
             }
             if settings.fifo {
-                let group_id = &messages.get(&seq).ok_or("P6: never sent")?.group_id;
+                let group_id = &messages
+                    .get(&seq)
+                    .ok_or("P6: delivered a message that was never sent")?
+                    .group_id;
                 let overtaken = messages.range(..seq).find(|(other, message)| {
                     message.group_id == *group_id && message.must_live() && !before.contains(*other)
                 });
                 if let Some((overtaken, _)) = overtaken {
-                    return Err(format!("P3: {seq} overtakes {overtaken} of its group"));
+                    return Err(format!(
+                        "P3: message {seq} overtook message {overtaken} in its group"
+                    ));
                 }
             }
-            let message = messages.get_mut(&seq).ok_or("P6: never sent")?;
+            let message = messages
+                .get_mut(&seq)
+                .ok_or("P6: delivered a message that was never sent")?;
             if delivered.delivery_number <= self.last_delivery_number {
                 if receive.attempt_hash.is_empty() {
-                    return Err(format!("P2: an old delivery again: {message:?}"));
+                    return Err(format!(
+                        "P2: an old delivery was returned again: {message:?}"
+                    ));
                 }
                 message.replayed(delivered, id, deadline_ms)?;
             } else {
                 self.last_delivery_number = delivered.delivery_number;
                 if message.sent_at_ms + settings.retention_ms <= self.clock_ms {
-                    return Err(format!("delivered after its retention: {message:?}"));
+                    return Err(format!("delivered after its retention period: {message:?}"));
                 }
                 message.delivered(delivered, id, self.clock_ms, deadline_ms)?;
             }
@@ -311,7 +330,7 @@ impl History {
         let settings = self.settings(key)?;
         let messages = &mut self.partitions.entry(key).or_default().messages;
         if delete.deliveries.len() != results.results.len() {
-            return Err("not one result per delete".to_owned());
+            return Err("expected one result per deleted message".to_owned());
         }
         for (reference, result) in delete.deliveries.iter().zip(results.results()) {
             let Some(message) = messages.get_mut(&reference.seq) else {
@@ -321,9 +340,10 @@ impl History {
             match result {
                 proto::EntryResult::Ok => {
                     if settings.fifo && message.must_live() && !current {
-                        return Err(format!("P1: deleted by an old handle: {message:?}"));
+                        return Err(format!("P1: deleted with a stale handle: {message:?}"));
                     }
-                    // Of a message that nobody holds or held, any handle is made up.
+                    // A message that was never received has no valid handle, so the delete has no
+                    // effect.
                     message.removed |= message.was_received();
                 }
                 proto::EntryResult::Expired
@@ -343,20 +363,23 @@ impl History {
         let fifo = self.settings(key)?.fifo;
         let messages = &mut self.partitions.entry(key).or_default().messages;
         if change.changes.len() != results.results.len() {
-            return Err("not one result per change".to_owned());
+            return Err("expected one result per visibility change".to_owned());
         }
         for (change, result) in change.changes.iter().zip(results.results()) {
             let reference = change
                 .delivery
                 .as_ref()
-                .ok_or("a change without delivery")?;
+                .ok_or("the visibility change has no delivery reference")?;
             let message = messages.get_mut(&reference.seq);
             if result != proto::EntryResult::Ok {
                 continue;
             }
-            let message = message.ok_or("changed what was never sent")?;
+            let message =
+                message.ok_or("changed the visibility of a message that was never sent")?;
             if fifo && !message.is_current(reference.delivery_number, self.clock_ms) {
-                return Err(format!("P1: changed by an old handle: {message:?}"));
+                return Err(format!(
+                    "P1: visibility changed with a stale handle: {message:?}"
+                ));
             }
             message.changed(self.clock_ms + change.visibility_timeout_ms)?;
         }
@@ -382,6 +405,6 @@ impl History {
 }
 
 fn key_of(partition: &Option<proto::Partition>) -> Result<PartitionKey, String> {
-    let partition = partition.as_ref().ok_or("a command without partition")?;
+    let partition = partition.as_ref().ok_or("the command has no partition")?;
     Ok((partition.queue, partition.index))
 }

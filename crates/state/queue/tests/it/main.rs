@@ -1,4 +1,4 @@
-//! Model tests of a shard's state machine, and golden tests of its formats.
+//! Model-based tests of the shard state machine, and golden tests of its persisted formats.
 #![allow(clippy::unwrap_used)]
 
 mod acknowledgements;
@@ -22,7 +22,7 @@ mod shrink;
 mod story;
 mod transfers;
 
-/// A size for the run: `short` unless `SQUORUM_LONG` is set.
+/// Returns `long` if `SQUORUM_LONG` is set, and `short` otherwise.
 fn size(short: usize, long: usize) -> usize {
     if std::env::var_os("SQUORUM_LONG").is_some() {
         long
@@ -31,7 +31,7 @@ fn size(short: usize, long: usize) -> usize {
     }
 }
 
-/// The one seed to play, from `SQUORUM_SEED`.
+/// Returns the seed given in `SQUORUM_SEED`, if any.
 fn seed() -> Option<u64> {
     std::env::var("SQUORUM_SEED")
         .ok()

@@ -1,4 +1,4 @@
-//! Outcomes in short.
+//! Shorthand constructors for outcomes.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;

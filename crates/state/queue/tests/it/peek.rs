@@ -1,4 +1,4 @@
-//! Looks at what a replica has stored, page by page.
+//! Checks peek results by paging through the messages stored on a replica.
 
 use squorum_queue::{PartitionStatus, PeekBounds, PeekedRow, StoredMessage, peek};
 use squorum_store::View;
@@ -15,7 +15,7 @@ const STATES: [MessageState; 3] = [
     MessageState::Delayed,
 ];
 
-/// Every message of a state, in pages of changing sizes.
+/// Returns all messages in the given state, using a different page size for each request.
 fn peek_all<V: View>(
     view: &V,
     id: PartitionId,
@@ -33,7 +33,7 @@ fn peek_all<V: View>(
         };
         let page = peek(view, SHARD, id, state, place, bounds).unwrap();
         if page.messages.len() > bounds.messages || page.rows > bounds.rows {
-            return Err(format!("a page beyond {bounds:?}: {page:?}"));
+            return Err(format!("the page exceeds {bounds:?}: {page:?}"));
         }
         found.extend(page.messages);
         let next = page.next;
@@ -41,13 +41,14 @@ fn peek_all<V: View>(
             return Ok(found);
         }
         if next <= place {
-            return Err(format!("after {place:?} comes {next:?}"));
+            return Err(format!("paging did not advance from {place:?} to {next:?}"));
         }
         place = next;
     }
 }
 
-/// Holds what is found in every state against the counts, and against the reference if there is one.
+/// Checks the peeked messages in each state against the partition's counts, and against the
+/// reference model if one is given.
 pub(crate) fn check_peek<V: View>(
     view: &V,
     id: PartitionId,
@@ -72,7 +73,7 @@ fn expected(partition: &Partition, state: MessageState, delay_ms: u64) -> Vec<Pe
     messages.sort_by_key(|message| (message.lane, message.seq));
     let rows = messages.into_iter().filter_map(|message| {
         let (its_state, visible_at_ms) = match message.state {
-            // Only while a command runs.
+            // A message is only in this state while a command is running.
             State::Chosen => return None,
             State::Visible => (MessageState::Visible, None),
             State::InFlight(deadline_ms) => (MessageState::InFlight, Some(deadline_ms)),

@@ -1,4 +1,4 @@
-//! What a topic's shard and a recipient's do with publications.
+//! Tests how the topic's shard and the recipient's shard process publications.
 
 use bytes::Bytes;
 use prost::Message;
@@ -20,7 +20,8 @@ fn story(limits: impl FnOnce(&mut Limits), settings: proto::QueueSettings) -> St
     story
 }
 
-/// With 100 bytes, to these pairs of queue and shard. `hash` 0 is a standard topic's.
+/// Publishes a 100-byte envelope to the given `(queue, shard)` pairs. A `hash` of 0 selects a
+/// standard topic.
 fn publish(
     story: &mut Story,
     hash: u8,
@@ -65,7 +66,7 @@ fn waiting(story: &Story, shard: u16) -> Vec<proto::Transfer> {
     read_outbox(&story.replica.store, SHARD, ShardId(shard), 0, 100, 1 << 20).unwrap()
 }
 
-/// How many recipients each parcel for a shard has.
+/// Returns the number of recipients in each pending fan-out batch for `shard`.
 fn copies(story: &Story, shard: u16) -> Vec<usize> {
     let fan_out_batches = waiting(story, shard)
         .into_iter()
@@ -106,7 +107,7 @@ fn a_queue_gets_one_copy_however_often_the_fan_out_batch_comes_and_whoever_else_
     let unknown = story.run(accept.clone()).outcome.kind;
     assert!(
         matches!(unknown, Some(Kind::Rejected(_))),
-        "queue 2 is not known"
+        "the transfer should be rejected because queue 2 is unknown"
     );
     story.run(Operation::Drop(proto::Drop { queue: 2 }));
     story.run(accept.clone());

@@ -1,4 +1,4 @@
-//! One replica of the shard on a store of its own, with caches of its own size.
+//! A shard replica with its own store and configurable cache sizes.
 
 use std::cell::Cell;
 use std::ops::Range;
@@ -14,7 +14,7 @@ use crate::model::Rules;
 
 pub(crate) const SHARD: ShardId = ShardId(3);
 
-/// How large a replica's caches are.
+/// The cache sizes of a replica.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Caches {
     pub(crate) window_entries: usize,
@@ -23,7 +23,7 @@ pub(crate) struct Caches {
 }
 
 impl Caches {
-    /// So small that nothing fits.
+    /// Caches so small that almost everything is evicted immediately.
     pub(crate) const TINY: Caches = Caches {
         window_entries: 2,
         window_entries_total: 4,
@@ -51,7 +51,7 @@ pub(crate) fn limits(rules: Rules, caches: Caches, step_budget: usize) -> Limits
         session_ttl_ms: rules.session_ttl_ms,
         session_quiet_ms: rules.session_quiet_ms,
         step_budget,
-        // A few messages, where a step does little.
+        // With a small step budget, allow only a few messages to move per entry.
         moved_bytes_max: step_budget.saturating_mul(16),
         answer_bytes: usize::MAX,
         in_flight_max: rules.in_flight_max,
@@ -66,11 +66,11 @@ pub(crate) struct Replica {
     limits: Limits,
     pub(crate) store: MemoryStore,
     pub(crate) shard: Shard,
-    /// Of the store, by entries.
+    /// Number of store scans performed while applying entries.
     pub(crate) scans: Cell<usize>,
 }
 
-/// A store, and how often it was scanned.
+/// A store wrapper that counts scans.
 struct Counted<'a>(&'a MemoryStore, &'a Cell<usize>);
 
 impl View for Counted<'_> {
@@ -106,7 +106,8 @@ impl Replica {
         }
     }
 
-    /// Applies entries in one transaction. Answers what each did and the digest after it.
+    /// Applies several entries in one transaction. Returns the result of each entry and the digest
+    /// after it.
     pub(crate) fn apply<'a>(
         &mut self,
         entries: impl IntoIterator<Item = (&'a proto::Entry, bool)>,
@@ -127,7 +128,7 @@ impl Replica {
         self.shard = Shard::open(&self.store, self.id, self.limits.clone()).unwrap();
     }
 
-    /// Goes on with a copy of the shard's rows, and nothing else, in a fresh store.
+    /// Copies only the shard's rows to a new store, and restarts the replica from that store.
     pub(crate) fn copy(&mut self) {
         let copy = MemoryStore::new();
         let mut batch = WriteBatch::new();
@@ -141,7 +142,7 @@ impl Replica {
         self.restart();
     }
 
-    /// A digest of every row there is.
+    /// Returns a digest of all rows in the store.
     pub(crate) fn rows_digest(&self) -> u64 {
         digest_range(&self.store, &[0][..]..&[0xff; 8][..]).unwrap()
     }

@@ -1,9 +1,9 @@
-//! Plays steps on three replicas at once and holds them against the reference, against each other
-//! and against the properties of whole histories.
+//! Executes steps on three replicas and checks them against the reference model, each other and the
+//! history properties.
 //!
-//! The first replica applies and commits entry by entry. The second has caches in which nothing
-//! fits and is never asked for a body; the third has caches in which everything fits and is asked for every
-//! body. Both lag behind and take several entries in one transaction.
+//! The first replica commits each entry separately. The second has tiny caches and never returns
+//! bodies. The third has large caches and always returns bodies. The second and third replicas lag
+//! behind the first and apply several entries per transaction.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ use crate::replica::{Caches, Replica, SHARD, limits};
 const LAG_MAX: usize = 24;
 const ENTRIES_BETWEEN_PEEKS: usize = 13;
 
-/// What a run is held against.
+/// The checks to perform during a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Checks {
     pub(crate) reference: bool,
@@ -38,7 +38,8 @@ impl Checks {
         replicas: true,
     };
 
-    /// These, or only the one that `SQUORUM_CHECKS` names.
+    /// Returns these checks, restricted to the one named in `SQUORUM_CHECKS` if that variable is
+    /// set.
     pub(crate) fn chosen(self) -> Checks {
         let Ok(chosen) = std::env::var("SQUORUM_CHECKS") else {
             return self;
@@ -51,7 +52,7 @@ impl Checks {
     }
 }
 
-/// An entry that was applied, and what the first replica made of it.
+/// An applied entry and its result on the first replica.
 struct Done {
     entry: proto::Entry,
     wants_bodies: bool,
@@ -67,7 +68,7 @@ pub(crate) struct Run {
     replicas: [Replica; 3],
     done: Vec<Done>,
     statuses: BTreeMap<PartitionKey, PartitionStatus>,
-    /// Entries of `done` that each replica has applied.
+    /// Number of entries in `done` that each replica has applied.
     positions: [usize; 3],
 }
 
@@ -109,7 +110,8 @@ impl Run {
         }
     }
 
-    /// Applies an entry to the first replica and checks it; the others follow now and then.
+    /// Applies an entry to the first replica and checks the result. The other replicas catch up
+    /// periodically.
     pub(crate) fn apply(
         &mut self,
         entry: &proto::Entry,
@@ -156,7 +158,7 @@ impl Run {
         self.positions[0] += 1;
         for replica in 1..3 {
             let lag = self.done.len() - self.positions[replica];
-            // Not always after the same number of entries.
+            // Vary the number of entries between catch-ups.
             if lag >= LAG_MAX || (self.done.len() * 7 + replica * 3).is_multiple_of(11) {
                 self.catch_up(replica)?;
             }
@@ -171,10 +173,11 @@ impl Run {
     ) -> Result<(), String> {
         let key = (id.queue.0, u32::from(id.index));
         let Some(partition) = self.model.partitions.get(&key) else {
-            return same(&format!("status of {id}, which is gone"), &None, status);
+            return same(&format!("status of dropped partition {id}"), &None, status);
         };
         let expected = partition.status();
-        // Not every entry that touches a partition lets its time pass.
+        // An entry can access a partition without advancing it, so advance a copy to the current
+        // time.
         let mut now = partition.clone();
         now.pass_time(self.model.clock_ms());
         let deliverable = match self.model.queues[&key.0].settings.fifo {
@@ -209,7 +212,7 @@ impl Run {
         )
     }
 
-    /// Lets a replica apply what it lags behind, in one transaction.
+    /// Applies all outstanding entries to a lagging replica in one transaction.
     fn catch_up(&mut self, at: usize) -> Result<(), String> {
         let behind = &self.done[self.positions[at]..];
         let wants_bodies = |done: &Done| if at == 0 { done.wants_bodies } else { at == 2 };
@@ -219,7 +222,7 @@ impl Run {
             if !self.checks.replicas {
                 break;
             }
-            let what = |what: &str| format!("{what} of replica {at} against those of the first");
+            let what = |what: &str| format!("{what} of replica {at} compared with replica 0");
             let kinds = |applied: &ShardApplyResult| -> Vec<(u64, u64, proto::Outcome)> {
                 let outcomes = applied.outcomes.iter();
                 outcomes
@@ -234,7 +237,7 @@ impl Run {
                     same(&what("messages"), &ours.messages, &theirs.messages)?;
                 }
                 if !wants_bodies(done) && !theirs.messages.is_empty() {
-                    return Err(what("bodies that nobody asked for"));
+                    return Err(what("unrequested bodies"));
                 }
             }
         }
@@ -247,7 +250,7 @@ impl Run {
         Ok(())
     }
 
-    /// Brings the replicas together and compares every row.
+    /// Brings all replicas up to date and compares their rows.
     pub(crate) fn settle(&mut self) -> Result<(), String> {
         for at in 1..3 {
             self.catch_up(at)?;
@@ -306,19 +309,20 @@ impl Run {
         &self.replicas[0]
     }
 
-    /// Whether an entry left work in the partition for its budget.
+    /// Returns `true` if the last entry for the partition ran out of budget and left work
+    /// unfinished.
     pub(crate) fn is_behind(&self, key: PartitionKey) -> bool {
         let status = self.statuses.get(&key);
         let next_due = status.and_then(|status| status.next_due);
         next_due.is_some_and(|due| due.0 <= self.clock_ms())
     }
 
-    /// The last status of a partition that an entry gave.
+    /// Returns the most recently reported status of a partition.
     pub(crate) fn status(&self, key: PartitionKey) -> PartitionStatus {
         self.statuses.get(&key).copied().unwrap_or_default()
     }
 
-    /// Whether the last entry left background work.
+    /// Returns `true` if the last entry left rows to garbage collect.
     pub(crate) fn background_work(&self) -> bool {
         self.done
             .last()
@@ -339,7 +343,7 @@ fn same_outcomes(
             &(expected.session, expected.number),
             &(session, number),
         )?;
-        let what = format!("outcome of {number} of session {session}");
+        let what = format!("outcome of command {number} in session {session}");
         same(&what, &expected.outcome, &outcome.outcome)?;
         let messages = outcome.messages.iter();
         let messages: Vec<_> = messages
@@ -351,7 +355,7 @@ fn same_outcomes(
             &[]
         };
         same(
-            &format!("messages of {number} of session {session}"),
+            &format!("messages of command {number} in session {session}"),
             wanted,
             &messages[..],
         )?;

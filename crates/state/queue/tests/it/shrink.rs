@@ -1,4 +1,4 @@
-//! Makes a failing list of steps short enough to read.
+//! Shrinks a failing list of steps to a small reproduction.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -7,20 +7,20 @@ use squorum_proto::queue as proto;
 
 use crate::generator::Step;
 
-/// Shorter lists to try, at most.
+/// Maximum number of shorter candidates to try.
 const ATTEMPTS_MAX: u32 = 2_000;
 
-/// Plays steps and counts those it has begun.
+/// A function that executes steps and counts how many it has started.
 pub(crate) type Play<'a> = &'a dyn Fn(&[Step], &mut usize) -> Result<(), String>;
 
-/// A failure, and how many of the steps it took.
+/// A test failure and the number of steps that led to it.
 #[derive(Debug)]
 pub(crate) struct Failure {
     pub(crate) steps: usize,
     pub(crate) what: String,
 }
 
-/// Plays steps; a panic is a failure too.
+/// Executes `steps`, treating a panic as a failure.
 pub(crate) fn attempt(steps: &[Step], play: Play<'_>) -> Result<(), Failure> {
     let mut played = 0;
     let outcome = catch_unwind(AssertUnwindSafe(|| play(steps, &mut played)));
@@ -39,7 +39,7 @@ pub(crate) fn attempt(steps: &[Step], play: Play<'_>) -> Result<(), Failure> {
     })
 }
 
-/// Fewer steps, with fewer commands, that fail as well.
+/// Removes as many steps and commands as possible while preserving the failure.
 pub(crate) fn shrink(mut steps: Vec<Step>, play: Play<'_>) -> Vec<Step> {
     let attempts = Cell::new(0);
     let fails = |steps: &[Step]| {
@@ -79,7 +79,7 @@ pub(crate) fn shrink(mut steps: Vec<Step>, play: Play<'_>) -> Vec<Step> {
     steps
 }
 
-/// The step without the command at `nth`, counted over all its batches.
+/// Returns a copy of `step` without its `nth` command, counting across all batches.
 fn without_command(step: &Step, mut nth: usize) -> Option<Step> {
     let Step::Apply {
         entry,

@@ -1,4 +1,4 @@
-//! A standard queue of one partition, to which things happen in the order of a test.
+//! A fixture for scripted tests against a single-partition queue.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -16,14 +16,14 @@ pub(crate) const RETENTION_MS: u64 = 345_600_000;
 pub(crate) struct Story {
     pub(crate) replica: Replica,
     pub(crate) now_ms: u64,
-    /// How far the wall clock is ahead of that.
+    /// The offset of the wall clock from `now_ms`.
     pub(crate) wall_ahead_ms: i64,
     number: u64,
     sent: u64,
 }
 
 impl Story {
-    /// With AWS's figures.
+    /// Creates a standard queue with the same limits as AWS.
     pub(crate) fn begin() -> Story {
         Story::with(|_| (), proto::QueueSettings::default())
     }
@@ -69,7 +69,8 @@ impl Story {
         self.run_all(vec![command]).pop().unwrap()
     }
 
-    /// Runs several commands in one entry, with numbers of their own, and nothing is acknowledged.
+    /// Runs several commands in a single entry. Each command gets a new number, and none of them is
+    /// acknowledged.
     pub(crate) fn run_together(&mut self, operations: Vec<Operation>) -> Vec<CommandOutcome> {
         let operations = operations.into_iter();
         let commands = operations.map(|operation| {
@@ -87,7 +88,7 @@ impl Story {
         self.run_in(1, commands)
     }
 
-    /// The same in a session of its own: whether the shard has room for it.
+    /// Tries to open another session and returns `true` if the shard accepts it.
     pub(crate) fn opens(&mut self, session: u64) -> bool {
         let open = proto::Command {
             number: 1,
@@ -127,7 +128,7 @@ impl Story {
         });
     }
 
-    /// Messages of a tenant, or of a group where the queue is FIFO.
+    /// Sends messages to `group` in a FIFO queue, or for `tenant` in a standard queue.
     pub(crate) fn send_in(&mut self, tenant: u32, group: &str, count: u64) {
         self.send_messages(count, |id| proto::NewMessage {
             envelope: vec![0].into(),
@@ -154,7 +155,7 @@ impl Story {
         assert!(matches!(sent, Some(Kind::Sent(_))), "{sent:?}");
     }
 
-    /// The tenants whose messages a receive of up to `count` gives, and their deliveries.
+    /// Receives up to `count` messages and returns their tenants and delivery references.
     pub(crate) fn receive(
         &mut self,
         count: u32,
@@ -165,7 +166,7 @@ impl Story {
         (tenants.collect(), deliveries)
     }
 
-    /// The same with the envelopes.
+    /// Receives up to `count` messages and returns their envelopes and delivery references.
     pub(crate) fn receive_whole(
         &mut self,
         count: u32,

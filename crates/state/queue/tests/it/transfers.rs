@@ -1,5 +1,5 @@
-//! Three shards with pumps between them that crash, repeat themselves and are late: every message is
-//! in exactly one place, whatever is lost on the way.
+//! Simulates three shards whose outbox relays crash, repeat requests and deliver them late. Checks
+//! that every message ends up in exactly one place, no matter which requests or responses are lost.
 
 mod world;
 
@@ -9,7 +9,7 @@ use squorum_types::Random;
 
 const STEPS: usize = 400;
 
-/// What may happen, and how often.
+/// Performs one randomly chosen action.
 fn step(world: &mut World, random: &mut Random) {
     match random.below(100) {
         0..20 => world.send(random),

@@ -2,10 +2,10 @@ use std::fmt::Display;
 
 use thiserror::Error;
 
-/// An error repeats so much of what the client sent, at most.
+/// Maximum length of an error message, which may quote the client's input.
 const CHARACTERS_MAX: usize = 1_024;
 
-/// Why a policy is refused, in AWS's words.
+/// Error returned for an invalid filter policy. The messages match those of AWS.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum FilterError {
     #[error("FilterPolicy: {0}")]

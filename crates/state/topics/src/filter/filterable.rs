@@ -2,13 +2,14 @@ use squorum_proto::topic::NotificationAttribute;
 
 use crate::json::{self, Document};
 
-/// The part of a message that filter policies are applied to.
+/// The part of a message that filter policies are evaluated against.
 #[derive(Clone, Debug)]
 pub struct Filterable(pub(super) Content);
 
 #[derive(Clone, Debug)]
 pub(super) enum Content {
-    /// No policy matches: the body is not a JSON object, or there are no attributes to match.
+    /// Content that no policy matches, because the body is not a JSON object or the message has no
+    /// filterable attributes.
     Nothing,
     Body(Document<'static>),
     Attributes(Vec<(String, Attribute)>),
@@ -29,7 +30,7 @@ impl Filterable {
         Filterable(object.map_or(Content::Nothing, Content::Body))
     }
 
-    /// The attributes must have distinct names.
+    /// Prepares message attributes for filtering. The attribute names must be unique.
     pub fn of_attributes(attributes: &[NotificationAttribute]) -> Filterable {
         let member = |it: &NotificationAttribute| Some((it.name.clone(), value_of(it)?));
         let members: Vec<_> = attributes.iter().filter_map(member).collect();
@@ -40,7 +41,8 @@ impl Filterable {
     }
 }
 
-/// `None` for bytes, and for an array that is none.
+/// Returns the value to filter on, or `None` for a binary attribute or a `String.Array` that is not
+/// a valid JSON array.
 fn value_of(attribute: &NotificationAttribute) -> Option<Attribute> {
     let text = attribute.value.as_str();
     match attribute.data_type.as_str() {

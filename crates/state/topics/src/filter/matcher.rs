@@ -1,4 +1,4 @@
-//! What a policy asks of one value.
+//! Matchers, each of which tests a single value in a message.
 
 use std::net::IpAddr;
 
@@ -23,13 +23,14 @@ pub(super) const OPERATORS: [&str; 9] = [
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Matcher {
-    /// A text, a boolean or null.
+    /// Matches an exact string, boolean or null.
     Equal(Value),
     Number(Interval),
     Text(TextPattern),
     Network(IpNet),
     Present,
-    /// It matches no value: its condition holds where the message has none.
+    /// Never matches a value. Instead, its condition is satisfied when the message has no value at
+    /// the path.
     Absent,
     NoneOf(Vec<Matcher>),
 }
@@ -61,7 +62,7 @@ impl Matcher {
         }
     }
 
-    /// How often it looks at a value, at most.
+    /// Returns the maximum number of comparisons needed to test one value.
     pub(super) fn comparisons(&self) -> usize {
         match self {
             Matcher::NoneOf(others) => others.len(),
@@ -69,7 +70,7 @@ impl Matcher {
         }
     }
 
-    /// One number for each pattern with wildcards.
+    /// Returns the complexity score of each wildcard pattern in this matcher.
     pub(super) fn wildcard_points(&self) -> Vec<usize> {
         match self {
             Matcher::Text(pattern) if pattern.points > 0 => vec![pattern.points],
@@ -87,7 +88,7 @@ fn only_member(members: &Map<String, Value>) -> Result<(&str, &Value), FilterErr
     }
 }
 
-/// The operand of `anything-but`.
+/// Parses the operand of `anything-but`.
 fn excluded(operand: &Value) -> Result<Vec<Matcher>, FilterError> {
     if let Value::Object(members) = operand {
         let (operator, operand) = only_member(members)?;

@@ -1,7 +1,8 @@
-//! Filter policies.
+//! SNS subscription filter policies.
 //!
-//! A policy has five conditions at most, each on the values at one path, and `$or` makes alternatives of
-//! them. One walk through a message finds which conditions hold together.
+//! A policy has at most five conditions, each of which tests the values at one path. The `$or`
+//! operator combines conditions into alternatives. A single traversal of the message determines
+//! which combinations of conditions are satisfied.
 
 mod error;
 mod filterable;
@@ -19,26 +20,29 @@ use self::tables::Tables;
 
 const CONDITIONS_MAX: usize = 5;
 
-/// A bit for each condition of a policy.
+/// A bit set with one bit for each condition in a policy.
 type Conditions = u8;
 
 #[derive(Clone, Debug)]
 pub struct FilterPolicy {
-    /// For each condition, the keys that lead to its value, each followed by a dot.
+    /// The path of each condition, written as a sequence of keys that are each followed by a dot.
     paths: Vec<String>,
     tables: Tables,
-    /// A message passes if all conditions of one hold.
+    /// The alternative sets of conditions. A message matches if it satisfies every condition in at
+    /// least one set.
     alternatives: Vec<Conditions>,
     is_nested: bool,
 }
 
 impl FilterPolicy {
-    /// Whether it looks into objects, which attributes do not have.
+    /// Returns `true` if the policy refers to nested objects, which cannot occur in message
+    /// attributes.
     pub fn is_nested(&self) -> bool {
         self.is_nested
     }
 
-    /// Reads the message once. The time for each value grows with the logarithm of the policy's size.
+    /// Returns `true` if the message matches the policy. The message is traversed once, and the
+    /// cost per value is logarithmic in the size of the policy.
     pub fn takes(&self, message: &Filterable) -> bool {
         let Some((found, present)) = walk::walk(self, &message.0) else {
             return false;

@@ -1,4 +1,4 @@
-//! Numbers and the operator `numeric`.
+//! Parsing of number literals and the `numeric` operator.
 
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 
@@ -12,7 +12,8 @@ pub(super) fn point(number: &Number) -> Result<Interval, FilterError> {
     comparable(number).map(|number| (Included(number), Included(number)))
 }
 
-/// One comparison, or a lower bound and an upper one.
+/// Parses the operand of `numeric`, which is either a single comparison or a lower bound followed
+/// by an upper bound.
 pub(super) fn parse(terms: &Value) -> Result<Interval, FilterError> {
     let Value::Array(terms) = terms else {
         return invalid("Value of numeric must be an array.");
@@ -58,7 +59,7 @@ fn comparison(operator: &str, operand: Option<&Value>) -> Result<Interval, Filte
     }
 }
 
-/// Refuses an integer that a double does not hold.
+/// Converts a number to `f64`, rejecting integers that cannot be represented exactly.
 fn comparable(number: &Number) -> Result<f64, FilterError> {
     match number.as_f64() {
         Some(double) if number.as_i128().is_none_or(|whole| whole == double as i128) => Ok(double),

@@ -1,4 +1,4 @@
-//! The structure of a policy, and its limits.
+//! Parses filter policies and enforces their size limits.
 
 use serde_json::{Map, Value};
 
@@ -11,40 +11,46 @@ use crate::json;
 
 const BYTES_MAX: usize = 262_144;
 const COMPLEXITY_MAX: usize = 150;
-/// Complexity counts a list of `anything-but` as one value, and so does not bound the work.
+/// Maximum number of values in a policy. The complexity limit alone does not bound the work,
+/// because it counts a whole `anything-but` list as one value.
 const COMPARISONS_MAX: usize = 1_000;
 const WILDCARD_POINTS_MAX: usize = 100;
-/// A policy within the other limits has fewer keys and values, unless it repeats keys.
+/// Maximum number of JSON keys and values in a policy. A policy within the other limits can only
+/// exceed this by repeating keys.
 const TOKENS_MAX: usize = 4_096;
 
-// Complexity limits the number of matchers, each of which may need a group.
+// The complexity limit bounds the number of matchers, and each matcher may need its own group.
 const _: () = assert!(COMPLEXITY_MAX + 2 * CONDITIONS_MAX <= Groups::MAX);
 
-/// The parts of a policy that have been read.
+/// Parser state that accumulates the conditions of a policy.
 #[derive(Default)]
 struct Reader {
     paths: Vec<String>,
-    /// For each condition, the matchers of which one has to match.
+    /// The matchers of each condition. A condition is satisfied if any of its matchers matches.
     matchers: Vec<Vec<Matcher>>,
     is_nested: bool,
-    /// The keys that lead to the current value, each followed by a dot.
+    /// The path of the current value, written as a sequence of keys that are each followed by a
+    /// dot.
     path: String,
 }
 
 #[derive(Clone, Copy)]
 struct Alternative {
     conditions: Conditions,
-    /// The product over its conditions of values times depth.
+    /// The product, over all conditions in the alternative, of the number of values times the
+    /// nesting depth.
     complexity: usize,
 }
 
 impl FilterPolicy {
-    /// `None` for the empty text and the empty object, which stand for no policy.
+    /// Parses and validates a policy. Returns `None` for an empty string or an empty object, both
+    /// of which mean "no filter".
     pub fn parse(text: &str) -> Result<Option<FilterPolicy>, FilterError> {
         if text.len() > BYTES_MAX {
             return invalid("must be at most 262144 bytes long in UTF-8 encoding");
         }
-        // This is checked first, because the parsed form of many small values takes much memory.
+        // Check the token count before parsing, because a document with many small values uses a
+        // lot of memory once parsed.
         if json::count_tokens(text) > TOKENS_MAX {
             return too_many_values();
         }
@@ -83,7 +89,7 @@ impl FilterPolicy {
         }))
     }
 
-    /// A policy's text without blanks; keys and numbers stay as they are written.
+    /// Removes insignificant whitespace from a policy, leaving keys and numbers exactly as written.
     pub fn compact(text: &str) -> String {
         let (mut is_quoted, mut is_escaped) = (false, false);
         let is_kept = |character: &char| {

@@ -1,8 +1,8 @@
-//! Finds all ranges that contain a value, with one binary search.
+//! A lookup table that finds all ranges containing a value with a single binary search.
 
 use std::ops::{BitOrAssign, Range};
 
-/// A set of up to [`Groups::MAX`] numbers. A group is a list of values in a policy.
+/// A bit set of up to [`Groups::MAX`] groups. Each group represents one list of values in a policy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Groups([u64; 3]);
 
@@ -19,7 +19,7 @@ impl Groups {
         (0..self.0.len()).all(|word| other.0[word] & !self.0[word] == 0)
     }
 
-    /// Returns the groups below 8, as bits.
+    /// Returns the bits for groups 0 to 7.
     pub(super) fn lowest(self) -> u8 {
         self.0[0] as u8
     }
@@ -33,12 +33,12 @@ impl BitOrAssign for Groups {
     }
 }
 
-/// Ranges that may overlap, each of which belongs to a group.
+/// A set of possibly overlapping ranges, each of which belongs to a group.
 #[derive(Clone, Debug)]
 pub(super) struct Ranges<K> {
-    /// The sorted, distinct ends of all ranges.
+    /// The endpoints of all ranges, sorted and deduplicated.
     bounds: Vec<K>,
-    /// For each bound, the groups that contain the values from there to the next bound.
+    /// For each bound, the groups that cover the interval from that bound to the next.
     groups: Vec<Groups>,
 }
 
@@ -64,14 +64,16 @@ impl<K: Ord + Clone> Ranges<K> {
         self.bounds.is_empty()
     }
 
-    /// Returns the groups that contain a value. `is_reached` tells whether a bound is at most that value.
+    /// Returns the groups that contain a value. `is_reached` must return `true` for bounds that are
+    /// less than or equal to the value.
     pub(super) fn find(&self, is_reached: impl FnMut(&K) -> bool) -> Groups {
         let last = self.bounds.partition_point(is_reached).checked_sub(1);
         last.map_or_else(Groups::default, |at| self.groups[at])
     }
 }
 
-/// A string that sorts as its bytes do. Most comparisons only need its first eight bytes.
+/// A string that sorts in byte order. The first eight bytes are stored inline, because they decide
+/// most comparisons.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct TextKey {
     start: u64,

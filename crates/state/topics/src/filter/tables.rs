@@ -1,8 +1,10 @@
-//! The matchers of a policy, arranged so that a value is not compared with each of them.
+//! Lookup tables that test a value against all matchers of a policy without comparing it to each
+//! one.
 //!
-//! Almost every matcher is a range. For example, the strings with the prefix `ab` are those from `ab`
-//! up to `ac`, and a suffix is a prefix of the reversed string. Each range belongs to a group: group
-//! `n` holds the matchers of condition `n`, and each list of `anything-but` has a group of its own.
+//! Almost every matcher can be expressed as a range. For example, the strings with the prefix `ab`
+//! form the range from `ab` to `ac`, and a suffix is a prefix of the reversed string. Each range
+//! belongs to a group. Group `n` contains the matchers of condition `n`, and each `anything-but`
+//! list has its own group.
 
 use std::net::IpAddr;
 use std::ops::{Bound, Range};
@@ -14,10 +16,10 @@ use super::ranges::{Groups, Ranges, TextKey};
 use super::text::{TextPattern, push_lower_case};
 use super::{CONDITIONS_MAX, Conditions};
 
-/// The text of an IP address is never longer.
+/// Maximum length of an IP address in text form.
 const ADDRESS_BYTES_MAX: usize = 45;
 
-/// A value of a message that is neither an array nor an object.
+/// A scalar JSON value in a message.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Leaf<'a> {
     Null,
@@ -28,13 +30,13 @@ pub(super) enum Leaf<'a> {
 
 #[derive(Clone, Debug)]
 pub(super) struct Tables {
-    /// The conditions that hold if the message has no value for them.
+    /// The conditions that are satisfied when the message has no value at their path.
     pub(super) when_absent: Conditions,
     rest: Unindexed,
     numbers: Ranges<i64>,
-    /// Addresses with their IP version.
+    /// IP address ranges, keyed by IP version and address.
     addresses: Ranges<(u8, u128)>,
-    /// Strings as they are, then in lower case.
+    /// String ranges for case-sensitive matching (index 0) and case-insensitive matching (index 1).
     texts: [Texts<Ranges<TextKey>>; 2],
 }
 
@@ -47,16 +49,17 @@ struct Texts<T> {
 #[derive(Clone, Debug, Default)]
 struct Unindexed {
     null: Groups,
-    /// False, then true.
+    /// The groups that match `false` (index 0) and `true` (index 1).
     booleans: [Groups; 2],
     not_null: Groups,
-    /// The limit on wildcard complexity allows about 20 of these.
+    /// Wildcard patterns that must be tested one by one. The wildcard complexity limit allows about
+    /// 20 of them.
     wildcards: Vec<(TextPattern, Groups)>,
     /// For each condition, the groups of its `anything-but` lists.
     excluded: Vec<Groups>,
 }
 
-/// Buffers that are reused for the values of a message.
+/// Scratch buffers that are reused across the values of a message.
 #[derive(Debug, Default)]
 pub(super) struct Scratch {
     lowered: String,
@@ -74,7 +77,8 @@ struct Builder {
 }
 
 impl Tables {
-    /// Takes the matchers of each condition. The policy must be within its limits.
+    /// Builds the tables from the matchers of each condition. The policy must already have passed
+    /// the limit checks.
     pub(super) fn new(conditions: Vec<Vec<Matcher>>) -> Tables {
         let (mut builder, mut when_absent) = (Builder::default(), 0);
         let mut next_group = CONDITIONS_MAX;
@@ -106,7 +110,8 @@ impl Tables {
         }
     }
 
-    /// Returns the conditions that a value would satisfy. Bits above those of conditions have no meaning.
+    /// Returns the conditions that `leaf` satisfies, ignoring their paths. Bits that do not
+    /// correspond to a condition are unspecified.
     pub(super) fn matching(&self, leaf: Leaf<'_>, scratch: &mut Scratch) -> Conditions {
         let mut groups = match leaf {
             Leaf::Null => self.rest.null,
@@ -213,7 +218,8 @@ fn exactly(text: &str) -> Range<TextKey> {
     TextKey::new(&[text.as_bytes()])..TextKey::new(&[text.as_bytes(), &[0]])
 }
 
-/// The byte 0xFF is greater than every byte of UTF-8.
+/// Returns the range of strings that start with `prefix`. The byte 0xFF works as the upper bound
+/// because it is greater than any byte in valid UTF-8.
 fn starting_with(prefix: &[u8]) -> Range<TextKey> {
     TextKey::new(&[prefix])..TextKey::new(&[prefix, &[0xff]])
 }
@@ -222,7 +228,7 @@ fn reversed(text: &str) -> Vec<u8> {
     text.bytes().rev().collect()
 }
 
-/// Maps numbers to integers in the same order. Both zeros become 0.
+/// Maps a floating-point number to an integer, preserving order. Both `0.0` and `-0.0` map to 0.
 fn ordered(number: f64) -> i64 {
     let magnitude = number.abs().to_bits() as i64;
     if number < 0.0 { -magnitude } else { magnitude }

@@ -1,4 +1,4 @@
-//! Operators on texts.
+//! String matching operators.
 
 use memchr::memmem;
 use serde_json::Value;
@@ -8,13 +8,13 @@ use super::error::{FilterError, invalid};
 const IGNORE_CASE: &str = "equals-ignore-case";
 const WILDCARDS_MAX: usize = 3;
 
-/// Pieces that a text consists of, with anything between them.
+/// A string pattern made of literal pieces separated by wildcards.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct TextPattern {
-    /// In lower case if case is ignored.
+    /// The literal pieces. They are stored in lowercase if `ignores_case` is set.
     pub(super) pieces: Vec<String>,
     pub(super) ignores_case: bool,
-    /// What its wildcards count towards the policy's limit.
+    /// The pattern's contribution to the policy's wildcard complexity score.
     pub(super) points: usize,
 }
 
@@ -56,13 +56,15 @@ impl TextPattern {
         })
     }
 
-    /// Matches a pattern of the operator `wildcard`, which never ignores case.
+    /// Returns `true` if `text` matches this `wildcard` pattern. Wildcard patterns are always
+    /// case-sensitive.
     pub(super) fn matches(&self, text: &str) -> bool {
         let [first, middle @ .., last] = &self.pieces[..] else {
             return self.pieces == [text];
         };
         if self.pieces.iter().map(String::len).sum::<usize>() > text.len() {
-            // This also avoids preparing a search, whose cost grows with the length of a piece.
+            // Returning early also avoids building a searcher, whose cost grows with the length of
+            // the piece.
             return false;
         }
         let rest = text.as_bytes().strip_prefix(first.as_bytes());
@@ -72,7 +74,7 @@ impl TextPattern {
     }
 }
 
-/// Returns the text after the first occurrence of a piece.
+/// Returns the part of `text` that follows the first occurrence of `piece`.
 fn after<'a>(text: &'a [u8], piece: &String) -> Option<&'a [u8]> {
     let start = memmem::find(text, piece.as_bytes())?;
     Some(&text[start + piece.len()..])
@@ -84,7 +86,8 @@ fn lower_case(text: &str) -> String {
     lowered
 }
 
-/// Letter by letter: `str::to_lowercase` writes a sigma by its place in the word.
+/// Appends the lowercase form of `text`. Characters are converted individually, because
+/// `str::to_lowercase` converts a Greek sigma differently depending on its position in the word.
 pub(super) fn push_lower_case(lowered: &mut String, text: &str) {
     if text.is_ascii() {
         let start = lowered.len();
@@ -106,7 +109,8 @@ fn between_wildcards(pattern: &str) -> Result<Vec<String>, FilterError> {
                     "Consecutive wildcard characters at pos {position}"
                 ));
             }
-            // A pattern with more pieces is rejected, so they need not be kept.
+            // The caller rejects a pattern with this many wildcards, so further pieces need not be
+            // stored.
             '*' if pieces.len() > WILDCARDS_MAX => {}
             '*' => pieces.push(std::mem::take(&mut piece)),
             '\\' => match characters.next() {

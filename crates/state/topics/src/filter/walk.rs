@@ -1,35 +1,36 @@
-//! Finds the conditions of a policy that hold together in a message.
+//! Traverses a message to find the combinations of conditions that it satisfies.
 
 use super::filterable::{Attribute, Content};
 use super::tables::{Leaf, Scratch};
 use super::{Conditions, FilterPolicy};
 use crate::json::{self, Children, Node, Value};
 
-/// A set of [`Conditions`], with a bit for each of the 32.
+/// A set of [`Conditions`] values, with one bit for each of the 32 possible combinations.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct Choices(u32);
 
-/// A place in a message, as the paths of the conditions see it.
+/// A position in a message, described by how far it matches the path of each condition.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Place {
-    /// The conditions whose paths lead here.
+    /// The conditions whose paths pass through this position.
     open: Conditions,
-    /// The number of bytes of these paths that have been followed.
+    /// Number of bytes of those paths that have been matched so far.
     offset: usize,
-    /// The open conditions whose paths end here.
+    /// The subset of `open` whose paths end at this position.
     ended: Conditions,
 }
 
 struct Walk<'a> {
     policy: &'a FilterPolicy,
-    /// The conditions whose paths lead to a value other than null.
+    /// The conditions whose paths lead to a non-null value.
     present: Conditions,
-    /// A stack of the members that remain to be visited, sorted within each object.
+    /// A stack of object members that have not been visited yet, sorted within each object.
     pending: Vec<(Place, Node<'a>)>,
     scratch: Scratch,
 }
 
-/// Also returns the conditions for which the message has a value. Returns `None` if nothing can match.
+/// Returns the combinations of conditions that the message satisfies, and the conditions for which
+/// the message has a value. Returns `None` if the content cannot match any policy.
 pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices, Conditions)> {
     let mut walk = Walk {
         policy,
@@ -58,10 +59,12 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
 }
 
 impl<'a> Walk<'a> {
-    /// The recursion is limited by the depth of a document's index.
+    /// Evaluates a node recursively. The recursion is bounded, because a document's index has a
+    /// maximum depth.
     fn node(&mut self, node: Node<'a>, place: Place) -> Choices {
         match node.value() {
-            // Conditions have to hold in the same element.
+            // Conditions must be satisfied by the same array element, so the results for different
+            // elements are alternatives.
             Value::Array(elements) => {
                 elements.fold(Choices::NONE, |found, it| found.or(self.node(it, place)))
             }
@@ -79,7 +82,7 @@ impl<'a> Walk<'a> {
             let Some(place) = self.follow(place, &key) else {
                 continue;
             };
-            // Two keys lead to the same place only if they are equal, and then the last one counts.
+            // Only duplicate keys map to the same position. The last occurrence wins.
             match self.pending[start..].binary_search_by_key(&place, |(place, _)| *place) {
                 Ok(at) => self.pending[start + at].1 = member,
                 Err(at) => self.pending.insert(start + at, (place, member)),
@@ -105,7 +108,8 @@ impl<'a> Walk<'a> {
         Choices::only(self.policy.tables.matching(leaf, &mut self.scratch) & here)
     }
 
-    /// Returns the place of a member, or `None` if no path leads there.
+    /// Returns the position of the object member `key`, or `None` if no condition's path includes
+    /// it.
     fn follow(&self, place: Place, key: &str) -> Option<Place> {
         let leads_on =
             |rest: &[u8]| rest.get(key.len()) == Some(&b'.') && rest.starts_with(key.as_bytes());
@@ -121,7 +125,7 @@ impl<'a> Walk<'a> {
         Some(below)
     }
 
-    /// Selects open conditions by the rest of their paths.
+    /// Returns the open conditions whose remaining path satisfies `is_chosen`.
     fn select(&self, place: Place, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
         let paths = self.policy.paths.iter().enumerate();
         let open = paths.filter(|(at, _)| place.open & (1 << at) != 0);
@@ -131,7 +135,7 @@ impl<'a> Walk<'a> {
 }
 
 impl Choices {
-    /// The only choice is that no condition holds.
+    /// The set that contains only the empty combination, in which no condition is satisfied.
     const NONE: Choices = Choices::only(0);
 
     const fn only(held: Conditions) -> Choices {
@@ -150,7 +154,7 @@ impl Choices {
         Choices(self.0 | other.0)
     }
 
-    /// Each of these together with each of the others.
+    /// Returns the union of each combination in `self` with each combination in `other`.
     fn and(self, other: Choices) -> Choices {
         let pairs = self
             .iter()

@@ -1,4 +1,4 @@
-//! Policies and messages that the generator does not produce.
+//! Edge cases that the random generator does not cover.
 
 use serde_json::{Value, json};
 use squorum_topics::{FilterPolicy, Filterable};

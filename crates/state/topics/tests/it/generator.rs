@@ -1,4 +1,5 @@
-//! Policies and messages of so few keys and values that they often meet.
+//! Generates random policies and messages. Both draw on a small set of keys and values so that
+//! matches are common.
 
 use serde_json::{Value, json};
 use squorum_types::Random;

@@ -1,4 +1,4 @@
-//! Filter policies against a matcher that is too slow to be wrong.
+//! Compares filter policy evaluation with a slow but simple reference implementation.
 
 #![allow(clippy::unwrap_used)]
 

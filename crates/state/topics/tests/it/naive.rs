@@ -1,10 +1,11 @@
-//! Tries every way to keep one element of each array, and reads the policy's JSON each time.
+//! A naive reference matcher. It tries every way of choosing one element from each array, and
+//! interprets the policy's JSON directly each time.
 
 use std::net::Ipv4Addr;
 
 use serde_json::{Value, json};
 
-/// Values by their paths.
+/// Scalar values paired with their paths.
 type Leaves<'a> = Vec<(String, &'a Value)>;
 
 pub(crate) fn takes(policy: &Value, message: &Value) -> bool {

@@ -1,6 +1,8 @@
-//! How long quiet tenants' messages wait beside a flood, with time and consumers that are numbers: a
-//! commit takes a millisecond, and each of a fixed set of consumers works some ten on a message. Where
-//! nothing else is said, no quiet tenant needs more than 8 % of the consumers.
+//! Simulates how long the messages of quiet tenants wait while another tenant floods the queue.
+//!
+//! A commit takes one millisecond, and each of a fixed number of consumers spends about ten
+//! milliseconds on a message. Unless stated otherwise, no quiet tenant needs more than 8% of the
+//! consumers' capacity.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +15,12 @@ use crate::{seed, size};
 const WORK_MS: u64 = 10;
 const SENT_AT: usize = 1;
 
-/// Who there is beside the flood.
+/// The consumers and quiet tenants in a simulation.
 #[derive(Clone, Copy)]
 struct Setting {
     consumers: usize,
     quiet_tenants: u64,
-    /// Of a hundred that consumers could do, so many come from quiet tenants.
+    /// The combined load of the quiet tenants, as a percentage of the consumers' capacity.
     quiet_percent: u64,
 }
 
@@ -27,27 +29,27 @@ const MANY: Setting = Setting {
     quiet_tenants: 5,
     quiet_percent: 40,
 };
-/// One message in flight is a third of all.
+/// A setting with so few consumers that a single in-flight message is a third of the total.
 const FEW: Setting = Setting {
     consumers: 3,
     quiet_tenants: 3,
     quiet_percent: 24,
 };
-/// Each of the three needs 15 %.
+/// A setting in which each of three tenants needs 15% of the consumers' capacity.
 const BUSY: Setting = Setting {
     consumers: 3,
     quiet_tenants: 3,
     quiet_percent: 45,
 };
 
-/// What a load came to.
+/// The measurements from one simulation.
 struct LoadResult {
     dwell_p99_ms: u64,
     handled: u64,
 }
 
-/// Quiet tenants beside a backlog of one tenant, for so many milliseconds; without groups, all of it is
-/// nobody's.
+/// Simulates quiet tenants competing with one tenant's backlog for the given duration. If
+/// `with_groups` is `false`, all messages are sent without a tenant.
 fn load(
     setting: Setting,
     seed: u64,
@@ -83,12 +85,12 @@ fn load(
                 0 => {}
                 sent_at => dwells_ms.push(story.now_ms - sent_at),
             }
-            // No two consumers keep step.
+            // Randomize the processing time so that consumers do not run in lockstep.
             let work_ms = WORK_MS / 2 + random.below(WORK_MS + 1);
             working.insert((story.now_ms + work_ms, delivery.seq), *delivery);
             free -= 1;
         }
-        // What is sent now, the entries of the next millisecond find.
+        // Messages sent here can be received starting in the next millisecond.
         for _ in 0..setting.consumers {
             if random.below(100 * WORK_MS) < setting.quiet_percent {
                 let tenant = FLOOD + 1 + random.below(setting.quiet_tenants) as u32;
@@ -117,14 +119,16 @@ fn quiet_tenants_dwell_at_most_twice_as_long_beside_a_flood() {
         [&alone, &fair, &unfair].map(|metrics| metrics.dwell_p99_ms),
         [&alone, &fair, &unfair].map(|metrics| metrics.handled),
     ];
-    println!("p99 of dwell times {dwells:?} ms, handled {handled:?}: alone, fair, without groups");
+    println!(
+        "p99 dwell times {dwells:?} ms, messages handled {handled:?} (no flood, fair, no groups)"
+    );
     assert!(dwells[1] <= 2 * dwells[0], "{dwells:?} ms");
     assert!(dwells[2] > 100 * dwells[1], "{dwells:?} ms");
-    // No capacity is left unused for the sake of the quiet ones.
+    // Prioritizing quiet tenants must not leave consumers idle.
     assert!(handled[1] * 10 > handled[2] * 9, "{handled:?}");
 }
 
-/// The p99 of the dwell times of quiet tenants beside a flood, in milliseconds.
+/// Returns the 99th percentile dwell time of quiet tenants during a flood, in milliseconds.
 fn p99_beside_a_flood(setting: Setting) -> u64 {
     let seed = seed().unwrap_or(1);
     let backlog = size(10_000, 100_000) as u64;
@@ -132,14 +136,16 @@ fn p99_beside_a_flood(setting: Setting) -> u64 {
     load(setting, seed, backlog, true, milliseconds).dwell_p99_ms
 }
 
-/// With so few consumers even a quiet tenant has a third of what is in flight, while it has anything there.
+/// With only three consumers, even a quiet tenant has a third of the in-flight messages whenever it
+/// has any.
 #[test]
 fn quiet_tenants_wait_for_the_next_free_consumer_at_most() {
     let p99_ms = p99_beside_a_flood(FEW);
     assert!(p99_ms <= WORK_MS * 3 / 2, "{p99_ms} ms");
 }
 
-/// Tenants that take more than a tenth each are noisy, as the flood is; but they have the least.
+/// Tenants that each use more than a tenth of the capacity are noisy too, but they have a lower
+/// load than the flooding tenant.
 #[test]
 fn who_is_hardly_noisy_does_not_wait_behind_the_flood() {
     let p99_ms = p99_beside_a_flood(BUSY);

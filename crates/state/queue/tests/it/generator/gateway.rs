@@ -1,4 +1,5 @@
-//! A gateway's side of a session: numbers, what it heard, what it acknowledges and sends again.
+//! Simulates the gateway side of a session, including command numbering, acknowledgements and
+//! retries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,9 +14,9 @@ pub(super) struct Gateway {
     opened: bool,
     rejections: u32,
     next_number: u64,
-    /// Numbers passed over, to be used later.
+    /// Command numbers that were skipped and will be used later.
     held: Vec<u64>,
-    /// Everything sent whose outcome is not acknowledged.
+    /// Commands that have been sent but not yet acknowledged.
     pending: BTreeMap<u64, proto::Command>,
     answered: BTreeSet<u64>,
     acknowledged: BTreeSet<u64>,
@@ -35,7 +36,8 @@ impl Gateway {
         }
     }
 
-    /// An empty batch with acknowledgements, or with the command that opens the session.
+    /// Starts a batch. The batch contains either acknowledgements or, for a new session, the
+    /// `OpenSession` command.
     pub(super) fn batch(&mut self, random: &mut Random, percent: u64) -> proto::SessionBatch {
         let mut batch = proto::SessionBatch {
             session: self.session,
@@ -60,11 +62,13 @@ impl Gateway {
             }
         }
         if !self.held.is_empty() && random.once_in(100) {
-            // Gives a number up without having used it. A late command may still come with it.
+            // Acknowledge a number that has not been used. A delayed command may still arrive with
+            // that number.
             self.acknowledged.insert(self.held[0]);
         }
         if !self.pending.is_empty() && random.once_in(40) {
-            // Gives a command up without having heard of it; perhaps it is in this very entry.
+            // Abandon a command without waiting for its outcome. The command may be part of the
+            // same entry.
             let at = random.below(self.pending.len() as u64) as usize;
             let number = *self.pending.keys().nth(at).unwrap();
             self.pending.remove(&number);
@@ -82,7 +86,7 @@ impl Gateway {
         batch
     }
 
-    /// A number never used before.
+    /// Returns an unused command number.
     pub(super) fn number(&mut self, random: &mut Random) -> u64 {
         if !self.held.is_empty() && random.once_in(4) {
             let at = random.below(self.held.len() as u64) as usize;
@@ -96,7 +100,8 @@ impl Gateway {
         self.next_number - 1
     }
 
-    /// Now and then a command that was sent before, whether it was answered or not.
+    /// Occasionally returns a previously sent command to retry, whether or not its outcome has
+    /// arrived.
     pub(super) fn retry(&mut self, random: &mut Random) -> Option<proto::Command> {
         if self.pending.is_empty() || !random.once_in(12) {
             return None;
@@ -105,7 +110,8 @@ impl Gateway {
         self.pending.values().nth(at).cloned()
     }
 
-    /// The number of a receive to release: one sent, one to come, or none at all.
+    /// Returns a command number to release. It may refer to a past receive, a future command, or no
+    /// receive at all.
     pub(super) fn receive_to_release(&self, random: &mut Random) -> u64 {
         let receives: Vec<u64> = self
             .pending
@@ -120,7 +126,7 @@ impl Gateway {
         if numbers.is_empty() {
             return 1 + random.below(self.next_number + 3);
         }
-        // Mostly a late one: what it took is still in flight.
+        // Prefer a recent receive, because its messages are likely to still be in flight.
         let late = numbers.len() - numbers.len().min(4);
         let from = if random.once_in(3) { 0 } else { late };
         numbers[from + random.below((numbers.len() - from) as u64) as usize]
@@ -137,7 +143,8 @@ impl Gateway {
                     self.pending.remove(&command.number);
                     self.rejections += 1;
                 }
-                // Nothing happened: to be sent again under the same number.
+                // The command was not executed, so it stays pending and is retried with the same
+                // number.
                 proto::RejectionReason::WindowFull => {}
                 _ => _ = self.answered.insert(command.number),
             },
@@ -149,7 +156,7 @@ impl Gateway {
         }
     }
 
-    /// Whether the shard seems to have forgotten the session.
+    /// Returns `true` if the session appears to have expired on the shard.
     pub(super) fn is_lost(&self) -> bool {
         self.rejections > 4
     }

@@ -1,9 +1,12 @@
-//! Random entries by seed: several gateways that use several queues, with retries, stale handles,
-//! lost answers, jumps of time, and restarts and copies of replicas in between.
+//! Generates random log entries from a seed.
 //!
-//! The generator runs the reference beside it, so that handles, acknowledgements and times are
-//! those that make things happen. What it makes is a plain list of [`Step`]s, which can be played
-//! again, in part as well: that is how a failure is shrunk.
+//! The entries simulate several gateways using several queues, with retries, stale receipt handles,
+//! lost responses and clock jumps. Replica restarts and snapshot copies are interleaved with the
+//! entries.
+//!
+//! The generator runs the reference model as it goes, so that it can pick handles, acknowledgements
+//! and timestamps that have an effect. Its output is a plain list of [`Step`]s. Any subset of the
+//! list can be replayed, which allows a failure to be shrunk.
 
 mod gateway;
 mod plan;
@@ -22,7 +25,7 @@ use crate::model::{Expected, Model};
 
 const GATEWAYS: u64 = 3;
 const HANDLES_MAX: usize = 200;
-/// A day in 2023.
+/// An arbitrary start time in 2023.
 const FIRST_STAMP_MS: u64 = 1_700_000_000_000;
 
 #[derive(Clone, Debug)]
@@ -31,13 +34,13 @@ pub(crate) enum Step {
         entry: proto::Entry,
         wants_bodies: bool,
     },
-    /// Opens a replica again from its store.
+    /// Reopens a replica from its store.
     Restart { replica: usize },
-    /// Copies a replica's rows to a fresh store, as a snapshot does, and goes on there.
+    /// Copies a replica's rows to a new store, as a snapshot would, and continues with the copy.
     Copy { replica: usize },
 }
 
-/// A delivery that some gateway heard of, current or not.
+/// A receipt handle that was returned to a gateway. The handle may be stale.
 #[derive(Clone, Copy, Debug)]
 struct Handle {
     partition: proto::Partition,
@@ -59,7 +62,7 @@ pub(crate) struct Generator {
     tasks_made: u64,
 }
 
-/// The steps of one run: about `commands` commands.
+/// Generates the steps for one run with approximately `commands` commands.
 pub(crate) fn generate(seed: u64, profile: &Profile, commands: usize) -> Vec<Step> {
     let mut generator = Generator::new(seed, profile.clone());
     let mut steps = Vec::new();
@@ -151,7 +154,8 @@ impl Generator {
             return self.strangers_batch();
         }
         let at = self.random.below(self.gateways.len() as u64) as usize;
-        // The gateway is taken out while it makes commands of the rest of the generator's state.
+        // Move the gateway out temporarily, because generating commands borrows the generator
+        // mutably.
         let mut gateway = std::mem::replace(&mut self.gateways[at], Gateway::new(0));
         let mut batch = gateway.batch(&mut self.random, self.profile.acknowledge_percent);
         let commands = self.random.below(5);
@@ -169,8 +173,8 @@ impl Generator {
             };
             let opens = matches!(command.operation, Some(Operation::OpenSession(_)));
             if opens && batch.commands.is_empty() {
-                // As the first command it would bring a session back that has expired, and then
-                // its numbers would count from new. Gateways never use an id again.
+                // As the first command in a batch, `OpenSession` would revive an expired session
+                // and reset its command numbers. Real gateways never reuse a session ID.
                 continue;
             }
             gateway.sent(&command);
@@ -180,7 +184,7 @@ impl Generator {
         batch
     }
 
-    /// Of a session that never was, or of none.
+    /// Generates a batch with a session ID that is either zero or unknown.
     fn strangers_batch(&mut self) -> proto::SessionBatch {
         let session = if self.random.once_in(2) { 0 } else { 1 << 40 };
         let operation = self.operation(&Gateway::new(session));
@@ -195,7 +199,7 @@ impl Generator {
         }
     }
 
-    /// The time of the next entry.
+    /// Returns the timestamp and the `first_stamp` flag for the next entry.
     fn stamp(&mut self) -> (u64, bool) {
         let random = &mut self.random;
         let clock_ms = match self.model.clock_ms() {
@@ -210,7 +214,8 @@ impl Generator {
             400..700 => (clock_ms + random.below(self.profile.step_ms), false),
             700..720 => (clock_ms - random.below(100_000), random.once_in(2)),
             720..960 if !due_ms.is_empty() => {
-                // Mostly what is due soon: later ones are reached over and over by the jumps.
+                // Prefer due times in the near future, because clock jumps reach the later ones
+                // often enough.
                 let soon = due_ms
                     .len()
                     .min(1 + random.below(due_ms.len() as u64) as usize)
@@ -232,7 +237,8 @@ impl Generator {
         }
     }
 
-    /// Learns from the outcomes what a gateway would.
+    /// Updates the simulated gateways and the list of receipt handles from the outcomes of an
+    /// entry.
     fn observe(&mut self, entry: &proto::Entry, expected: &[Expected]) {
         let commands = entry.batches.iter().flat_map(|batch| {
             batch

@@ -1,4 +1,4 @@
-//! A queue as the gateways know it, and the commands they make for it.
+//! Generates commands for queues, based on the gateways' view of each queue.
 
 use bytes::Bytes;
 use squorum_proto::queue as proto;
@@ -11,7 +11,7 @@ use super::{Generator, Handle};
 #[derive(Clone, Debug)]
 pub(super) struct QueuePlan {
     queue: u64,
-    /// 0 before the first `Configure`.
+    /// The queue's version, or 0 before the first `Configure` command.
     version: u64,
     settings: proto::QueueSettings,
     partitions: u64,
@@ -59,7 +59,7 @@ impl QueuePlan {
         }
     }
 
-    /// Mostly the right one.
+    /// Returns the queue's version, or occasionally a wrong one.
     fn assumed_version(&self, random: &mut Random) -> u64 {
         match random.below(100) {
             0 => self.version.saturating_sub(1),
@@ -119,7 +119,8 @@ impl Generator {
                     self.add_queue();
                 }
                 if self.queues.len() > 1 {
-                    // Its id is used on for a while by commands that are late.
+                    // Sometimes keep the dropped queue in the list, to simulate delayed commands
+                    // that still use its ID.
                     self.queues.rotate_left(at);
                     if self.random.once_in(2) {
                         self.queues.remove(0);
@@ -139,7 +140,7 @@ impl Generator {
                 Operation::Purge(proto::Purge { queue, purge_id })
             }
             16 => Operation::OpenSession(proto::OpenSession {}),
-            // In the midst of a run, as in a cluster that goes over to a new program.
+            // Raise the level in the middle of a run, as happens when a cluster is upgraded.
             17 => Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel {
                 level: if self.random.once_in(2) { 2 } else { 5 },
             }),
@@ -202,7 +203,8 @@ impl Generator {
         if self.random.once_in(8)
             && let Some(again) = self.last_attempt.clone()
         {
-            // Its answer was lost, so the client asks again, under another number.
+            // Simulate a client that lost the response and retries the attempt under a new command
+            // number.
             return Operation::Receive(again);
         }
         let random = &mut self.random;
@@ -274,7 +276,8 @@ impl Generator {
         plan.map_or(1, |plan| plan.assumed_version(&mut self.random))
     }
 
-    /// Handles of one partition, fresh ones more often; some of them made up or given twice.
+    /// Picks receipt handles from one partition, favoring recent ones. The result may include
+    /// duplicate or fabricated handles.
     fn some_handles(&mut self, at: usize) -> (proto::Partition, Vec<Handle>) {
         let random = &mut self.random;
         let latest = match random.once_in(3) {
@@ -301,7 +304,7 @@ impl Generator {
     }
 }
 
-/// Towards any queue, this shard's or not.
+/// Returns dead-letter settings with a random target queue, which may be on another shard.
 fn dead_letters(source: u64, random: &mut Random) -> proto::DeadLetters {
     proto::DeadLetters {
         receives_max: 1 + random.below(4),
@@ -339,7 +342,8 @@ fn visibility_timeout_ms(random: &mut Random) -> u64 {
     }
 }
 
-/// Mostly none; of a FIFO queue it has to be ignored. Past, now, soon, or beyond any delay.
+/// Returns a random delivery time, which is usually unset. The time may be in the past, in the
+/// present, in the near future or beyond the maximum delay. FIFO queues must ignore it.
 fn deliver_at_ms(clock_ms: u64, random: &mut Random) -> u64 {
     match random.below(24) {
         0 => 1 + random.below(clock_ms + 1),

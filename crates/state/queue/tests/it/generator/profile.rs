@@ -1,4 +1,4 @@
-//! What a run is like: how much of what, and the limits of the shard.
+//! The parameters of a run, including the mix of commands and the shard's limits.
 
 use crate::model::Rules;
 use squorum_types::Random;
@@ -12,12 +12,12 @@ pub(crate) struct Profile {
     pub(super) step_ms: u64,
     pub(super) jump_ms_max: u64,
     pub(super) groups: u64,
-    /// Of standard queues.
+    /// Number of tenants in each standard queue.
     pub(super) tenants: u64,
     pub(super) deduplication_ids: u64,
-    /// Whether messages leave for other shards and come from them.
+    /// Whether the run includes transfers to and from other shards.
     pub(crate) transfers: bool,
-    /// Of each kind of command, relative to the others.
+    /// The relative frequency of each type of command.
     pub(super) weights: Weights,
 }
 

@@ -1,4 +1,4 @@
-//! What other shards send, and what they answer for.
+//! Generates incoming transfers and acknowledgements from other shards.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -6,11 +6,12 @@ use squorum_proto::queue::command::Operation;
 use super::Generator;
 use super::plan::target;
 
-/// Shards that send to this one.
+/// Number of shards that send transfers to the shard under test.
 const SOURCES: u64 = 2;
 
 impl Generator {
-    /// Mostly the next ones, some of them sent before.
+    /// Generates incoming transfers. They usually start at the next expected number, but may repeat
+    /// earlier transfers.
     pub(super) fn accept_transfers(&mut self) -> Operation {
         let source_shard = 10 + self.random.below(SOURCES) as u32;
         let next = self.model.next_from(source_shard);
@@ -62,7 +63,7 @@ impl Generator {
         }
     }
 
-    /// Of a task that is new, or runs, or is long over.
+    /// Generates a move command for a new, running or finished task.
     pub(super) fn move_messages(&mut self) -> Operation {
         let partition = self.any_partition();
         let random = &mut self.random;
@@ -84,7 +85,8 @@ impl Generator {
         })
     }
 
-    /// Some of what waits, some of it not taken, or what was truncated before.
+    /// Generates a truncation for some of the pending transfers and marks some of them as rejected.
+    /// The truncation may also repeat an earlier one.
     pub(super) fn truncate_outbox(&mut self) -> Operation {
         let waiting = self.model.outbox.waiting.iter();
         let mut targets: Vec<(u16, u64)> = waiting

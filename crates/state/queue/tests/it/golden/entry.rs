@@ -1,4 +1,4 @@
-//! The log's entries: one test a command.
+//! Golden encodings of log entries and of each command.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -151,7 +151,7 @@ fn send() {
     );
 }
 
-/// As long as there is no time of delivery a send is what it was before there could be one.
+/// The delivery time is an optional field, so a send without one keeps its original encoding.
 #[test]
 fn send_for_a_time() {
     let message = proto::NewMessage {

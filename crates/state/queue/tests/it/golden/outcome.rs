@@ -1,4 +1,4 @@
-//! Outcomes, as sessions keep them until they are acknowledged.
+//! Golden encodings of the outcomes that a session stores until they are acknowledged.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;

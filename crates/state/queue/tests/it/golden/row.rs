@@ -1,4 +1,4 @@
-//! Rows of the state. Their keys are tested where they are made, in `keys.rs`.
+//! Golden encodings of state rows. The keys are tested in `keys.rs`.
 
 use squorum_proto::queue as proto;
 

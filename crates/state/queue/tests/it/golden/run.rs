@@ -1,6 +1,8 @@
-//! A fixed log, and the state that it makes for ever. What a command does to the rows, their keys
-//! and the digest must never change: a node of a later version applies the logs of earlier ones,
-//! and is compared with nodes that still run those.
+//! Applies fixed logs and checks the resulting state against golden digests.
+//!
+//! The effect of a command on rows, keys and the digest must never change. A newer version applies
+//! logs written by older versions, and its digests are compared with those of nodes that have not
+//! been upgraded.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -84,7 +86,7 @@ fn change(partition: proto::Partition, seq: u64, delivery_number: u64) -> Operat
     })
 }
 
-/// Every command, most with more than one effect.
+/// Returns a log that exercises each basic command, in most cases with several effects.
 fn operations() -> Vec<Operation> {
     vec![
         Operation::OpenSession(proto::OpenSession {}),
@@ -117,7 +119,8 @@ fn operations() -> Vec<Operation> {
     ]
 }
 
-/// Messages of three tenants and of none, one delayed, one received too often to stay in place.
+/// Returns a log with messages from three tenants and messages without a tenant. One message is
+/// delayed, and one is received often enough to move to the back of the queue.
 fn operations_with_tenants() -> Vec<Operation> {
     let of_tenants = |numbers: std::ops::Range<u8>| {
         let messages = numbers.map(|number| proto::NewMessage {
@@ -151,7 +154,8 @@ fn operations_with_tenants() -> Vec<Operation> {
     ]
 }
 
-/// Messages for a time that is past, now, soon and later, one of them with a delay as well.
+/// Returns a log with messages scheduled for the past, the present, the near future and a later
+/// time. One of the messages also has a delay.
 fn operations_with_times() -> Vec<Operation> {
     let deliver_at_ms = |number: u8| match number {
         0 => 1,
@@ -182,7 +186,7 @@ fn operations_with_times() -> Vec<Operation> {
     ]
 }
 
-/// The stamp of the entry with this number.
+/// Returns the timestamp of the entry with the given number.
 fn at_ms(number: u64) -> u64 {
     1_700_000_000_000 + 400 * number
 }
@@ -205,7 +209,8 @@ fn the_state_of_a_log_with_times_of_delivery_never_changes() {
     assert_eq!(state, (21, 0x39a72344e18efa34, 0x1a6bde8015f828a8));
 }
 
-/// How many rows there are, and the digests of the writes and of the rows.
+/// Applies `operations` and returns the row count, the digest of the writes and the digest of the
+/// rows.
 fn state_after(operations: Vec<Operation>) -> (usize, u64, u64) {
     let rules = Rules {
         session_window: 100,

@@ -1,4 +1,5 @@
-//! What messages with tenants add to entries and rows. Without tenants these are as they were.
+//! Golden encodings of the tenant fields in entries and rows. These fields are omitted for messages
+//! without a tenant.
 
 use squorum_proto::queue as proto;
 

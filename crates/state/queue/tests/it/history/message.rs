@@ -1,4 +1,4 @@
-//! What is known of one message.
+//! The observed history of a single message.
 
 use std::collections::BTreeSet;
 
@@ -8,13 +8,14 @@ use squorum_proto::queue as proto;
 #[derive(Clone, Debug)]
 struct Delivery {
     number: u64,
-    /// The receives that gave it and were not undone.
+    /// The receives that returned this delivery and have not been undone.
     holders: BTreeSet<ReceiveId>,
-    /// The message is nobody else's before. 0 if that was ended.
+    /// The time before which the message must not be delivered again, or 0 if the delivery was
+    /// ended early.
     deadline_ms: u64,
 }
 
-/// A session and a number.
+/// Identifies a receive by session ID and command number.
 pub(super) type ReceiveId = (u64, u64);
 
 #[derive(Debug)]
@@ -25,7 +26,8 @@ pub(super) struct MessageHistory {
     visible_at_ms: u64,
     delivery: Option<Delivery>,
     receive_count: u64,
-    /// The delivery may have been undone, or not: nobody holds it.
+    /// Whether the checker cannot determine if the delivery was undone. No client holds the
+    /// delivery in either case.
     is_in_doubt: bool,
     pub(super) removed: bool,
     pub(super) may_have_expired: bool,
@@ -54,7 +56,7 @@ impl MessageHistory {
         !self.removed && !self.may_have_expired
     }
 
-    /// And not only by receives that were undone.
+    /// Returns `true` if the message has at least one receive that was not undone.
     pub(super) fn was_received(&self) -> bool {
         self.receive_count > 0
     }
@@ -77,21 +79,21 @@ impl MessageHistory {
         deadline_ms: u64,
     ) -> Result<(), String> {
         if self.removed {
-            return Err(format!("P6: delivered after its removal: {self:?}"));
+            return Err(format!("P6: delivered after being removed: {self:?}"));
         }
         if self.visible_at_ms > clock_ms {
-            return Err(format!("P2: delivered before its delay ended: {self:?}"));
+            return Err(format!("P2: delivered before its delay elapsed: {self:?}"));
         }
         let was_in_doubt = std::mem::take(&mut self.is_in_doubt);
         let in_flight = self.delivery.as_ref();
         let in_flight = in_flight.is_some_and(|delivery| delivery.deadline_ms > clock_ms);
         if in_flight && !was_in_doubt {
-            return Err(format!("P2: delivered while it is another's: {self:?}"));
+            return Err(format!("P2: delivered while in flight: {self:?}"));
         }
         let count = delivered.receive_count;
         let was_undone = was_in_doubt && count == self.receive_count;
         if count != self.receive_count + 1 && !was_undone {
-            return Err(format!("received {count} times: {self:?}"));
+            return Err(format!("unexpected receive count {count}: {self:?}"));
         }
         self.receive_count = count;
         self.delivery = Some(Delivery {
@@ -102,7 +104,7 @@ impl MessageHistory {
         Ok(())
     }
 
-    /// An attempt was repeated and gave the message again.
+    /// Records that a retried attempt returned the message again.
     pub(super) fn replayed(
         &mut self,
         delivered: &proto::DeliveredMessage,
@@ -115,33 +117,41 @@ impl MessageHistory {
                 delivery.holders.insert(receive);
                 self.is_in_doubt = false;
             }
-            _ => return Err(format!("a delivery number again: {self:?}")),
+            _ => return Err(format!("a delivery number was reused: {self:?}")),
         }
         if self.removed {
-            return Err(format!("P6: delivered again after its removal: {self:?}"));
+            return Err(format!("P6: replayed after being removed: {self:?}"));
         }
         if delivered.receive_count != self.receive_count {
-            return Err(format!("a repeated attempt counted: {self:?}"));
+            return Err(format!(
+                "a retried attempt changed the receive count: {self:?}"
+            ));
         }
         Ok(())
     }
 
-    /// The message is invisible until then, whoever has it.
+    /// Records a visibility change that hides the message until `deadline_ms`, regardless of which
+    /// consumer holds it.
     pub(super) fn changed(&mut self, deadline_ms: u64) -> Result<(), String> {
         if self.removed || self.receive_count == 0 {
-            return Err(format!("changed without a handle: {self:?}"));
+            return Err(format!(
+                "visibility changed without a valid handle: {self:?}"
+            ));
         }
         self.is_in_doubt = false;
         match &mut self.delivery {
             Some(delivery) => delivery.deadline_ms = deadline_ms,
-            // Its last receive was undone.
+            // The message's most recent receive was undone.
             None => self.visible_at_ms = deadline_ms,
         }
         Ok(())
     }
 
-    /// A receive was undone, and with it the delivery, if nobody has it by another receive. Of an
-    /// attempt only as long as it is remembered, which does not show here.
+    /// Records that a receive was released. The delivery is undone unless another receive also
+    /// returned it.
+    ///
+    /// A delivery made for a receive attempt is undone only if the attempt's record still exists,
+    /// which the checker cannot observe.
     pub(super) fn released(
         &mut self,
         delivery_number: u64,
@@ -153,7 +163,7 @@ impl MessageHistory {
             return;
         };
         let was_its_own = delivery.holders.remove(&receive) && delivery.holders.is_empty();
-        // One whose timeout has ended stays as it is.
+        // A delivery whose visibility timeout has expired is not undone.
         if !was_its_own || !self.is_current(delivery_number, clock_ms) {
             return;
         }

@@ -1,4 +1,4 @@
-//! What is known of one session: the first answer to each number.
+//! The observed history of a session, which records the first outcome of each command.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::model::PartitionKey;
 #[derive(Debug, Default)]
 pub(super) struct SessionHistory {
     answers: BTreeMap<u64, proto::Outcome>,
-    /// Receives that were answered and not released.
+    /// The receives that have completed and have not been released.
     pub(super) receives: BTreeMap<u64, (PartitionKey, proto::Received)>,
     acknowledged_below: u64,
     acknowledged: Vec<proto::NumberRange>,
@@ -30,18 +30,21 @@ impl SessionHistory {
                 .any(|range| (range.first..=range.last).contains(&number))
     }
 
-    /// Whether a command ran now and not before. If it ran before, it must have the answer it had.
+    /// Returns `true` if this is the first outcome for the command number. Fails if a retry returns
+    /// a different outcome.
     pub(super) fn is_first_answer(
         &mut self,
         number: u64,
         outcome: &proto::Outcome,
     ) -> Result<bool, String> {
         if self.is_acknowledged(number) {
-            return Err("P4: ran although it was acknowledged".to_owned());
+            return Err("P4: an acknowledged command was executed".to_owned());
         }
         match self.answers.get(&number) {
             Some(first) if first == outcome => Ok(false),
-            Some(first) => Err(format!("P4: another answer than the first, {first:?}")),
+            Some(first) => Err(format!(
+                "P4: the outcome differs from the original outcome {first:?}"
+            )),
             None => {
                 self.answers.insert(number, outcome.clone());
                 Ok(true)
@@ -49,7 +52,8 @@ impl SessionHistory {
         }
     }
 
-    /// A receive is undone; one still to come will find that it was.
+    /// Marks a receive as released. If the receive has not run yet, its expected outcome becomes
+    /// `Released`.
     pub(super) fn release(&mut self, number: u64) -> Option<(PartitionKey, proto::Received)> {
         if self.is_acknowledged(number) {
             return None;

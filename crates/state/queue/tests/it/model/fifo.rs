@@ -1,4 +1,4 @@
-//! Receiving from a FIFO queue.
+//! The reference model for receiving from a FIFO queue.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ impl Partition {
         outcome
     }
 
-    /// What is chosen once nothing of it was received too often.
+    /// Selects messages, repeating the selection until none of them needs to be dead-lettered.
     pub(super) fn choose_or_bury(&mut self, desk: &mut Desk<'_>, messages_max: usize) -> Vec<u64> {
         loop {
             let chosen = self.choose(messages_max);
@@ -72,7 +72,7 @@ impl Partition {
         }
     }
 
-    /// The visible messages at the front of each group, group by group.
+    /// Returns the visible messages at the front of each group, one group at a time.
     fn choose(&self, messages_max: usize) -> Vec<u64> {
         let mut groups: BTreeMap<&str, Vec<(u64, State)>> = BTreeMap::new();
         for message in &self.messages {
@@ -104,7 +104,8 @@ impl Partition {
             .collect()
     }
 
-    /// Whether a message of the attempt is gone, or was changed other than by its timeout expiring.
+    /// Returns `true` if any message of the attempt was removed, or changed for a reason other than
+    /// its visibility timeout expiring.
     fn is_modified(&self, clock_ms: u64, receive: &proto::Receive) -> bool {
         let mut attempts = self.attempts.iter();
         let Some(attempt) = attempts.find(|attempt| attempt.hash == receive.attempt_hash) else {
@@ -121,7 +122,7 @@ impl Partition {
         })
     }
 
-    /// What the attempt id received before, if all of it is as that receive left it.
+    /// Returns the previous result of the attempt, if none of its messages has changed since.
     fn replay(&mut self, clock_ms: u64, receive: &proto::Receive) -> Option<proto::Received> {
         let found = self.attempts.iter().position(|attempt| {
             !receive.attempt_hash.is_empty() && attempt.hash == receive.attempt_hash
@@ -133,7 +134,7 @@ impl Partition {
                     && message.state == State::InFlight(attempt.deadline_ms)
             })
         });
-        // A timeout of zero would end the deliveries, not repeat them.
+        // A zero timeout would end the deliveries instead of renewing them.
         if !unchanged || receive.visibility_timeout_ms == 0 {
             return None;
         }
@@ -147,7 +148,7 @@ impl Partition {
         Some(self.attempts[found].received.clone())
     }
 
-    /// Groups whose head can be received now.
+    /// Returns the number of groups whose head can be received.
     pub(crate) fn available_groups(&self) -> u64 {
         let mut heads: BTreeMap<&str, State> = BTreeMap::new();
         for message in &self.messages {

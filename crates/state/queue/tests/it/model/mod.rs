@@ -1,10 +1,12 @@
-//! The naive reference: the semantics of a shard in plain vectors and maps, everything by walking
-//! through everything. No indexes, windows, cursors, floors or rows: as obviously right as possible
-//! and independent of how the state machine does it.
+//! A naive reference model of a shard.
 //!
-//! It predicts every outcome, the bodies that a receive wants, every status and the clock. What
-//! it leaves out is bookkeeping that nobody sees: budgets (its loops always finish) and the sweep
-//! of purged rows.
+//! The model uses plain vectors and maps with linear searches. It has no indexes, windows, cursors,
+//! floors or rows, which makes it easy to verify and keeps it independent of the real
+//! implementation.
+//!
+//! The model predicts every outcome, message body, partition status and clock value. It omits work
+//! budgets (its loops always run to completion) and garbage collection, since clients cannot
+//! observe either.
 
 mod fifo;
 mod moving;
@@ -26,10 +28,10 @@ use self::session::Session;
 use self::transfers::{Came, Outbox, envelope_of, id_change_of};
 use crate::outcome::{done, refused_version, rejected, results};
 
-/// The furthest that one entry's stamp moves the clock.
+/// Maximum amount by which an ordinary entry can advance the clock.
 const CLOCK_STEP_MS_MAX: u64 = 60_000;
 
-/// The limits that are part of what commands do.
+/// The subset of the limits that affects the results of commands.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rules {
     pub(crate) session_window: usize,
@@ -41,17 +43,18 @@ pub(crate) struct Rules {
     pub(crate) outbox_max: u64,
 }
 
-/// What the reference expects of one command.
+/// The result that the model predicts for a command.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Expected {
     pub(crate) session: u64,
     pub(crate) number: u64,
     pub(crate) outcome: proto::Outcome,
-    /// Send time and envelope of each message that is wanted: a receive's, or one that has no route.
+    /// The send time and envelope of each message in the response. These are the messages of a
+    /// receive, or the unroutable message of a move command.
     pub(crate) messages: Vec<(u64, bytes::Bytes)>,
 }
 
-/// A partition's queue and index.
+/// A queue ID and a partition index.
 pub(crate) type PartitionKey = (u64, u32);
 
 #[derive(Clone, Debug)]
@@ -64,7 +67,7 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Known by no `Configure`.
+    /// Returns a queue that has not been configured yet.
     fn unknown() -> Queue {
         Queue {
             version: 0,
@@ -80,7 +83,7 @@ impl Queue {
     }
 }
 
-/// What a receive works with, apart from its partition.
+/// The shard state that a receive needs in addition to its partition.
 struct Desk<'a> {
     clock_ms: u64,
     rules: Rules,
@@ -101,9 +104,9 @@ pub(crate) struct Model {
     pub(crate) queues: BTreeMap<u64, Queue>,
     pub(crate) partitions: BTreeMap<PartitionKey, Partition>,
     pub(crate) outbox: Outbox,
-    /// By source shard.
+    /// The state of incoming transfers, keyed by source shard.
     inbox: BTreeMap<u32, Came>,
-    /// Send time and envelope of what the last command found no route for.
+    /// The send time and envelope of the message that the last command could not route.
     unrouted: Option<(u64, bytes::Bytes)>,
 }
 
@@ -127,7 +130,7 @@ impl Model {
         self.clock_ms.unwrap_or(0)
     }
 
-    /// The number of the next transfer from a shard.
+    /// Returns the next expected transfer number from a shard.
     pub(crate) fn next_from(&self, source_shard: u32) -> u64 {
         let came = self.inbox.get(&source_shard);
         came.map_or(1, |came| came.next_number)
@@ -138,12 +141,12 @@ impl Model {
         queue.is_some_and(|queue| queue.settings.fifo)
     }
 
-    /// When a partition's counts change by themselves.
+    /// Returns the next time at which a timeout changes the partition's counts.
     pub(crate) fn next_due_ms(&self, key: PartitionKey) -> Option<u64> {
         self.partitions[&key].next_due_ms(&self.queues[&key.0].settings)
     }
 
-    /// When something happens by itself from now on, soonest first.
+    /// Returns all future times at which a timeout expires, in ascending order.
     pub(crate) fn dues_ms(&self) -> Vec<u64> {
         let partitions = self.partitions.iter();
         let mut dues_ms: Vec<u64> = partitions
@@ -205,7 +208,8 @@ impl Model {
         }
     }
 
-    /// In a full house the session that was silent for longest makes room, if that is long.
+    /// Opens a session. At the session limit, evicts the least recently active session if it has
+    /// been idle long enough.
     fn open_session(&mut self, id: u64, clock_ms: u64) {
         let Rules {
             sessions_max,
@@ -224,8 +228,8 @@ impl Model {
         self.sessions.insert(id, Session::new(clock_ms));
     }
 
-    /// Exactly-once: what a command of a session answers, whether it runs now, ran before or is
-    /// refused.
+    /// Returns the outcome of a command under exactly-once semantics. The command is executed,
+    /// served from its stored outcome, or rejected.
     fn outcome_of(&mut self, session_id: u64, command: &proto::Command) -> proto::Outcome {
         let Some(session) = self.sessions.get(&session_id) else {
             return rejected(RejectionReason::Session);
@@ -276,8 +280,8 @@ impl Model {
             Operation::AcceptTransfers(accept) => self.accept_transfers(accept),
             Operation::TruncateOutbox(truncate) => self.truncate_outbox(truncate),
             Operation::MoveMessages(command) => self.move_messages(command),
-            Operation::Defer(_) => unreachable!("no generator defers"),
-            Operation::Publish(_) => unreachable!("no generator publishes"),
+            Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
+            Operation::Publish(_) => unreachable!("the generator never produces `Publish`"),
         }
     }
 
@@ -343,7 +347,8 @@ impl Model {
         done()
     }
 
-    /// The partition of a command at the present, or why the command is refused.
+    /// Returns the command's partition, advanced to the current time, or the outcome that rejects
+    /// the command.
     fn partition(
         &mut self,
         partition: &Option<proto::Partition>,
@@ -563,7 +568,7 @@ impl Model {
         }
     }
 
-    /// What a receive's answer carries: the messages of its outcome that are still there.
+    /// Returns the messages in a receive's outcome that still exist.
     fn bodies(
         &self,
         command: &proto::Command,
@@ -587,7 +592,7 @@ impl Model {
     }
 }
 
-/// The generator always names a partition.
+/// Returns the key of a partition. Generated commands always specify a partition.
 fn key_of(partition: &Option<proto::Partition>) -> PartitionKey {
     let partition = partition.as_ref().unwrap();
     (partition.queue, partition.index)

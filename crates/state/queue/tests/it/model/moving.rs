@@ -1,4 +1,4 @@
-//! Move tasks.
+//! The reference model for message move tasks.
 
 use squorum_proto::queue as proto;
 
@@ -6,7 +6,8 @@ use super::Desk;
 use super::partition::{Partition, State};
 
 impl Partition {
-    /// The position of a message that it found and has no route for.
+    /// Executes a move command. Returns the sequence number of the first message without a route,
+    /// if any.
     pub(super) fn send_on(
         &mut self,
         desk: &mut Desk<'_>,
@@ -43,7 +44,7 @@ impl Partition {
             let progress = self.progress.as_mut().unwrap();
             let Some(route) = fitting.next() else {
                 progress.unrouted = Some(proto::Unrouted { origin });
-                // It was taken and is put back.
+                // Mirror the real implementation, which selects the message and then puts it back.
                 self.messages[at].state = State::Chosen;
                 self.show(at);
                 return Some(seq);
@@ -65,7 +66,8 @@ impl Partition {
         None
     }
 
-    /// The first visible message of a standard queue that was not received too often.
+    /// Returns the next visible message of a standard queue, dead-lettering any that have reached
+    /// the maximum receive count.
     fn first_or_bury(&mut self, desk: &mut Desk<'_>) -> Option<u64> {
         loop {
             let seq = self.next_in_fairness(desk.rules)?;

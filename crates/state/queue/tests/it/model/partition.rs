@@ -1,4 +1,5 @@
-//! A partition: its messages in the order they were sent, and what standard and FIFO queues share.
+//! The reference model of a partition. This module stores messages in send order and contains the
+//! logic shared by standard and FIFO queues.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +11,22 @@ use super::Desk;
 use super::tenants::Tenants;
 use crate::outcome::sent;
 
-/// Messages received so often go to the back of a standard queue when they return.
+/// Receive count at which a message moves to the back of a standard queue when it becomes visible
+/// again.
 const RECEIVES_BEFORE_BACK_OF_QUEUE: u64 = 3;
-/// The lane of messages that a standard queue got with a delay.
+/// The lane for standard messages that are delayed, belong to a tenant or were transferred.
 const INDEXED_LANE: u32 = u32::MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
-    /// Of a standard queue, until this time.
+    /// The message is in a standard queue and is delayed until the given time.
     Delayed(u64),
-    /// Of a FIFO queue, until the queue's delay is over.
+    /// The message is in a FIFO queue and is waiting for the queue's delay to elapse.
     Immature,
     Visible,
-    /// Until this deadline.
+    /// The message is in flight until the given deadline.
     InFlight(u64),
-    /// Taken by the receive that is at work.
+    /// The message has been selected by the current receive.
     Chosen,
 }
 
@@ -33,19 +35,19 @@ pub(crate) struct Message {
     pub(crate) seq: u64,
     pub(crate) group_id: String,
     pub(crate) lane: u32,
-    /// Of a standard queue; 0 if it has none.
+    /// The message's tenant in a standard queue, or 0 if it has none.
     pub(crate) tenant: u32,
     pub(crate) sent_at_ms: u64,
     pub(crate) envelope: Bytes,
     pub(crate) state: State,
-    /// Standard: the place among visible messages.
+    /// The message's sort order among the visible messages of a standard queue.
     pub(crate) order: u64,
-    /// 0 if there is no delivery whose handle counts.
+    /// The number of the current delivery, or 0 if the message has no valid receipt handle.
     pub(crate) delivery_number: u64,
     pub(crate) receive_count: u64,
     pub(crate) first_received_at_ms: u64,
     pub(crate) received_at_ms: u64,
-    /// The partition that it was transferred from.
+    /// The partition that the message was transferred from, if any.
     pub(crate) source: Option<proto::Partition>,
 }
 
@@ -57,14 +59,14 @@ struct Deduplication {
     id: Bytes,
 }
 
-/// What an attempt id received.
+/// The recorded result of a receive attempt.
 #[derive(Clone, Debug)]
 pub(super) struct Attempt {
     pub(super) hash: Bytes,
     pub(super) expires_at_ms: u64,
     pub(super) deadline_ms: u64,
     pub(super) received: proto::Received,
-    /// Receives that gave them and were not undone.
+    /// Number of receives that returned these deliveries and have not been undone.
     pub(super) holders: u64,
 }
 
@@ -77,18 +79,19 @@ pub(crate) struct Status {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Partition {
-    /// Of the last message; they start from 1.
+    /// The sequence number of the most recent message. Sequence numbers start at 1.
     pub(super) last_seq: u64,
     pub(super) messages: Vec<Message>,
     deduplication: Vec<Deduplication>,
     pub(super) attempts: Vec<Attempt>,
-    /// FIFO groups that stand behind their head's place, because it was received and is back.
+    /// The positions of FIFO groups that moved to the back of the queue because their head became
+    /// visible again.
     pub(super) rotated: BTreeMap<String, u64>,
-    /// The last place behind all others.
+    /// The order most recently assigned at the back of the queue.
     last_place: u64,
-    /// That have emptied it.
+    /// Number of times the partition has been purged.
     pub(crate) purges: u32,
-    /// Of the last move task.
+    /// The progress of the most recent move task.
     pub(super) progress: Option<proto::MoveProgress>,
     pub(super) tenants: Tenants,
 }
@@ -110,10 +113,11 @@ impl Partition {
         self.last_seq + 1
     }
 
-    /// Does what time brought.
+    /// Processes all timeouts, delays and retention periods that have expired by `clock_ms`.
     pub(super) fn advance(&mut self, clock_ms: u64, settings: &proto::QueueSettings) {
         self.pass_time(clock_ms);
-        // Who comes back first stands first.
+        // Process messages in deadline order, because that determines their order at the back of
+        // the queue.
         let ends = self.messages.iter().map(|message| match message.state {
             State::InFlight(deadline) => deadline,
             _ => u64::MAX,
@@ -147,7 +151,7 @@ impl Partition {
             .retain(|attempt| attempt.expires_at_ms > clock_ms);
     }
 
-    /// Makes a message that was received visible again.
+    /// Makes a previously received message visible again.
     pub(super) fn give_back(&mut self, at: usize, fifo: bool) {
         self.show(at);
         if fifo {
@@ -159,7 +163,7 @@ impl Partition {
         }
     }
 
-    /// Puts a group behind the others whose head is visible again.
+    /// Moves a message's group to the back of the queue if the message is the group's head.
     fn group_goes_back(&mut self, at: usize) {
         let group_id = self.messages[at].group_id.clone();
         let mut before = self.messages[..at].iter();
@@ -169,7 +173,8 @@ impl Partition {
         }
     }
 
-    /// The place behind all that are there, and behind all that were put there before.
+    /// Allocates an order that sorts after every message, including those previously moved to the
+    /// back.
     pub(super) fn last_place(&mut self) -> u64 {
         self.last_place = self.next_seq().max(self.last_place + 1);
         self.last_place
@@ -180,7 +185,7 @@ impl Partition {
         let message = self.messages.remove(at);
         let mut before = self.messages[..at].iter();
         if before.all(|other| other.group_id != message.group_id) {
-            // The group has another head, which stands at its own place.
+            // The group has a new head, so it is ordered by that head's sequence number again.
             self.rotated.remove(&message.group_id);
         }
     }
@@ -242,7 +247,7 @@ impl Partition {
         sent
     }
 
-    /// Of a message that comes into a FIFO queue now.
+    /// Returns the initial state of a message added to a FIFO queue.
     fn state_of_new(&self, settings: &proto::QueueSettings) -> State {
         let immature = |message: &Message| message.state == State::Immature;
         if settings.delay_ms == 0 && !self.messages.iter().any(immature) {
@@ -289,7 +294,7 @@ impl Partition {
         }
     }
 
-    /// Stores a message that left another queue, or this one.
+    /// Stores a transferred message. The source may be another queue or this queue.
     pub(super) fn arrive(
         &mut self,
         clock_ms: u64,
@@ -315,7 +320,7 @@ impl Partition {
         self.keeps_its_past(clock_ms, settings, message, message.source);
     }
 
-    /// The message that was stored last has been received before, elsewhere or here.
+    /// Restores the receive history of the most recently stored message.
     fn keeps_its_past(
         &mut self,
         clock_ms: u64,
@@ -334,7 +339,7 @@ impl Partition {
         }
     }
 
-    /// Takes back what had left for a queue that is gone.
+    /// Restores a message whose destination queue no longer exists.
     pub(super) fn come_back(
         &mut self,
         clock_ms: u64,
@@ -376,7 +381,8 @@ impl Partition {
         }
     }
 
-    /// Lets a message leave that was received too often; false if it was not, or cannot leave.
+    /// Dead-letters a message that has reached its maximum receive count. Returns `false` if the
+    /// message is below that count or cannot be moved.
     pub(super) fn bury(&mut self, desk: &mut Desk<'_>, seq: u64) -> bool {
         let at = self.position_of(seq).unwrap();
         let message = &self.messages[at];
@@ -394,7 +400,8 @@ impl Partition {
         true
     }
 
-    /// One delivery of the message. With a visibility timeout of zero it does not go into flight.
+    /// Delivers a message once. With a visibility timeout of zero, the message is not put in
+    /// flight.
     pub(super) fn deliver(
         &mut self,
         at: usize,
@@ -423,7 +430,8 @@ impl Partition {
         delivered
     }
 
-    /// How many messages a receive may take at most. With a full flight that is none.
+    /// Returns the maximum number of messages that a receive may take, which is 0 at the in-flight
+    /// limit.
     pub(super) fn take_max(&self, in_flight_max: u64, receive: &proto::Receive) -> usize {
         let room = in_flight_max.saturating_sub(self.status().in_flight);
         room.min(receive.messages_max.into()) as usize
@@ -440,7 +448,7 @@ impl Partition {
         };
         let message = &self.messages[at];
         if !fifo && message.receive_count == 0 {
-            // No handle of a message that nobody received can be right.
+            // A message that has never been received has no valid receipt handle.
             return proto::EntryResult::Ok;
         }
         let current = message.delivery_number == delivery.delivery_number
@@ -480,14 +488,15 @@ impl Partition {
         proto::EntryResult::Ok
     }
 
-    /// Undoes the deliveries of a receive that nothing followed.
+    /// Undoes the deliveries of a receive that are still current.
     pub(super) fn release(&mut self, fifo: bool, received: &proto::Received) {
         if !received.attempt_hash.is_empty() {
             let same = |attempt: &&mut Attempt| {
                 attempt.hash == received.attempt_hash
                     && attempt.received.messages == received.messages
             };
-            // Without a record nobody knows who else has them.
+            // Without the attempt's record, another receive may hold the same deliveries, so they
+            // are kept.
             let Some(attempt) = self.attempts.iter_mut().find(same) else {
                 return;
             };
@@ -512,7 +521,7 @@ impl Partition {
                 message.first_received_at_ms = 0;
             }
             if fifo {
-                // As if it had not been received.
+                // The group keeps its position, as if the message had never been received.
                 self.show(at);
             } else {
                 self.give_back(at, false);
@@ -533,7 +542,7 @@ impl Partition {
         status
     }
 
-    /// When the counts change by themselves.
+    /// Returns the next time at which a timeout changes the partition's counts.
     pub(super) fn next_due_ms(&self, settings: &proto::QueueSettings) -> Option<u64> {
         let mut dues_ms: Vec<u64> = Vec::new();
         let oldest = self.oldest_sent_at_ms();
@@ -556,7 +565,7 @@ impl Partition {
         times.min()
     }
 
-    /// The times at which something happens by itself.
+    /// Returns all times at which a timeout, delay or record expires.
     pub(super) fn dues_ms(&self, settings: &proto::QueueSettings) -> Vec<u64> {
         let mut dues_ms = Vec::new();
         for message in &self.messages {

@@ -1,4 +1,4 @@
-//! A session of a gateway: which outcomes it acknowledged and which wait for that.
+//! The reference model of a gateway session, which tracks acknowledged and unacknowledged outcomes.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub(super) struct Session {
     acknowledged_below: u64,
     acknowledged: Vec<proto::NumberRange>,
     pub(super) outcomes: BTreeMap<u64, proto::Outcome>,
-    /// Where the receives took their messages from.
+    /// The partition of each receive, keyed by command number.
     pub(super) receives: BTreeMap<u64, PartitionKey>,
 }
 
@@ -48,7 +48,8 @@ impl Session {
                 .any(|range| (range.first..=range.last).contains(&number))
     }
 
-    /// Marks a receive as released, whether it ran or is still to come. Answers what it received.
+    /// Marks a receive as released, whether or not it has run yet. Returns its deliveries if it
+    /// has.
     pub(super) fn release(&mut self, number: u64) -> Option<(PartitionKey, proto::Received)> {
         if self.is_acknowledged(number) {
             return None;

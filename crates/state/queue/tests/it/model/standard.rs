@@ -1,4 +1,4 @@
-//! Receiving from a standard queue.
+//! The reference model for receiving from a standard queue.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::RejectionReason;

@@ -1,27 +1,28 @@
-//! Tenants of standard queues: which message goes next when some of them are noisy.
+//! The reference model for fair scheduling among the tenants of a standard queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Rules;
 use super::partition::{Message, Partition, State};
 
-/// A tenant is noisy with more than this part of what consumers do: one in so many.
+/// A tenant is noisy when it uses more than `1 / NOISY_SHARE` of the consumers' capacity.
 const NOISY_SHARE: u64 = 10;
-/// What consumers did is weighed less after so long.
+/// Sample duration at which the accumulated times are halved.
 const SAMPLE_MS_MAX: u64 = 60_000;
 
-/// Less than any number if the tenant is quiet; else what it has in flight, then its share of the time in
-/// millionths.
+/// A noisy tenant's number of in-flight messages and its share of in-flight time in parts per
+/// million.
 type Noise = (u64, u64);
 
-/// What consumers did since a tenant has had something visible.
+/// Consumer activity during the period in which a tenant has continuously had visible messages.
 #[derive(Clone, Copy, Debug)]
 struct Backlog {
     since_ms: u64,
-    /// Time in flight of the tenant's messages, and of all.
+    /// The in-flight time of the tenant's messages. `total_ms` is the in-flight time of all
+    /// messages.
     held_ms: u64,
     of_ms: u64,
-    /// The tenant's messages that were in flight.
+    /// Number of the tenant's messages that have been in flight.
     messages: u64,
 }
 
@@ -51,7 +52,8 @@ impl Partition {
         self.tenants.clock_ms = clock_ms;
     }
 
-    /// A message of the tenant is about to become visible.
+    /// Starts a new sample if the tenant has no visible messages. Call this just before one of its
+    /// messages becomes visible.
     pub(super) fn backlog_begins(&mut self, tenant: u32) {
         let visible = |message: &Message| message.state == State::Visible;
         let mut messages = self.messages.iter();
@@ -67,7 +69,8 @@ impl Partition {
         self.tenants.backlogs.insert(tenant, backlog);
     }
 
-    /// A message goes into flight or comes out of it.
+    /// Halves the tenant's sample if it is old enough. Call this whenever a message enters or
+    /// leaves the in-flight state.
     fn flight_changes(&mut self, at: usize) {
         let clock_ms = self.tenants.clock_ms;
         let tenant = self.messages[at].tenant;
@@ -97,15 +100,15 @@ impl Partition {
     pub(super) fn show(&mut self, at: usize) {
         self.leave_flight(at);
         if self.messages[at].state != State::Visible {
-            // It has left flight when the backlog begins.
+            // The message must not be counted as in flight when the new sample starts.
             self.messages[at].state = State::Chosen;
             self.backlog_begins(self.messages[at].tenant);
         }
         self.messages[at].state = State::Visible;
     }
 
-    /// What is visible, and what a receive takes next first: how noisy, at which place, of whom. Of a
-    /// quiet tenant the noise is `None`, which is less than any number.
+    /// Returns the visible messages in delivery order, as tuples of noise, order, sequence number
+    /// and tenant. The noise of a quiet tenant is `None`, which sorts first.
     fn in_fairness(&self, rules: Rules) -> BTreeSet<(Option<Noise>, u64, u64, u32)> {
         let visible = self.messages.iter();
         let visible = visible.filter(|message| message.state == State::Visible);
@@ -125,7 +128,8 @@ impl Partition {
         first.is_some_and(|(noise, ..)| noise.is_some())
     }
 
-    /// Noisy tenants with a visible message before that of every quiet tenant.
+    /// Returns the number of noisy tenants with a visible message that precedes all messages of
+    /// quiet tenants.
     pub(crate) fn noisy_tenants(&self, rules: Rules) -> u64 {
         let all = self.in_fairness(rules);
         let of_tenants = all.iter().filter(|(.., tenant)| *tenant != 0);
@@ -137,7 +141,8 @@ impl Partition {
         tenants.len() as u64
     }
 
-    /// How many messages a noisy tenant has in flight, and its share of the time.
+    /// Returns a noisy tenant's in-flight count and share of in-flight time, or `None` if the
+    /// tenant is quiet.
     fn noise(&self, tenant: u32, rules: Rules) -> Option<Noise> {
         let backlog = self.tenants.backlogs.get(&tenant)?;
         let busy = |message: &&Message| matches!(message.state, State::InFlight(_) | State::Chosen);
@@ -145,7 +150,7 @@ impl Partition {
         let own = self.messages.iter().filter(busy);
         let own = own.filter(|message| message.tenant == tenant).count() as u64;
         let crowds = own >= rules.noisy_in_flight_min && own * NOISY_SHARE > all;
-        // As many messages as tenants could have this share tell nothing at first.
+        // The first `NOISY_SHARE` messages are discounted until the sample is long enough.
         let is_long = self.tenants.clock_ms - backlog.since_ms >= SAMPLE_MS_MAX / 2;
         let untold = if is_long { 0.0 } else { NOISY_SHARE as f64 };
         let messages = backlog.messages as f64;

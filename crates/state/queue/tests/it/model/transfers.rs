@@ -1,4 +1,4 @@
-//! What leaves for other shards, and what comes from them.
+//! The reference model for transfers between shards.
 
 use std::collections::BTreeMap;
 
@@ -6,14 +6,14 @@ use bytes::Bytes;
 use squorum_proto::queue as proto;
 use squorum_types::{PartitionId, QueueId};
 
-/// What waits for one shard, and the number of the next.
+/// The pending transfers to one shard, and the next transfer number to assign.
 #[derive(Debug)]
 pub(crate) struct Waiting {
     pub(crate) next_number: u64,
     pub(crate) transfers: Vec<proto::Transfer>,
 }
 
-/// What came from one shard.
+/// The state of incoming transfers from one shard.
 #[derive(Debug)]
 pub(super) struct Came {
     pub(super) next_number: u64,
@@ -22,7 +22,7 @@ pub(super) struct Came {
 
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
-    /// By target shard.
+    /// The pending transfers, keyed by target shard.
     pub(crate) waiting: BTreeMap<u16, Waiting>,
 }
 
@@ -61,7 +61,7 @@ impl Outbox {
         waiting.next_number += 1;
     }
 
-    /// Takes out what is answered for.
+    /// Removes and returns the transfers that the target shard has acknowledged.
     pub(super) fn truncate(&mut self, shard: u16, below: u64) -> Vec<proto::Transfer> {
         let Some(waiting) = self.waiting.get_mut(&shard) else {
             return Vec::new();
@@ -72,15 +72,16 @@ impl Outbox {
     }
 }
 
-/// The envelope that a message has where it arrives.
+/// Returns the envelope that a message is expected to have after it arrives.
 pub(super) fn envelope_of(message: &proto::TransferredMessage) -> Bytes {
     let source = message.dead_letter_source.as_bytes();
-    // Field 10, a text, however short it is.
+    // Encode field 10 as a length-delimited string, even if it is empty.
     let field = [&[10 << 3 | 2, source.len() as u8], source].concat();
     [&message.envelope[..], &field].concat().into()
 }
 
-/// The field that is appended from feature level 5 on, when a message arrives at this position.
+/// Returns the encoded `id_changes` field for a message that arrives with the given partition and
+/// sequence number. The field is appended from feature level 5.
 pub(super) fn id_change_of(
     message: &proto::TransferredMessage,
     (partition, seq): (&proto::Partition, u64),

@@ -1,4 +1,4 @@
-//! The shards, their queues, and what became of every message.
+//! A simulated set of shards and queues that tracks where each message ends up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,16 +16,16 @@ const SHARDS: u16 = 3;
 const PARTITIONS: u16 = 2;
 const FIRST_STAMP_MS: u64 = 1_700_000_000_000;
 const SESSION: u64 = 1;
-/// The queues that are sent to, standard and FIFO.
+/// The IDs of the two source queues. The first is a standard queue and the second is FIFO.
 const SOURCES: [u64; 2] = [1, 2];
 
-/// A shard and the numbers of its one session.
+/// A shard and the next command number of its only session.
 struct Machine {
     replica: Replica,
     next_number: u64,
 }
 
-/// What a pump has sent, perhaps in vain, and the answer, perhaps lost.
+/// A request sent by an outbox relay. The request or its response may be lost.
 #[derive(Clone)]
 struct Sent {
     source: u16,
@@ -37,15 +37,15 @@ pub(super) struct World {
     machines: Vec<Machine>,
     now_ms: u64,
     receives_max: u64,
-    /// Each source's dead-letter queue, and the version of its settings.
+    /// The dead-letter queue and settings version of each source queue.
     targets: BTreeMap<u64, (u64, u64)>,
     next_queue: u64,
     dropped: BTreeSet<u64>,
     messages_sent: u64,
-    /// How often each message was handed out and deleted, and where.
+    /// For each message, the queues from which it was received and deleted.
     ended: BTreeMap<u64, Vec<u64>>,
     late: Vec<Sent>,
-    /// Answers on their way back, by source shard.
+    /// Delayed responses, each paired with the source shard that it is addressed to.
     answers: Vec<(u16, proto::TruncateOutbox)>,
     returned: usize,
 }
@@ -124,7 +124,7 @@ impl World {
         source == SOURCES[1]
     }
 
-    /// Gives a source a dead-letter queue that never was before.
+    /// Creates a new dead-letter queue and assigns it to a source queue.
     fn new_target(&mut self, source: u64) {
         let target = self.next_queue;
         self.next_queue += 1;
@@ -177,8 +177,7 @@ impl World {
         }
     }
 
-    /// Deletes a dead-letter queue with what it holds; shard by shard, so that some know before
-    /// others.
+    /// Drains a dead-letter queue, then drops it one shard at a time.
     pub(super) fn drop_target(&mut self, random: &mut Random) {
         let (target, _) = self.targets[&SOURCES[random.below(2) as usize]];
         if self.dropped.insert(target) {
@@ -226,7 +225,7 @@ impl World {
         assert!(matches!(outcome.kind, Some(Kind::Sent(_))), "{outcome:?}");
     }
 
-    /// Receives from a source, mostly in vain: what is not deleted comes back.
+    /// Receives from a source queue. Most messages are not deleted, so they become visible again.
     pub(super) fn receive(&mut self, random: &mut Random) {
         let source = SOURCES[random.below(2) as usize];
         let index = random.below(PARTITIONS.into()) as u16;
@@ -296,7 +295,7 @@ impl World {
         assert_eq!(
             source.is_empty(),
             is_source,
-            "{queue} has one from {source:?}"
+            "queue {queue} has a message with dead-letter source {source:?}"
         );
     }
 
@@ -313,7 +312,8 @@ impl World {
         }
     }
 
-    /// One round of a pump; what it read or heard may be lost or come again later.
+    /// Runs one round of an outbox relay. Its requests and responses may be lost or delivered again
+    /// later.
     pub(super) fn outbox_relay(&mut self, random: &mut Random) {
         let source = random.below(SHARDS.into()) as u16;
         let store = &self.machines[usize::from(source)].replica.store;
@@ -347,7 +347,8 @@ impl World {
         }
     }
 
-    /// What an earlier pump sent arrives (again), though others went on meanwhile.
+    /// Delivers a delayed or duplicate request from an earlier relay round, and possibly a delayed
+    /// response.
     pub(super) fn pump_late(&mut self, random: &mut Random) {
         if !self.late.is_empty() {
             let at = random.below(self.late.len() as u64) as usize;
@@ -377,7 +378,7 @@ impl World {
             gone: transferred.gone,
         };
         match random.below(4) {
-            // The answer is lost.
+            // Drop the response.
             0 => {}
             1 => self.answers.push((sent.source, truncate)),
             _ => {
@@ -386,7 +387,8 @@ impl World {
         }
     }
 
-    /// Pumps until nothing waits, then receives and deletes everything everywhere.
+    /// Runs the relays until all outboxes are empty, then receives and deletes all messages in
+    /// every queue.
     pub(super) fn drain(&mut self) {
         let mut random = Random::new(1);
         for _ in 0..1_000 {
@@ -400,7 +402,7 @@ impl World {
                 self.receive_all(queue);
             }
         }
-        assert!(!self.waits(), "something waits for ever");
+        assert!(!self.waits(), "the outboxes did not drain");
     }
 
     fn waits(&self) -> bool {
@@ -408,7 +410,7 @@ impl World {
         machines.any(|machine| machine.replica.shard.transfers_waiting() > 0)
     }
 
-    /// Receives and deletes what a queue holds; nothing leaves meanwhile.
+    /// Receives and deletes all messages in a queue, with dead-lettering disabled.
     fn receive_all(&mut self, queue: u64) {
         let mut version = 1;
         if let Some((_, of_source)) = self.targets.get(&queue).copied() {
@@ -417,7 +419,7 @@ impl World {
             self.targets.insert(queue, (target, version));
             self.configure(queue, version, self.is_fifo(queue), None);
         }
-        // Every visibility timeout is over.
+        // Advance the clock past every visibility timeout.
         self.now_ms += 1_000;
         for index in 0..PARTITIONS {
             let partition = PartitionId {
@@ -431,7 +433,10 @@ impl World {
                 }
                 for (delivered, message) in received.iter().zip(&messages) {
                     let expected = if version == 1 { self.receives_max } else { 0 };
-                    assert!(delivered.receive_count > expected, "counts do not go on");
+                    assert!(
+                        delivered.receive_count > expected,
+                        "the receive count was not preserved"
+                    );
                     self.delete(partition, version, delivered);
                     self.end(message, queue);
                 }
@@ -445,12 +450,12 @@ impl World {
             assert_eq!(
                 ends.len(),
                 1,
-                "SQUORUM_SEED={seed}: message {number} ended in {ends:?}"
+                "SQUORUM_SEED={seed}: message {number} was consumed from queues {ends:?}"
             );
         }
     }
 
-    /// Messages that ended in a dead-letter queue.
+    /// Returns the number of messages that were consumed from a dead-letter queue.
     pub(super) fn moved(&self) -> usize {
         let ends = self.ended.values().flatten();
         ends.filter(|queue| !SOURCES.contains(queue)).count()
