@@ -27,6 +27,7 @@
 //! - `peek` reads messages without receiving them.
 //! - `keys` defines the key layout.
 
+mod apply;
 mod commands;
 mod discards;
 mod envelopes;
@@ -49,6 +50,7 @@ mod sizes;
 mod step;
 mod stored_message;
 
+pub use apply::{CommandOutcome, ShardApplyResult};
 pub use discards::Discards;
 pub use envelopes::scan_envelopes;
 pub use keys::{messages_range, shard_range};
@@ -56,6 +58,6 @@ pub use limits::{ANSWER_BYTES, Limits};
 pub use outbox::{read_outbox, read_outbox_targets, targets_of};
 pub use partition::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 pub use peek::{PeekBounds, Peeked, PeekedRow, peek};
-pub use shard::{CommandOutcome, Shard, ShardApplyResult};
+pub use shard::Shard;
 pub use sizes::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
 pub use stored_message::{StoredMessage, read_message};

@@ -10,7 +10,7 @@ use squorum_types::{PartitionId, QueueId};
 use crate::Limits;
 use crate::garbage::Garbage;
 use crate::keys::ShardKeys;
-use crate::partition::{Partition, PartitionStatus, empty_row, generation_of};
+use crate::partition::{Partition, PartitionStatus, empty_row};
 use crate::queues::Queues;
 use crate::rows::{self, corrupt};
 use crate::step::Now;
@@ -140,7 +140,7 @@ impl Partitions {
     ) -> Result<Option<u32>, StoreError> {
         match self.cached.get(&id) {
             Some(cached) => Ok(Some(cached.partition.row.generation)),
-            None => generation_of(view, self.shard, id),
+            None => rows::read_generation(view, self.shard, id),
         }
     }
 

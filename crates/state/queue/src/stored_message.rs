@@ -7,8 +7,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::keys::{GenerationKeys, ShardKeys};
-use crate::partition::generation_of;
-use crate::rows::corrupt;
+use crate::rows::{corrupt, read_generation};
 use crate::step::Now;
 
 const VERSION: u8 = 1;
@@ -123,7 +122,7 @@ pub fn read_message<V: View>(
     seq: u64,
 ) -> Result<Option<StoredMessage>, StoreError> {
     let keys = ShardKeys::new(shard);
-    let Some(generation) = generation_of(view, keys, partition)? else {
+    let Some(generation) = read_generation(view, keys, partition)? else {
         return Ok(None);
     };
     read_in(view, keys.generation(partition, generation), lane, seq)

@@ -28,28 +28,11 @@ use squorum_types::{Feature, PartitionId};
 
 use crate::partition::Partition;
 use crate::queues::LiveQueue;
-use crate::shard::Shard;
+use crate::shard::{Ran, Shard};
 use crate::step::Step;
-use crate::stored_message::StoredMessage;
 
 /// Maximum number of transfers in a single command.
 const TRANSFERS_MAX: usize = 1024;
-
-/// The outcome of a command, together with the messages to include in the response.
-#[derive(Debug)]
-pub(crate) struct Ran {
-    pub(crate) outcome: Outcome,
-    pub(crate) messages: Vec<StoredMessage>,
-}
-
-impl From<Outcome> for Ran {
-    fn from(outcome: Outcome) -> Ran {
-        Ran {
-            outcome,
-            messages: Vec::new(),
-        }
-    }
-}
 
 /// Executes a command. The caller must have checked that the command is not a retry.
 pub(crate) fn run<T: Txn>(

@@ -3,9 +3,9 @@ use squorum_proto::queue::{MoveMessages, Outcome, RejectionReason};
 use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
-use super::{Ran, TRANSFERS_MAX, rejected};
+use super::{TRANSFERS_MAX, rejected};
 use crate::partition::is_well_formed;
-use crate::shard::Shard;
+use crate::shard::{Ran, Shard};
 
 /// Moves messages out of one partition on behalf of a message move task.
 pub(super) fn run<T: Txn>(

@@ -242,13 +242,3 @@ pub(crate) fn empty_row(generation: u32, next_seq: u64) -> PartitionRow {
         ..PartitionRow::default()
     }
 }
-
-/// Returns the current generation of a partition, or `None` if the partition does not exist.
-pub(crate) fn generation_of<V: View>(
-    view: &V,
-    shard: ShardKeys,
-    partition: PartitionId,
-) -> Result<Option<u32>, StoreError> {
-    let row: Option<PartitionRow> = rows::get(view, &shard.partition(partition))?;
-    Ok(row.map(|row| row.generation))
-}
