@@ -10,9 +10,9 @@ use crate::commands::{self, rejected};
 use crate::discards::Discards;
 use crate::partition::PartitionStatus;
 use crate::rows;
-use crate::session::Known;
-use crate::shard::{Ran, Shard};
-use crate::step::Now;
+use crate::session::CommandStatus;
+use crate::shard::{CommandResult, Shard};
+use crate::step::EntryTime;
 use crate::stored_message::{StoredMessage, read_in};
 
 /// The result of applying a log entry to a shard.
@@ -69,7 +69,7 @@ impl Shard {
             self.apply_batch(txn, batch, wants_bodies, &mut outcomes)?;
         }
         self.sessions.save(txn, self.clock(), &self.limits);
-        let now = Now::of(&self.row);
+        let now = EntryTime::from_row(&self.row);
         let statuses = self
             .partitions
             .save(txn, &mut self.queues, now, &self.limits)?;
@@ -101,25 +101,27 @@ impl Shard {
         wants_bodies: bool,
         outcomes: &mut Vec<CommandOutcome>,
     ) -> Result<(), StoreError> {
-        let (now, clocks) = (self.clock(), Now::of(&self.row));
+        let (now, clocks) = (self.clock(), EntryTime::from_row(&self.row));
         if opens_session(batch) {
             self.sessions.open(txn, batch.session, now, &self.limits);
         }
-        self.sessions.hear(txn, batch, now);
-        let mut answer_bytes = 0;
+        self.sessions.record_batch(txn, batch, now);
+        let mut response_bytes = 0;
         for command in &batch.commands {
-            let has_room = answer_bytes < self.limits.answer_bytes;
-            let wants_bodies_here = wants_bodies && has_room;
+            let has_capacity = response_bytes < self.limits.response_bytes;
+            let include_bodies = wants_bodies && has_capacity;
             let moved_bytes = self.moved_bytes;
-            let Ran { outcome, messages } =
-                self.once(txn, batch.session, command, wants_bodies_here)?;
+            let CommandResult { outcome, messages } =
+                self.run_once(txn, batch.session, command, include_bodies)?;
             let sizes = messages.iter().map(|message| message.envelope.len());
-            answer_bytes += sizes.sum::<usize>();
-            let messages = messages.into_iter().map(|message| message.shown(clocks));
+            response_bytes += sizes.sum::<usize>();
+            let messages = messages
+                .into_iter()
+                .map(|message| message.with_wall_clock(clocks));
             outcomes.push(CommandOutcome {
                 session: batch.session,
                 number: command.number,
-                left_out: wants_bodies && !has_room && gives_messages(&outcome),
+                left_out: wants_bodies && !has_capacity && returns_messages(&outcome),
                 moved: self.moved_bytes > moved_bytes,
                 outcome,
                 messages: messages.collect(),
@@ -129,21 +131,23 @@ impl Shard {
     }
 
     /// Executes a command, or returns its stored outcome if it has already been executed.
-    fn once<T: Txn>(
+    fn run_once<T: Txn>(
         &mut self,
         txn: &mut T,
         session_id: u64,
         command: &Command,
         wants_bodies: bool,
-    ) -> Result<Ran, StoreError> {
+    ) -> Result<CommandResult, StoreError> {
         let session = self.sessions.get(session_id);
         let Some(session) = session.filter(|_| command.number > 0) else {
             return Ok(rejected(RejectionReason::Session).into());
         };
-        match session.known(txn, self.keys, command.number)? {
-            Known::Acknowledged => return Ok(rejected(RejectionReason::Session).into()),
-            Known::Outcome(outcome) => return self.answer_again(txn, outcome, wants_bodies),
-            Known::New => {}
+        match session.command_status(txn, self.keys, command.number)? {
+            CommandStatus::Acknowledged => return Ok(rejected(RejectionReason::Session).into()),
+            CommandStatus::Outcome(outcome) => {
+                return self.replay_outcome(txn, outcome, wants_bodies);
+            }
+            CommandStatus::New => {}
         }
         let exempt = matches!(
             command.operation,
@@ -152,18 +156,18 @@ impl Shard {
         if session.window_len() >= self.limits.session_window && !exempt {
             return Ok(rejected(RejectionReason::WindowFull).into());
         }
-        let ran = commands::run(self, txn, session_id, command, wants_bodies)?;
+        let result = commands::run(self, txn, session_id, command, wants_bodies)?;
         self.session(session_id)?
-            .remember(command.number, ran.outcome.clone());
-        Ok(ran)
+            .remember(command.number, result.outcome.clone());
+        Ok(result)
     }
 
-    fn answer_again<V: View>(
+    fn replay_outcome<V: View>(
         &self,
         view: &V,
         outcome: Outcome,
         wants_bodies: bool,
-    ) -> Result<Ran, StoreError> {
+    ) -> Result<CommandResult, StoreError> {
         let mut messages = Vec::new();
         if let Some(Kind::Received(received)) = &outcome.kind
             && let Some(Ok(partition)) = received.partition.as_ref().map(PartitionId::try_from)
@@ -175,7 +179,7 @@ impl Shard {
                 messages.extend(read_in(view, keys, delivered.lane, delivered.seq)?);
             }
         }
-        Ok(Ran { outcome, messages })
+        Ok(CommandResult { outcome, messages })
     }
 }
 
@@ -185,6 +189,6 @@ fn opens_session(batch: &SessionBatch) -> bool {
     matches!(operation, Some(Operation::OpenSession(_))) && batch.session != 0
 }
 
-fn gives_messages(outcome: &Outcome) -> bool {
+fn returns_messages(outcome: &Outcome) -> bool {
     matches!(&outcome.kind, Some(Kind::Received(received)) if !received.messages.is_empty())
 }

@@ -72,9 +72,9 @@ impl Garbage {
             if position >= range.end {
                 continue;
             }
-            let doomed = keys_of(txn, &position.clone().max(range.start), &range.end, left)?;
-            left -= doomed.len();
-            for key in doomed {
+            let to_delete = keys_of(txn, &position.clone().max(range.start), &range.end, left)?;
+            left -= to_delete.len();
+            for key in to_delete {
                 position = key.clone();
                 txn.delete(key);
             }

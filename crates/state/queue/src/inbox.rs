@@ -43,8 +43,8 @@ impl Inbox {
     }
 
     /// Records whether the next transfer was accepted, and advances the watermark.
-    pub(crate) fn advance(&mut self, was_taken: bool) {
-        if !was_taken {
+    pub(crate) fn advance(&mut self, accepted: bool) {
+        if !accepted {
             self.row.gone.push(self.row.next_number);
         }
         self.row.next_number += 1;

@@ -27,7 +27,7 @@ pub(crate) trait IndexKey: Copy + Ord {
     /// Returns the lowest possible key with the given order.
     fn lowest(order: u64) -> Self;
     fn order(self) -> u64;
-    fn behind(self, prefix: Key) -> Key;
+    fn append_to(self, prefix: Key) -> Key;
     fn decode(suffix: &[u8]) -> Option<Self>;
 }
 
@@ -41,7 +41,7 @@ impl IndexKey for (u64, u64) {
         self.0
     }
 
-    fn behind(self, prefix: Key) -> Key {
+    fn append_to(self, prefix: Key) -> Key {
         prefix.with(self.0.to_be_bytes()).with(self.1.to_be_bytes())
     }
 
@@ -64,7 +64,7 @@ impl IndexKey for (u64, [u8; 16]) {
         self.0
     }
 
-    fn behind(self, prefix: Key) -> Key {
+    fn append_to(self, prefix: Key) -> Key {
         prefix.with(self.0.to_be_bytes()).with(self.1)
     }
 
@@ -247,6 +247,6 @@ impl<K: IndexKey> Index<K> {
     }
 
     fn disk_key(&self, keys: GenerationKeys, key: K) -> Key {
-        key.behind(keys.start(self.table))
+        key.append_to(keys.start(self.table))
     }
 }

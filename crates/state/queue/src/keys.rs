@@ -69,7 +69,7 @@ pub(crate) enum Table {
     Tenant = 25,
     /// The first visible message of each tenant, keyed by partition, generation, order and sequence
     /// number.
-    Turn = 26,
+    TenantHead = 26,
     /// The remaining visible messages of each tenant, keyed by partition, generation, tenant (4
     /// bytes), order and sequence number.
     TenantMessage = 27,
@@ -106,7 +106,7 @@ pub(crate) const GENERATION_TABLES: [Table; 16] = [
     Table::AttemptExpiry,
     Table::Expiry,
     Table::Tenant,
-    Table::Turn,
+    Table::TenantHead,
     Table::TenantMessage,
 ];
 
@@ -292,7 +292,7 @@ impl GenerationKeys {
     }
 
     /// Returns the key range of a tenant's messages that sort after `key`.
-    pub(crate) fn tenant_messages_behind(&self, tenant: u32, key: (u64, u64)) -> Range<Key> {
+    pub(crate) fn tenant_messages_after(&self, tenant: u32, key: (u64, u64)) -> Range<Key> {
         let last = (u64::MAX, u64::MAX);
         self.tenant_message(tenant, (key.0, key.1 + 1))..self.tenant_message(tenant, last)
     }

@@ -19,7 +19,7 @@ pub struct Limits {
     /// Limit on the total size of the message bodies returned for one batch. The receive that
     /// reaches the limit is returned in full, and later receives in the batch are returned without
     /// bodies.
-    pub answer_bytes: usize,
+    pub response_bytes: usize,
     /// Maximum number of unacknowledged outcomes per session.
     pub session_window: usize,
     pub sessions_max: usize,
@@ -28,7 +28,7 @@ pub struct Limits {
     /// Minimum idle time before a session can be evicted. When the shard already has `sessions_max`
     /// sessions, opening another evicts the one that has been idle longest. This value must be much
     /// longer than a command can remain pending.
-    pub session_quiet_ms: u64,
+    pub session_idle_ms: u64,
     /// Maximum number of steps that one command spends on each kind of background work.
     pub step_budget: usize,
     /// Limit on the total size of the message bodies that one entry moves out of partitions. Once
@@ -54,11 +54,11 @@ impl Default for Limits {
             window_entries: 512,
             window_entries_total: 32 * 1024,
             cached_partitions: 1024,
-            answer_bytes: ANSWER_BYTES,
+            response_bytes: ANSWER_BYTES,
             session_window: 8192,
             sessions_max: 256,
             session_ttl_ms: 60 * 60 * 1000,
-            session_quiet_ms: 10 * 60 * 1000,
+            session_idle_ms: 10 * 60 * 1000,
             step_budget: 1024,
             moved_bytes_max: 4 << 20,
             outbox_max: 64 * 1024,

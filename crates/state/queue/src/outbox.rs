@@ -179,16 +179,16 @@ pub fn read_outbox<V: View>(
         return Ok(Vec::new());
     };
     let mut transfers = Vec::new();
-    let (mut gathered, mut copied) = (0, 0);
+    let (mut bytes_read, mut copied) = (0, 0);
     for number in (head.first_number.max(from)..head.next_number).take(count) {
-        if gathered.max(copied / COPY_FACTOR) >= bytes {
+        if bytes_read.max(copied / COPY_FACTOR) >= bytes {
             break;
         }
         // The outbox may have been truncated since the head row was read.
         let Some(row) = view.get(&keys.outbox(target, number))? else {
             break;
         };
-        gathered += row.len();
+        bytes_read += row.len();
         let OutboxRow {
             target,
             message,

@@ -13,7 +13,7 @@ use crate::keys::ShardKeys;
 use crate::partition::{Partition, PartitionStatus, empty_row};
 use crate::queues::Queues;
 use crate::rows::{self, corrupt};
-use crate::step::Now;
+use crate::step::EntryTime;
 
 #[derive(Debug)]
 struct Cached {
@@ -80,7 +80,7 @@ impl Partitions {
         queue: QueueId,
         limits: &Limits,
     ) -> Result<(), StoreError> {
-        for id in self.of_queue(view, queue)? {
+        for id in self.ids_of_queue(view, queue)? {
             self.touch(view, id, limits)?;
         }
         Ok(())
@@ -96,7 +96,7 @@ impl Partitions {
         limits: &Limits,
     ) -> Result<u64, StoreError> {
         let mut removed = 0;
-        for id in self.of_queue(txn, queue)? {
+        for id in self.ids_of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
             removed += old.visible + old.in_flight + old.delayed;
             garbage.add(txn, self.shard, id, old.generation);
@@ -106,7 +106,7 @@ impl Partitions {
                 ..empty_row(old.generation + 1, old.next_seq)
             };
             rows::put(txn, self.shard.partition(id), &new);
-            self.forget(id);
+            self.uncache(id);
             self.touch(txn, id, limits)?;
         }
         Ok(removed)
@@ -120,12 +120,12 @@ impl Partitions {
         garbage: &mut Garbage,
     ) -> Result<u64, StoreError> {
         let mut removed = 0;
-        for id in self.of_queue(txn, queue)? {
+        for id in self.ids_of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
             removed += old.visible + old.in_flight + old.delayed;
             garbage.add(txn, self.shard, id, old.generation);
             txn.delete(self.shard.partition(id));
-            self.forget(id);
+            self.uncache(id);
             self.touched.insert(id);
         }
         Ok(removed)
@@ -155,7 +155,7 @@ impl Partitions {
 
     /// Returns the IDs of a queue's partitions on this shard, including any created by the current
     /// entry.
-    fn of_queue<V: View>(
+    fn ids_of_queue<V: View>(
         &self,
         view: &V,
         queue: QueueId,
@@ -180,7 +180,7 @@ impl Partitions {
         &mut self,
         txn: &mut T,
         queues: &mut Queues,
-        now: Now,
+        now: EntryTime,
         limits: &Limits,
     ) -> Result<Vec<(PartitionId, Option<PartitionStatus>)>, StoreError> {
         let mut statuses = Vec::with_capacity(self.touched.len());
@@ -204,7 +204,7 @@ impl Partitions {
     }
 
     /// Removes a partition from the cache.
-    fn forget(&mut self, id: PartitionId) {
+    fn uncache(&mut self, id: PartitionId) {
         if let Some(cached) = self.cached.remove(&id) {
             self.window_len -= cached.window_len;
         }
@@ -219,7 +219,7 @@ impl Partitions {
             let Some((&id, _)) = oldest else {
                 return;
             };
-            self.forget(id);
+            self.uncache(id);
         }
     }
 }

@@ -15,9 +15,9 @@ use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::index::IndexKey;
 use crate::keys::{GenerationKeys, INDEXED_LANE, ORDINARY_LANE, ShardKeys, Table};
-use crate::partition::scheduled_message_of;
+use crate::partition::scheduled_time;
 use crate::rows::{self, corrupt};
-use crate::step::Now;
+use crate::step::EntryTime;
 use crate::stored_message::{MessageHead, StoredMessage};
 
 /// Limits for a single peek. The scan stops as soon as any limit is reached.
@@ -73,7 +73,7 @@ pub fn peek<V: View>(
         keys: keys.generation(partition, row.generation),
         row,
         settings,
-        now: Now::of(&shard),
+        now: EntryTime::from_row(&shard),
         state,
     };
     walk.run(from, bounds)
@@ -84,7 +84,7 @@ struct Walk<'a, V> {
     keys: GenerationKeys,
     row: PartitionRow,
     settings: QueueSettings,
-    now: Now,
+    now: EntryTime,
     state: MessageState,
 }
 
@@ -112,7 +112,7 @@ impl<V: View> Walk<'_, V> {
                 let row = row.ok_or_else(|| corrupt("missing row in the message table"))?;
                 peeked.rows += 1;
                 bytes += row.len();
-                peeked.messages.extend(self.look(place, row)?);
+                peeked.messages.extend(self.read_if_in_state(place, row)?);
             }
         }
         Ok(peeked)
@@ -140,7 +140,11 @@ impl<V: View> Walk<'_, V> {
     }
 
     /// Decodes a message and returns it if it is in the requested state.
-    fn look(&self, place: PeekPlace, row: Bytes) -> Result<Option<PeekedRow>, StoreError> {
+    fn read_if_in_state(
+        &self,
+        place: PeekPlace,
+        row: Bytes,
+    ) -> Result<Option<PeekedRow>, StoreError> {
         let (head, _) = MessageHead::decode(&row)?;
         let fifo = self.settings.fifo;
         let is_untouched = !fifo && place.lane == ORDINARY_LANE && place.seq >= self.row.cursor_seq;
@@ -157,7 +161,7 @@ impl<V: View> Walk<'_, V> {
             (MessageState::Delayed, Some(mature_at))
         } else if delivery.is_none() && self.is_delayed(place, &head)? {
             let scheduled_message =
-                scheduled_message_of(head.due).map(|moment| self.now.counted(moment));
+                scheduled_time(head.due).map(|deliver_at| self.now.to_log_clock(deliver_at));
             (
                 MessageState::Delayed,
                 Some(scheduled_message.unwrap_or(head.due)),
@@ -176,10 +180,10 @@ impl<V: View> Walk<'_, V> {
         let message = StoredMessage::decode(place.seq, row)?;
         Ok(Some(PeekedRow {
             place,
-            message: message.shown(self.now),
+            message: message.with_wall_clock(self.now),
             receive_count,
-            first_received_at: first_received_at.map(|at| self.now.shown(at)),
-            visible_at: visible_at.map(|at| self.now.shown(at)),
+            first_received_at: first_received_at.map(|at| self.now.to_wall_clock(at)),
+            visible_at: visible_at.map(|at| self.now.to_wall_clock(at)),
         }))
     }
 
@@ -188,7 +192,7 @@ impl<V: View> Walk<'_, V> {
         if head.due <= head.sent_at {
             return Ok(false);
         }
-        let key = (head.due.0, place.seq).behind(self.keys.start(Table::Delay));
+        let key = (head.due.0, place.seq).append_to(self.keys.start(Table::Delay));
         self.view.contains(&key)
     }
 

@@ -17,7 +17,7 @@ use crate::rows::{self, corrupt};
 
 /// Assigns a sequence number to a new publication. For a duplicate, returns the sequence number and
 /// ID of the original instead.
-pub(crate) fn remember<T: Txn>(
+pub(crate) fn deduplicate<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
     now: Timestamp,
@@ -36,9 +36,9 @@ pub(crate) fn remember<T: Txn>(
         first_seq: 1,
         next_seq: 1,
     };
-    let mut remembered = rows::get(txn, &keys.publications())?.unwrap_or(none);
-    let (seq, id) = (remembered.next_seq, publication.id.clone());
-    remembered.next_seq += 1;
+    let mut range = rows::get(txn, &keys.publications())?.unwrap_or(none);
+    let (seq, id) = (range.next_seq, publication.id.clone());
+    range.next_seq += 1;
     let expires_at_ms = now.plus_ms(DEDUPLICATION_WINDOW_MS).0;
     let expiry = PublicationExpiryRow {
         expires_at_ms,
@@ -54,7 +54,7 @@ pub(crate) fn remember<T: Txn>(
         },
     );
     rows::insert(txn, keys.publication_expiry(seq), &expiry);
-    rows::put(txn, keys.publications(), &remembered);
+    rows::put(txn, keys.publications(), &range);
     Ok(SentMessage {
         seq,
         duplicate_of: Bytes::new(),
@@ -62,7 +62,7 @@ pub(crate) fn remember<T: Txn>(
 }
 
 /// Removes up to `budget` expired deduplication records.
-pub(crate) fn forget<T: Txn>(
+pub(crate) fn expire<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
     now: Timestamp,
@@ -71,7 +71,7 @@ pub(crate) fn forget<T: Txn>(
     let Some(before) = rows::get::<PublicationsRow, _>(txn, &keys.publications())? else {
         return Ok(());
     };
-    let mut remembered = before;
+    let mut range = before;
     for seq in (before.first_seq..before.next_seq).take(budget) {
         let expiry: Option<PublicationExpiryRow> = rows::get(txn, &keys.publication_expiry(seq))?;
         let expiry = expiry.ok_or_else(|| corrupt("missing publication expiry row"))?;
@@ -84,10 +84,10 @@ pub(crate) fn forget<T: Txn>(
             txn.delete(key);
         }
         txn.delete(keys.publication_expiry(seq));
-        remembered.first_seq += 1;
+        range.first_seq += 1;
     }
-    if remembered != before {
-        rows::put(txn, keys.publications(), &remembered);
+    if range != before {
+        rows::put(txn, keys.publications(), &range);
     }
     Ok(())
 }

@@ -36,7 +36,7 @@ const RANGES_MAX: usize = 16 * 1024;
 
 /// The status of a command number within a session.
 #[derive(Debug)]
-pub(crate) enum Known {
+pub(crate) enum CommandStatus {
     New,
     Acknowledged,
     Outcome(Outcome),
@@ -54,9 +54,9 @@ pub(crate) struct Session {
     /// first command number.
     row_of: BTreeMap<u64, u64>,
     /// Number of unacknowledged outcomes in each row.
-    kept_in_row: BTreeMap<u64, usize>,
+    unacknowledged_per_row: BTreeMap<u64, usize>,
     /// Outcomes produced by the current entry that have not been written yet.
-    fresh: Vec<NumberedOutcome>,
+    unsaved: Vec<NumberedOutcome>,
 }
 
 impl Session {
@@ -67,8 +67,8 @@ impl Session {
             acknowledged: BTreeMap::new(),
             last_seen: now,
             row_of: BTreeMap::new(),
-            kept_in_row: BTreeMap::new(),
-            fresh: Vec::new(),
+            unacknowledged_per_row: BTreeMap::new(),
+            unsaved: Vec::new(),
         }
     }
 
@@ -109,7 +109,7 @@ impl Session {
             for outcome in row.outcomes {
                 if !self.is_acknowledged(outcome.number) {
                     self.row_of.insert(outcome.number, first);
-                    *self.kept_in_row.entry(first).or_default() += 1;
+                    *self.unacknowledged_per_row.entry(first).or_default() += 1;
                 }
             }
         }
@@ -126,34 +126,34 @@ impl Session {
 
     /// Returns the number of unacknowledged outcomes.
     pub(crate) fn window_len(&self) -> usize {
-        self.row_of.len() + self.fresh.len()
+        self.row_of.len() + self.unsaved.len()
     }
 
-    pub(crate) fn known<V: View>(
+    pub(crate) fn command_status<V: View>(
         &self,
         view: &V,
         shard: ShardKeys,
         number: u64,
-    ) -> Result<Known, StoreError> {
+    ) -> Result<CommandStatus, StoreError> {
         if self.is_acknowledged(number) {
-            return Ok(Known::Acknowledged);
+            return Ok(CommandStatus::Acknowledged);
         }
-        if let Some(fresh) = self.fresh.iter().find(|outcome| outcome.number == number) {
-            return Ok(Known::Outcome(outcome_of(fresh)?));
+        if let Some(unsaved) = self.unsaved.iter().find(|outcome| outcome.number == number) {
+            return Ok(CommandStatus::Outcome(outcome_of(unsaved)?));
         }
         let Some(first) = self.row_of.get(&number) else {
-            return Ok(Known::New);
+            return Ok(CommandStatus::New);
         };
         let row = self.outcomes_row(view, shard, *first)?;
         let stored = row.outcomes.iter().find(|outcome| outcome.number == number);
-        Ok(Known::Outcome(outcome_of(stored.ok_or_else(|| {
-            corrupt("missing or malformed outcome row")
-        })?)?))
+        Ok(CommandStatus::Outcome(outcome_of(stored.ok_or_else(
+            || corrupt("missing or malformed outcome row"),
+        )?)?))
     }
 
     /// Stores the outcome of a new command.
     pub(crate) fn remember(&mut self, number: u64, outcome: Outcome) {
-        self.fresh.push(NumberedOutcome {
+        self.unsaved.push(NumberedOutcome {
             number,
             outcome: Some(outcome),
         });
@@ -167,12 +167,12 @@ impl Session {
         number: u64,
         outcome: Outcome,
     ) -> Result<(), StoreError> {
-        if let Some(fresh) = self
-            .fresh
+        if let Some(unsaved) = self
+            .unsaved
             .iter_mut()
             .find(|outcome| outcome.number == number)
         {
-            fresh.outcome = Some(outcome);
+            unsaved.outcome = Some(outcome);
             return Ok(());
         }
         let first = *self
@@ -204,27 +204,27 @@ impl Session {
         for range in ranges {
             self.add_range(range.first, range.last);
         }
-        self.raise_line();
+        self.raise_watermark();
         // A gateway can abandon a command by acknowledging it without having seen its outcome, and
         // that command may have run earlier in this entry.
-        let fresh = std::mem::take(&mut self.fresh).into_iter();
-        self.fresh = fresh
+        let unsaved = std::mem::take(&mut self.unsaved).into_iter();
+        self.unsaved = unsaved
             .filter(|outcome| !self.is_acknowledged(outcome.number))
             .collect();
         let known = self.row_of.keys().copied();
-        let gone: Vec<u64> = known
+        let acknowledged_numbers: Vec<u64> = known
             .filter(|number| self.is_acknowledged(*number))
             .collect();
-        for number in gone {
+        for number in acknowledged_numbers {
             let Some(first) = self.row_of.remove(&number) else {
                 continue;
             };
-            let Some(kept) = self.kept_in_row.get_mut(&first) else {
+            let Some(unacknowledged) = self.unacknowledged_per_row.get_mut(&first) else {
                 continue;
             };
-            *kept -= 1;
-            if *kept == 0 {
-                self.kept_in_row.remove(&first);
+            *unacknowledged -= 1;
+            if *unacknowledged == 0 {
+                self.unacknowledged_per_row.remove(&first);
                 txn.delete(shard.outcomes(self.id, first));
             }
         }
@@ -232,11 +232,11 @@ impl Session {
 
     /// Writes the changes made by the current entry.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, shard: ShardKeys) {
-        let outcomes = std::mem::take(&mut self.fresh);
+        let outcomes = std::mem::take(&mut self.unsaved);
         if let Some(first) = outcomes.first().map(|outcome| outcome.number) {
             self.row_of
                 .extend(outcomes.iter().map(|outcome| (outcome.number, first)));
-            self.kept_in_row.insert(first, outcomes.len());
+            self.unacknowledged_per_row.insert(first, outcomes.len());
             rows::insert(
                 txn,
                 shard.outcomes(self.id, first),
@@ -250,14 +250,19 @@ impl Session {
                 .map(|(&first, &last)| NumberRange { first, last })
                 .collect(),
             last_seen_ms: self.last_seen.0,
-            first_kept: self.kept_in_row.keys().next().copied().unwrap_or(u64::MAX),
+            first_kept: self
+                .unacknowledged_per_row
+                .keys()
+                .next()
+                .copied()
+                .unwrap_or(u64::MAX),
         };
         rows::put(txn, shard.session(self.id), &row);
     }
 
     /// Deletes all rows that belong to the session.
-    pub(crate) fn forget<T: Txn>(self, txn: &mut T, shard: ShardKeys) {
-        for first in self.kept_in_row.keys() {
+    pub(crate) fn delete<T: Txn>(self, txn: &mut T, shard: ShardKeys) {
+        for first in self.unacknowledged_per_row.keys() {
             txn.delete(shard.outcomes(self.id, *first));
         }
         txn.delete(shard.session(self.id));
@@ -274,7 +279,7 @@ impl Session {
         if first > last || last < self.acknowledged_below {
             return;
         }
-        let mut has_room = self.acknowledged.len() < RANGES_MAX;
+        let mut has_capacity = self.acknowledged.len() < RANGES_MAX;
         while let Some((&start, &end)) = self
             .acknowledged
             .range(..=last.saturating_add(1))
@@ -286,15 +291,15 @@ impl Session {
             first = first.min(start);
             last = last.max(end);
             self.acknowledged.remove(&start);
-            has_room = true;
+            has_capacity = true;
         }
-        if has_room {
+        if has_capacity {
             self.acknowledged.insert(first, last);
         }
     }
 
     /// Advances `acknowledged_below` past any ranges that it has reached, and removes those ranges.
-    fn raise_line(&mut self) {
+    fn raise_watermark(&mut self) {
         while let Some((&first, &last)) = self.acknowledged.first_key_value() {
             if first > self.acknowledged_below {
                 break;

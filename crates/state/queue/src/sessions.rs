@@ -17,7 +17,7 @@ pub(crate) struct Sessions {
     shard: ShardKeys,
     by_id: BTreeMap<u64, Session>,
     /// The sessions that have a batch in the current entry.
-    heard: BTreeSet<u64>,
+    active: BTreeSet<u64>,
 }
 
 impl Sessions {
@@ -37,7 +37,7 @@ impl Sessions {
         Ok(Sessions {
             shard,
             by_id,
-            heard: BTreeSet::new(),
+            active: BTreeSet::new(),
         })
     }
 
@@ -56,7 +56,7 @@ impl Sessions {
             return;
         }
         if self.by_id.len() >= limits.sessions_max {
-            self.make_room(txn, now, limits.session_quiet_ms);
+            self.evict_idle(txn, now, limits.session_idle_ms);
         }
         if self.by_id.len() < limits.sessions_max {
             self.by_id.insert(id, Session::new(id, now));
@@ -67,42 +67,47 @@ impl Sessions {
     ///
     /// A gateway opens a new session every time it starts. Without eviction, a node in a restart
     /// loop could use up all sessions and lock out the other gateways.
-    fn make_room<T: Txn>(&mut self, txn: &mut T, now: Timestamp, quiet_ms: u64) {
+    fn evict_idle<T: Txn>(&mut self, txn: &mut T, now: Timestamp, idle_ms: u64) {
         let sessions = self.by_id.iter();
         let oldest = sessions.min_by_key(|(_, session)| session.last_seen());
-        let quiet = oldest.filter(|(_, session)| session.last_seen().plus_ms(quiet_ms) <= now);
-        let id = quiet.map(|(id, _)| *id);
+        let idle = oldest.filter(|(_, session)| session.last_seen().plus_ms(idle_ms) <= now);
+        let id = idle.map(|(id, _)| *id);
         if let Some(session) = id.and_then(|id| self.by_id.remove(&id)) {
-            session.forget(txn, self.shard);
+            session.delete(txn, self.shard);
         }
     }
 
     /// Marks the batch's session as active and applies the batch's acknowledgements. Does nothing
     /// if the session does not exist.
-    pub(crate) fn hear<T: Txn>(&mut self, txn: &mut T, batch: &SessionBatch, now: Timestamp) {
+    pub(crate) fn record_batch<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        batch: &SessionBatch,
+        now: Timestamp,
+    ) {
         let Some(session) = self.by_id.get_mut(&batch.session) else {
             return;
         };
         session.touch(now);
         let (below, ranges) = (batch.acknowledged_below, &batch.acknowledged);
         session.acknowledge(txn, self.shard, below, ranges);
-        self.heard.insert(batch.session);
+        self.active.insert(batch.session);
     }
 
     /// Saves the sessions used by the current entry and removes expired sessions.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, now: Timestamp, limits: &Limits) {
-        let heard = std::mem::take(&mut self.heard);
-        for id in &heard {
+        let active = std::mem::take(&mut self.active);
+        for id in &active {
             if let Some(session) = self.by_id.get_mut(id) {
                 session.save(txn, self.shard);
             }
         }
         let ttl_ms = limits.session_ttl_ms;
-        let silent = self.by_id.extract_if(.., |id, session| {
-            !heard.contains(id) && session.last_seen().plus_ms(ttl_ms) <= now
+        let expired = self.by_id.extract_if(.., |id, session| {
+            !active.contains(id) && session.last_seen().plus_ms(ttl_ms) <= now
         });
-        for (_, session) in silent {
-            session.forget(txn, self.shard);
+        for (_, session) in expired {
+            session.delete(txn, self.shard);
         }
     }
 }

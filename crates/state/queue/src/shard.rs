@@ -21,14 +21,14 @@ const FORMAT: u32 = 1;
 
 /// The outcome of a command, together with the messages to include in the response.
 #[derive(Debug)]
-pub(crate) struct Ran {
+pub(crate) struct CommandResult {
     pub(crate) outcome: Outcome,
     pub(crate) messages: Vec<StoredMessage>,
 }
 
-impl From<Outcome> for Ran {
-    fn from(outcome: Outcome) -> Ran {
-        Ran {
+impl From<Outcome> for CommandResult {
+    fn from(outcome: Outcome) -> CommandResult {
+        CommandResult {
             outcome,
             messages: Vec::new(),
         }
@@ -151,7 +151,7 @@ impl Shard {
         queue: &LiveQueue,
         wants_bodies: bool,
         operation: impl FnOnce(&mut Partition, &mut Step<'_, T>) -> Result<Outcome, StoreError>,
-    ) -> Result<Ran, StoreError> {
+    ) -> Result<CommandResult, StoreError> {
         let (now, feature_level) = (self.clock(), self.feature_level());
         let partition = self.partitions.touch(txn, id, &self.limits)?;
         let mut step = Step {
@@ -172,7 +172,7 @@ impl Shard {
             messages: Vec::new(),
         };
         let outcome = operation(partition, &mut step)?;
-        Ok(Ran {
+        Ok(CommandResult {
             outcome,
             messages: step.messages,
         })

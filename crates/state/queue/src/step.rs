@@ -9,28 +9,28 @@ use crate::{Discards, Limits, StoredMessage};
 /// Durations are measured with the log clock, and stored rows use log clock timestamps. Timestamps
 /// sent to clients or to other shards are converted to wall-clock time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Now {
+pub(crate) struct EntryTime {
     /// The current time on the log clock.
     pub(crate) at: Timestamp,
     /// The offset of the wall clock from the log clock. Always 0 at feature level 1.
     pub(crate) wall_ahead_ms: i64,
 }
 
-impl Now {
-    pub(crate) fn of(shard: &ShardRow) -> Now {
-        Now {
+impl EntryTime {
+    pub(crate) fn from_row(shard: &ShardRow) -> EntryTime {
+        EntryTime {
             at: Timestamp(shard.clock_ms),
             wall_ahead_ms: shard.wall_ahead_ms,
         }
     }
 
     /// Converts a log clock timestamp to wall-clock time, using the current offset.
-    pub(crate) fn shown(self, at: Timestamp) -> Timestamp {
+    pub(crate) fn to_wall_clock(self, at: Timestamp) -> Timestamp {
         Timestamp(at.0.saturating_add_signed(self.wall_ahead_ms))
     }
 
     /// Converts a wall-clock time to a log clock timestamp, using the current offset.
-    pub(crate) fn counted(self, wall: Timestamp) -> Timestamp {
+    pub(crate) fn to_log_clock(self, wall: Timestamp) -> Timestamp {
         Timestamp(
             wall.0
                 .saturating_add_signed(self.wall_ahead_ms.saturating_neg()),
@@ -69,8 +69,8 @@ pub(crate) struct Step<'a, T> {
 }
 
 impl<T> Step<'_, T> {
-    pub(crate) fn time(&self) -> Now {
-        Now {
+    pub(crate) fn time(&self) -> EntryTime {
+        EntryTime {
             at: self.now,
             wall_ahead_ms: self.wall_ahead_ms,
         }
@@ -78,25 +78,25 @@ impl<T> Step<'_, T> {
 
     /// Converts a log clock timestamp to the wall-clock time reported to clients and other shards.
     /// The value 0 means "unset" and is returned unchanged.
-    pub(crate) fn shown_ms(&self, at_ms: u64) -> u64 {
+    pub(crate) fn to_wall_ms(&self, at_ms: u64) -> u64 {
         match at_ms {
             0 => 0,
-            _ => self.time().shown(Timestamp(at_ms)).0,
+            _ => self.time().to_wall_clock(Timestamp(at_ms)).0,
         }
     }
 
     /// Converts a wall-clock time received from another shard to a log clock timestamp. The value 0
     /// means "unset" and is returned unchanged.
-    pub(crate) fn counted_ms(&self, shown_ms: u64) -> u64 {
-        match shown_ms {
+    pub(crate) fn to_log_ms(&self, wall_ms: u64) -> u64 {
+        match wall_ms {
             0 => 0,
-            _ => self.time().counted(Timestamp(shown_ms)).0,
+            _ => self.time().to_log_clock(Timestamp(wall_ms)).0,
         }
     }
 
     /// Returns `true` if the current entry may move more messages out of partitions. Moves are
     /// limited because each one rewrites the message body.
-    pub(crate) fn has_room_to_move(&self) -> bool {
+    pub(crate) fn has_move_budget(&self) -> bool {
         *self.moved_bytes < self.limits.moved_bytes_max
     }
 

@@ -8,7 +8,7 @@ use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::keys::{GenerationKeys, ShardKeys};
 use crate::rows::{corrupt, read_generation};
-use crate::step::Now;
+use crate::step::EntryTime;
 
 const VERSION: u8 = 1;
 /// The row version in which a tenant field follows the message group ID.
@@ -95,9 +95,9 @@ impl MessageHead {
 
 impl StoredMessage {
     /// Converts the send time to wall-clock time for use in a response.
-    pub(crate) fn shown(self, now: Now) -> StoredMessage {
+    pub(crate) fn with_wall_clock(self, now: EntryTime) -> StoredMessage {
         StoredMessage {
-            sent_at: now.shown(self.sent_at),
+            sent_at: now.to_wall_clock(self.sent_at),
             ..self
         }
     }

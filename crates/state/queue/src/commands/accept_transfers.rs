@@ -33,15 +33,15 @@ pub(super) fn run<T: Txn>(
         for target in targets_of(transfer) {
             // Reject the whole command before changing anything. The sender configures the missing
             // queue on this shard and then retries.
-            if !is_decided(shard, txn, QueueId(target.queue))? {
+            if !is_queue_known(shard, txn, QueueId(target.queue))? {
                 return Ok(rejected(RejectionReason::VersionUnknown));
             }
         }
     }
     inbox.settle(accept.settled_below);
     for transfer in new {
-        let was_taken = take(shard, txn, transfer)?;
-        inbox.advance(was_taken);
+        let accepted = store_transfer(shard, txn, transfer)?;
+        inbox.advance(accepted);
     }
     let outcome = Outcome {
         kind: Some(Kind::Transferred(Transferred {
@@ -71,14 +71,22 @@ fn target_of(transfer: &Transfer) -> Option<PartitionId> {
 
 /// Returns `true` if this shard has either the queue's settings or a record that the queue was
 /// dropped.
-fn is_decided<T: Txn>(shard: &mut Shard, txn: &mut T, queue: QueueId) -> Result<bool, StoreError> {
+fn is_queue_known<T: Txn>(
+    shard: &mut Shard,
+    txn: &mut T,
+    queue: QueueId,
+) -> Result<bool, StoreError> {
     let row = shard.queues.get(txn, shard.keys, queue)?;
     Ok(row.is_some_and(|row| row.dropped || row.settings.is_some()))
 }
 
 /// Stores a transferred message, or delivers a fan-out batch to its recipients. Returns `false` if
 /// the message must be returned to the source shard.
-fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<bool, StoreError> {
+fn store_transfer<T: Txn>(
+    shard: &mut Shard,
+    txn: &mut T,
+    transfer: &Transfer,
+) -> Result<bool, StoreError> {
     if let Some(fan_out_batch) = &transfer.fan_out_batch {
         for recipient in &fan_out_batch.recipients {
             deliver(shard, txn, fan_out_batch, recipient)?;
@@ -90,13 +98,13 @@ fn take<T: Txn>(shard: &mut Shard, txn: &mut T, transfer: &Transfer) -> Result<b
     };
     let queue = shard.queues.live(txn, shard.keys, target.queue)?;
     // A FIFO queue requires a message group, and a standard queue does not accept one.
-    let suits = |fifo: bool| fifo != message.group_id.is_empty();
-    let Some(queue) = queue.filter(|queue| suits(queue.settings().fifo)) else {
+    let matches_queue_type = |fifo: bool| fifo != message.group_id.is_empty();
+    let Some(queue) = queue.filter(|queue| matches_queue_type(queue.settings().fifo)) else {
         return Ok(false);
     };
     shard.in_partition(txn, target, &queue, false, |partition, step| {
         partition.advance(step)?;
-        partition.arrive(step, message)?;
+        partition.accept_transfer(step, message)?;
         Ok(done())
     })?;
     Ok(true)

@@ -3,7 +3,7 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::QueueId;
 
 use super::{done, rejected};
-use crate::partition::is_well_formed;
+use crate::partition::is_valid_target;
 use crate::shard::Shard;
 
 /// Registers a queue on this shard, or updates its settings to a newer version.
@@ -18,7 +18,7 @@ pub(super) fn run<T: Txn>(
     let dead_letters = settings.dead_letters.as_ref();
     let well_formed = |dead_letters: &DeadLetters| {
         let target = dead_letters.target.as_ref();
-        dead_letters.receives_max > 0 && target.is_some_and(is_well_formed)
+        dead_letters.receives_max > 0 && target.is_some_and(is_valid_target)
     };
     if !dead_letters.is_none_or(well_formed) {
         return Ok(rejected(RejectionReason::Malformed));

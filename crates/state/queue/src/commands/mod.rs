@@ -28,7 +28,7 @@ use squorum_types::{Feature, PartitionId};
 
 use crate::partition::Partition;
 use crate::queues::LiveQueue;
-use crate::shard::{Ran, Shard};
+use crate::shard::{CommandResult, Shard};
 use crate::step::Step;
 
 /// Maximum number of transfers in a single command.
@@ -41,17 +41,17 @@ pub(crate) fn run<T: Txn>(
     session: u64,
     command: &Command,
     wants_bodies: bool,
-) -> Result<Ran, StoreError> {
+) -> Result<CommandResult, StoreError> {
     match &command.operation {
         Some(Operation::OpenSession(_)) => Ok(done().into()),
-        Some(Operation::Tick(tick)) => tick::run(shard, txn, tick).map(Ran::from),
+        Some(Operation::Tick(tick)) => tick::run(shard, txn, tick).map(CommandResult::from),
         Some(Operation::Configure(configure)) => {
-            configure::run(shard, txn, configure).map(Ran::from)
+            configure::run(shard, txn, configure).map(CommandResult::from)
         }
-        Some(Operation::Drop(drop)) => drop_queue::run(shard, txn, drop).map(Ran::from),
-        Some(Operation::Purge(purge)) => purge::run(shard, txn, purge).map(Ran::from),
+        Some(Operation::Drop(drop)) => drop_queue::run(shard, txn, drop).map(CommandResult::from),
+        Some(Operation::Purge(purge)) => purge::run(shard, txn, purge).map(CommandResult::from),
         Some(Operation::RaiseFeatureLevel(raise)) => {
-            raise_feature_level::run(shard, raise).map(Ran::from)
+            raise_feature_level::run(shard, raise).map(CommandResult::from)
         }
         Some(Operation::Send(send)) => {
             let (name, version) = (&send.partition, send.version);
@@ -91,18 +91,20 @@ pub(crate) fn run<T: Txn>(
             })
         }
         Some(Operation::Release(release)) => {
-            release::run(shard, txn, session, command.number, release).map(Ran::from)
+            release::run(shard, txn, session, command.number, release).map(CommandResult::from)
         }
         Some(Operation::AcceptTransfers(accept)) => {
-            accept_transfers::run(shard, txn, accept).map(Ran::from)
+            accept_transfers::run(shard, txn, accept).map(CommandResult::from)
         }
         Some(Operation::TruncateOutbox(truncate)) => {
-            truncate_outbox::run(shard, txn, truncate).map(Ran::from)
+            truncate_outbox::run(shard, txn, truncate).map(CommandResult::from)
         }
         Some(Operation::MoveMessages(command)) => {
             move_messages::run(shard, txn, command, wants_bodies)
         }
-        Some(Operation::Publish(publish)) => publish::run(shard, txn, publish).map(Ran::from),
+        Some(Operation::Publish(publish)) => {
+            publish::run(shard, txn, publish).map(CommandResult::from)
+        }
         Some(Operation::Defer(_)) | None => Ok(rejected(RejectionReason::Malformed).into()),
     }
 }
@@ -116,7 +118,7 @@ fn with_partition<T: Txn>(
     version: u64,
     wants_bodies: bool,
     operation: impl FnOnce(&mut Partition, &mut Step<'_, T>) -> Result<Outcome, StoreError>,
-) -> Result<Ran, StoreError> {
+) -> Result<CommandResult, StoreError> {
     let Some(Ok(id)) = name.as_ref().map(PartitionId::try_from) else {
         return Ok(rejected(RejectionReason::Malformed).into());
     };
@@ -134,7 +136,7 @@ fn with_partition<T: Txn>(
         } else {
             RejectionReason::VersionUnknown
         };
-        return Ok(refused_at(rejection, queue.version()).into());
+        return Ok(rejected_with_version(rejection, queue.version()).into());
     }
     shard.in_partition(txn, id, &queue, wants_bodies, operation)
 }
@@ -152,10 +154,10 @@ pub(crate) fn released() -> Outcome {
 }
 
 pub(crate) fn rejected(rejection: RejectionReason) -> Outcome {
-    refused_at(rejection, 0)
+    rejected_with_version(rejection, 0)
 }
 
-fn refused_at(rejection: RejectionReason, version: u64) -> Outcome {
+fn rejected_with_version(rejection: RejectionReason, version: u64) -> Outcome {
     Outcome {
         kind: Some(Kind::Rejected(Rejected {
             rejection: rejection.into(),

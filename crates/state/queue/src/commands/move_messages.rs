@@ -4,8 +4,8 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
 use super::{TRANSFERS_MAX, rejected};
-use crate::partition::is_well_formed;
-use crate::shard::{Ran, Shard};
+use crate::partition::is_valid_target;
+use crate::shard::{CommandResult, Shard};
 
 /// Moves messages out of one partition on behalf of a message move task.
 pub(super) fn run<T: Txn>(
@@ -13,12 +13,12 @@ pub(super) fn run<T: Txn>(
     txn: &mut T,
     command: &MoveMessages,
     wants_bodies: bool,
-) -> Result<Ran, StoreError> {
+) -> Result<CommandResult, StoreError> {
     let Some(Ok(id)) = command.partition.as_ref().map(PartitionId::try_from) else {
         return Ok(rejected(RejectionReason::Malformed).into());
     };
     let mut targets = command.routes.iter().map(|route| route.target.as_ref());
-    let routes_well_formed = targets.all(|target| target.is_some_and(is_well_formed));
+    let routes_well_formed = targets.all(|target| target.is_some_and(is_valid_target));
     if command.task == 0 || command.count as usize > TRANSFERS_MAX || !routes_well_formed {
         return Ok(rejected(RejectionReason::Malformed).into());
     }
@@ -32,7 +32,7 @@ pub(super) fn run<T: Txn>(
     shard.in_partition(txn, id, &queue, wants_bodies, |partition, step| {
         step.may_be_expired = !partition.advance(step)?;
         partition.begin_move(command.task);
-        partition.send_on(step, command)?;
+        partition.move_out(step, command)?;
         partition.advance_head(step)?;
         let progress = partition.row.move_progress.unwrap_or_default();
         Ok(Outcome {

@@ -23,7 +23,7 @@ pub(super) fn run<T: Txn>(
     txn: &mut T,
     publish: &Publish,
 ) -> Result<Outcome, StoreError> {
-    if shard.feature_level() < LEVEL || !publish.publications.iter().all(is_well_formed) {
+    if shard.feature_level() < LEVEL || !publish.publications.iter().all(is_valid_publication) {
         return Ok(rejected(RejectionReason::Malformed));
     }
     let is_full =
@@ -37,8 +37,8 @@ pub(super) fn run<T: Txn>(
     for publication in &publish.publications {
         let mut sent = SentMessage::default();
         if !publication.deduplication_hash.is_empty() {
-            sent = publications::remember(txn, keys, now, publication)?;
-            publications::forget(txn, keys, now, shard.limits.step_budget)?;
+            sent = publications::deduplicate(txn, keys, now, publication)?;
+            publications::expire(txn, keys, now, shard.limits.step_budget)?;
         }
         shard.discards.duplicate += u64::from(!sent.duplicate_of.is_empty());
         if sent.duplicate_of.is_empty() {
@@ -47,7 +47,7 @@ pub(super) fn run<T: Txn>(
             for (target, fan_out_batch) in
                 fan_out_batches.flat_map(|fan_out_batch| split(fan_out_batch, sent.seq, bytes_max))
             {
-                if target != shard.id || !deliver_here(shard, txn, &fan_out_batch)? {
+                if target != shard.id || !deliver_locally(shard, txn, &fan_out_batch)? {
                     last_numbers.insert(
                         target,
                         shard.outbox.push_fan_out_batch(txn, target, fan_out_batch),
@@ -77,7 +77,7 @@ pub(super) fn run<T: Txn>(
 /// Returns `false` if the batch must go through the outbox instead. This happens if the batch would
 /// overtake earlier publications of a FIFO topic, if the entry has reached its limit on copied
 /// bytes, or if a recipient queue is not live on this shard, which the outbox relay has to resolve.
-fn deliver_here<T: Txn>(
+fn deliver_locally<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
     fan_out_batch: &FanOutBatch,
@@ -140,8 +140,8 @@ fn shard_of(recipient: &Recipient) -> ShardId {
     )
 }
 
-fn is_well_formed(publication: &Publication) -> bool {
-    let has_place = |recipient: &Recipient| {
+fn is_valid_publication(publication: &Publication) -> bool {
+    let has_valid_target = |recipient: &Recipient| {
         let partition = recipient.partition.as_ref().map(PartitionId::try_from);
         matches!(partition, Some(Ok(_))) && u16::try_from(recipient.shard).is_ok()
     };
@@ -151,5 +151,5 @@ fn is_well_formed(publication: &Publication) -> bool {
             .fan_out_batches
             .iter()
             .all(|fan_out_batch| !fan_out_batch.envelope.is_empty())
-        && recipients_of(publication).all(has_place)
+        && recipients_of(publication).all(has_valid_target)
 }

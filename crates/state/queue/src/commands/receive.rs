@@ -33,8 +33,8 @@ pub(super) fn run<T: Txn>(
     if full || receive.replay_only {
         return Ok(received(Vec::new(), receive));
     }
-    let room = usize::try_from(step.limits.in_flight_max - partition.row.in_flight);
-    let count = room
+    let capacity = usize::try_from(step.limits.in_flight_max - partition.row.in_flight);
+    let count = capacity
         .unwrap_or(usize::MAX)
         .min(receive.messages_max as usize);
     let deliveries = if step.settings.fifo {
@@ -74,7 +74,7 @@ fn receive_fifo<T: Txn>(
     }
     partition.groups_served(step, served, timeout_ms)?;
     if let Some(attempt) = attempt {
-        partition.remember_attempt(step, attempt, &deliveries, timeout_ms)?;
+        partition.record_attempt(step, attempt, &deliveries, timeout_ms)?;
     }
     Ok(deliveries)
 }

@@ -5,7 +5,7 @@ use squorum_types::PartitionId;
 
 use super::{done, rejected, released};
 use crate::partition::Partition;
-use crate::session::Known;
+use crate::session::CommandStatus;
 use crate::shard::Shard;
 use crate::step::Step;
 
@@ -23,10 +23,10 @@ pub(super) fn run<T: Txn>(
         return Ok(rejected(RejectionReason::Malformed));
     }
     let keys = shard.keys;
-    match shard.session(session)?.known(txn, keys, number)? {
-        Known::Acknowledged => {}
-        Known::New => shard.session(session)?.remember(number, released()),
-        Known::Outcome(Outcome {
+    match shard.session(session)?.command_status(txn, keys, number)? {
+        CommandStatus::Acknowledged => {}
+        CommandStatus::New => shard.session(session)?.remember(number, released()),
+        CommandStatus::Outcome(Outcome {
             kind: Some(Kind::Received(received)),
         }) => {
             undo(shard, txn, &received)?;
@@ -35,7 +35,7 @@ pub(super) fn run<T: Txn>(
                 .session(session)?
                 .replace(txn, keys, number, released())?;
         }
-        Known::Outcome(_) => {}
+        CommandStatus::Outcome(_) => {}
     }
     Ok(done())
 }

@@ -5,7 +5,7 @@ use squorum_types::Timestamp;
 
 use super::rejected;
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
-use crate::partition::{Partition, State, scheduled_message};
+use crate::partition::{Partition, State, scheduled_due};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
@@ -92,13 +92,13 @@ fn send_one<T: Txn>(
         head.encode(&message.envelope),
     );
     if let Some(hash) = hash {
-        partition.remember_deduplication(step, hash, record, seq, message.id.clone());
+        partition.record_deduplication(step, hash, record, seq, message.id.clone());
         partition.join_group(step, &head.group_id, seq)?;
     } else if is_delayed {
         let due_ms = due.0;
         partition.change_state(step, seq, State::Absent, State::Delayed { tenant, due_ms })?;
     } else {
-        partition.show_new(step, seq, tenant)?;
+        partition.add_new_visible(step, seq, tenant)?;
     }
     Ok(SentMessage {
         seq,
@@ -114,7 +114,7 @@ fn due_of<T>(step: &Step<'_, T>, message: &NewMessage, sent_at: Timestamp) -> Ti
         _ if step.settings.fifo => sent_at,
         0 => sent_at.plus_ms(message.delay_ms),
         _ if !step.has_scheduled_messages => sent_at.max(deliver_at),
-        _ if deliver_at <= step.time().shown(sent_at) => sent_at,
-        _ => scheduled_message(deliver_at),
+        _ if deliver_at <= step.time().to_wall_clock(sent_at) => sent_at,
+        _ => scheduled_due(deliver_at),
     }
 }

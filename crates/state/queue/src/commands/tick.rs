@@ -33,6 +33,6 @@ pub(super) fn run<T: Txn>(
     }
     let budget = shard.limits.step_budget;
     shard.garbage.sweep(txn, shard.keys, budget)?;
-    publications::forget(txn, shard.keys, shard.clock(), budget)?;
+    publications::expire(txn, shard.keys, shard.clock(), budget)?;
     Ok(done())
 }

@@ -43,7 +43,7 @@ fn settle<T: Txn>(
         return Ok(());
     };
     if !arrived && let Some(target) = &row.target {
-        note_target_gone(shard, txn, source.queue, target.queue)?;
+        disable_dead_lettering(shard, txn, source.queue, target.queue)?;
     }
     let Some(queue) = shard.queues.live(txn, shard.keys, source.queue)? else {
         shard.discards.queue_deleted += u64::from(!arrived);
@@ -52,10 +52,10 @@ fn settle<T: Txn>(
     shard.in_partition(txn, source, &queue, false, |partition, step| {
         partition.advance(step)?;
         if !arrived {
-            partition.come_back(step, message)?;
+            partition.restore_transfer(step, message)?;
         }
-        if let Some(sent_on) = &message.r#move {
-            partition.settle_move(sent_on.task, arrived);
+        if let Some(redrive) = &message.r#move {
+            partition.settle_move(redrive.task, arrived);
         }
         Ok(done())
     })?;
@@ -64,7 +64,7 @@ fn settle<T: Txn>(
 
 /// Disables dead-lettering for a queue whose dead-letter queue has been deleted. Reconfiguring the
 /// queue enables it again.
-fn note_target_gone<T: Txn>(
+fn disable_dead_lettering<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
     source: QueueId,
@@ -74,8 +74,8 @@ fn note_target_gone<T: Txn>(
         return Ok(());
     };
     let dead_letters = queue.dead_letters();
-    let aim = dead_letters.and_then(|dead_letters| dead_letters.target.as_ref());
-    if aim.is_some_and(|aim| aim.queue == target) {
+    let configured_target = dead_letters.and_then(|dead_letters| dead_letters.target.as_ref());
+    if configured_target.is_some_and(|configured_target| configured_target.queue == target) {
         let row = QueueRow {
             dead_letters_gone: true,
             ..queue.row().clone()

@@ -2,7 +2,7 @@
 
 use squorum_store::{StoreError, Txn};
 
-use super::fair::lane_of;
+use super::fair::decode_u32;
 use super::fifo::GroupOrder;
 use super::{Partition, State};
 use crate::keys::INDEXED_LANE;
@@ -18,15 +18,15 @@ impl Partition {
         self.return_due(step)?;
         if step.settings.fifo {
             self.mature(step)?;
-            self.forget_deduplication(step)?;
-            self.forget_attempts(step)?;
+            self.expire_deduplication(step)?;
+            self.expire_attempts(step)?;
         } else {
             self.end_delays(step)?;
-            self.keep_scheduled_messages(step)?;
+            self.activate_scheduled_messages(step)?;
         }
-        let arrivals_behind = self.expire_arrivals(step)?;
-        let behind = self.advance_head(step)?;
-        Ok(!behind && !arrivals_behind)
+        let arrivals_lagging = self.expire_arrivals(step)?;
+        let head_lagging = self.advance_head(step)?;
+        Ok(!head_lagging && !arrivals_lagging)
     }
 
     /// Makes in-flight messages visible again once their visibility timeout has expired.
@@ -40,7 +40,7 @@ impl Partition {
             if deadline_ms > step.now.0 {
                 return Ok(());
             }
-            let delivery = self.received(step.txn, seq)?;
+            let delivery = self.required_delivery_row(step.txn, seq)?;
             self.return_from_flight(step, seq, delivery)?;
         }
         Ok(())
@@ -74,7 +74,7 @@ impl Partition {
         let tenant = if tenant.is_empty() {
             0
         } else {
-            lane_of(tenant)?
+            decode_u32(tenant)?
         };
         let ready = State::ready(tenant, seq, INDEXED_LANE);
         self.change_state(step, seq, State::Delayed { tenant, due_ms }, ready)
@@ -101,7 +101,7 @@ impl Partition {
             }
             self.row.mature_seq = seq + 1;
             self.change_state(step, seq, State::Immature, State::Visible)?;
-            self.head_appears(step, &head.group_id, seq, GroupOrder::OfHead)?;
+            self.on_message_visible(step, &head.group_id, seq, GroupOrder::OfHead)?;
         }
         Ok(())
     }

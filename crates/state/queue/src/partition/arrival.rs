@@ -28,7 +28,7 @@ const ENVELOPE_ID_CHANGES: u32 = 12;
 impl Partition {
     /// Stores a message transferred from another queue, and sets `dead_letter_source` in its
     /// envelope.
-    pub(crate) fn arrive<T: Txn>(
+    pub(crate) fn accept_transfer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         message: &TransferredMessage,
@@ -42,9 +42,9 @@ impl Partition {
             prost::encoding::message::encode(ENVELOPE_ID_CHANGES, &change, &mut envelope);
         }
         if message.r#move.is_some() {
-            return self.begin(step, message, &envelope);
+            return self.store_as_new(step, message, &envelope);
         }
-        self.settle_in(step, message, message.source, &envelope)
+        self.store_with_history(step, message, message.source, &envelope)
     }
 
     /// Returns the ID change to record for an arriving message, if any. As on AWS, a message moved
@@ -67,21 +67,21 @@ impl Partition {
 
     /// Restores a message whose destination queue no longer exists. The message is unchanged, but
     /// it is appended to the end of the partition.
-    pub(crate) fn come_back<T: Txn>(
+    pub(crate) fn restore_transfer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         message: &TransferredMessage,
     ) -> Result<(), StoreError> {
         let origin = match &message.r#move {
-            Some(sent_on) if message.receive_count > 0 => sent_on.origin,
-            Some(_) => return self.begin(step, message, &message.envelope),
+            Some(redrive) if message.receive_count > 0 => redrive.origin,
+            Some(_) => return self.store_as_new(step, message, &message.envelope),
             None => None,
         };
-        self.settle_in(step, message, origin, &message.envelope)
+        self.store_with_history(step, message, origin, &message.envelope)
     }
 
     /// Stores a transferred message as if it had just been sent.
-    fn begin<T: Txn>(
+    fn store_as_new<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         message: &TransferredMessage,
@@ -107,10 +107,10 @@ impl Partition {
         if fifo {
             return self.join_group(step, &message.group_id, seq);
         }
-        self.show_new(step, seq, tenant)
+        self.add_new_visible(step, seq, tenant)
     }
 
-    fn settle_in<T: Txn>(
+    fn store_with_history<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         message: &TransferredMessage,
@@ -124,7 +124,7 @@ impl Partition {
         } else {
             // Clamp the send time to the present, so that it is never later than that of the next
             // message, even if the wall clock has been adjusted.
-            Timestamp(step.counted_ms(message.sent_at_ms)).min(step.now)
+            Timestamp(step.to_log_ms(message.sent_at_ms)).min(step.now)
         };
         let lane = if fifo { ORDINARY_LANE } else { INDEXED_LANE };
         let tenant = if fifo { 0 } else { message.tenant };
@@ -138,7 +138,7 @@ impl Partition {
         step.txn.insert(key, head.encode(envelope));
         let delivery = DeliveryRow {
             receive_count: message.receive_count,
-            first_received_at_ms: step.counted_ms(message.first_received_at_ms),
+            first_received_at_ms: step.to_log_ms(message.first_received_at_ms),
             lane,
             group_id: message.group_id.clone(),
             sent_at_ms: if fifo { 0 } else { sent_at.0 },
@@ -150,7 +150,7 @@ impl Partition {
             self.put_delivery(step, seq, &delivery);
             return self.join_group(step, &message.group_id, seq);
         }
-        self.row.last_delayed_seq = seq;
+        self.row.last_indexed_seq = seq;
         let floor = &mut self.row.expiry_floor;
         if *floor == 0 {
             *floor = u64::MAX;
@@ -172,7 +172,7 @@ impl Partition {
             let Some((_, seq)) = first.filter(|(sent_at, _)| step.is_expired(*sent_at)) else {
                 return Ok(false);
             };
-            let delivery = self.received(step.txn, seq)?;
+            let delivery = self.required_delivery_row(step.txn, seq)?;
             self.remove_received(step, seq, delivery)?;
             step.discards.retention += 1;
         }

@@ -77,14 +77,14 @@ impl Partition {
     }
 
     /// Records the deliveries made for an attempt so that a retry can return them.
-    pub(crate) fn remember_attempt<T: Txn>(
+    pub(crate) fn record_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         hash: AttemptHash,
         deliveries: &[DeliveredMessage],
         visibility_timeout_ms: u64,
     ) -> Result<(), StoreError> {
-        self.forget_attempt(step, hash)?;
+        self.remove_attempt(step, hash)?;
         if deliveries.is_empty() || visibility_timeout_ms == 0 {
             return Ok(());
         }
@@ -123,12 +123,12 @@ impl Partition {
             rows::put(step.txn, key, &attempt);
             return Ok(false);
         }
-        self.forget_attempt(step, hash)?;
+        self.remove_attempt(step, hash)?;
         Ok(true)
     }
 
     /// Removes an attempt's record, if it exists.
-    pub(crate) fn forget_attempt<T: Txn>(
+    pub(crate) fn remove_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         hash: AttemptHash,
@@ -143,7 +143,7 @@ impl Partition {
     }
 
     /// Removes expired attempt records.
-    pub(crate) fn forget_attempts<T: Txn>(
+    pub(crate) fn expire_attempts<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
     ) -> Result<(), StoreError> {
@@ -152,7 +152,7 @@ impl Partition {
             let first = self.attempt_expiries.first(step.txn, self.keys, floor)?;
             match first {
                 Some(((expires_at_ms, hash), _)) if expires_at_ms <= step.now.0 => {
-                    self.forget_attempt(step, hash)?;
+                    self.remove_attempt(step, hash)?;
                 }
                 _ => return Ok(()),
             }

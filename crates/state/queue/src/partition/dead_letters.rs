@@ -14,13 +14,13 @@ use crate::stored_message::MessageHead;
 
 /// The action taken for a message that was selected for delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
-    HandedOut,
+pub(super) enum Disposition {
+    Deliver,
     /// The message expired or was dead-lettered, and is no longer in the partition.
-    Gone,
+    Removed,
     /// The message must be dead-lettered, but the current entry has reached its limit on moved
     /// bytes. This command delivers neither the message nor any that follow it.
-    Waits,
+    Blocked,
 }
 
 impl<T> Step<'_, T> {
@@ -30,8 +30,8 @@ impl<T> Step<'_, T> {
     pub(crate) fn dead_letters_of(&self, candidate: &Candidate) -> Option<&DeadLetters> {
         let receives = candidate.delivery.as_ref()?.receive_count;
         let dead_letters = self.dead_letters?;
-        let has_room = self.outbox.messages() < self.limits.outbox_max;
-        (receives >= dead_letters.receives_max && has_room).then_some(dead_letters)
+        let has_capacity = self.outbox.messages() < self.limits.outbox_max;
+        (receives >= dead_letters.receives_max && has_capacity).then_some(dead_letters)
     }
 }
 
@@ -42,17 +42,17 @@ impl Partition {
         &mut self,
         step: &mut Step<'_, T>,
         candidate: &Candidate,
-    ) -> Result<Fate, StoreError> {
-        if step.may_be_expired && self.end_expired(step, candidate)? {
-            return Ok(Fate::Gone);
+    ) -> Result<Disposition, StoreError> {
+        if step.may_be_expired && self.remove_if_expired(step, candidate)? {
+            return Ok(Disposition::Removed);
         }
         let (Some(dead_letters), Some(delivery)) =
             (step.dead_letters_of(candidate), &candidate.delivery)
         else {
-            return Ok(Fate::HandedOut);
+            return Ok(Disposition::Deliver);
         };
-        if !step.has_room_to_move() {
-            return Ok(Fate::Waits);
+        if !step.has_move_budget() {
+            return Ok(Disposition::Blocked);
         }
         let target = dead_letters.target.unwrap_or_default();
         let (partition, shard) = choose_target(&target, &candidate.group_id, candidate.seq);
@@ -60,10 +60,10 @@ impl Partition {
         let stored = stored.ok_or_else(|| corrupt("a delivery row refers to a missing message"))?;
         let message = TransferredMessage {
             envelope: stored.envelope,
-            sent_at_ms: step.shown_ms(stored.sent_at.0),
+            sent_at_ms: step.to_wall_ms(stored.sent_at.0),
             group_id: candidate.group_id.clone(),
             receive_count: delivery.receive_count,
-            first_received_at_ms: step.shown_ms(delivery.first_received_at_ms),
+            first_received_at_ms: step.to_wall_ms(delivery.first_received_at_ms),
             source: Some(self.id.into()),
             dead_letter_source: dead_letters.source_arn.clone(),
             r#move: None,
@@ -72,12 +72,12 @@ impl Partition {
         *step.moved_bytes += message.envelope.len();
         step.outbox.push(step.txn, shard, partition, message);
         self.remove_received(step, candidate.seq, delivery.clone())?;
-        Ok(Fate::Gone)
+        Ok(Disposition::Removed)
     }
 
     /// Removes a visible message if its retention period has expired. Returns `true` if the message
     /// was removed.
-    fn end_expired<T: Txn>(
+    fn remove_if_expired<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         candidate: &Candidate,
@@ -100,7 +100,7 @@ impl Partition {
 }
 
 /// Returns `true` if the target's partition count and shard count are both valid.
-pub(crate) fn is_well_formed(target: &TransferTarget) -> bool {
+pub(crate) fn is_valid_target(target: &TransferTarget) -> bool {
     let counts = [target.partition_count, target.shard_count];
     counts
         .iter()
@@ -114,7 +114,7 @@ pub(super) fn choose_target(
     seq: u64,
 ) -> (PartitionId, ShardId) {
     assert!(
-        is_well_formed(target),
+        is_valid_target(target),
         "transfer targets are validated before use"
     );
     let (queue, count) = (QueueId(target.queue), target.partition_count as u16);

@@ -25,7 +25,7 @@ impl Partition {
 
     /// Creates the deduplication record for a new message. If an expired record with the same hash
     /// has not been removed yet, it must be passed as `expired`.
-    pub(crate) fn remember_deduplication<T: Txn>(
+    pub(crate) fn record_deduplication<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         hash: [u8; 16],
@@ -56,7 +56,7 @@ impl Partition {
     }
 
     /// Removes expired deduplication records.
-    pub(crate) fn forget_deduplication<T: Txn>(
+    pub(crate) fn expire_deduplication<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
     ) -> Result<(), StoreError> {

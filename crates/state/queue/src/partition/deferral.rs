@@ -30,8 +30,8 @@ impl Partition {
         let has_other_delivery = !is_current && row.delivery_number != 0;
         // Undoing a delivery deletes the row when its receive count drops to 0. A transferred
         // message must keep its row, so its count is kept above 0.
-        let has_arrived = row.sent_at_ms > 0 || row.source.is_some();
-        if row.receive_count > u64::from(has_other_delivery) + u64::from(has_arrived) {
+        let was_transferred = row.sent_at_ms > 0 || row.source.is_some();
+        if row.receive_count > u64::from(has_other_delivery) + u64::from(was_transferred) {
             row.receive_count -= 1;
         }
         if is_current {
@@ -66,7 +66,7 @@ impl Partition {
             !numbers.any(|number| number == delivered.delivery_number)
         });
         if attempt.deliveries.is_empty() {
-            return self.forget_attempt(step, hash);
+            return self.remove_attempt(step, hash);
         }
         rows::put(step.txn, key, &attempt);
         Ok(())

@@ -94,7 +94,7 @@ impl Partition {
             seq,
             delivery_number: delivery.delivery_number,
             receive_count: delivery.receive_count,
-            first_received_at_ms: step.shown_ms(delivery.first_received_at_ms),
+            first_received_at_ms: step.to_wall_ms(delivery.first_received_at_ms),
             lane,
         };
         if visibility_timeout_ms == 0 {
@@ -144,7 +144,7 @@ impl Partition {
         if !step.settings.fifo {
             let back =
                 delivery.is_deferred || delivery.receive_count >= BACK_OF_QUEUE_RECEIVE_COUNT;
-            delivery.ready_order = if back { self.take_back_place() } else { seq };
+            delivery.ready_order = if back { self.next_back_order() } else { seq };
         }
         self.change_state(step, seq, from, self.state_of(step, seq, &delivery))?;
         self.put_delivery(step, seq, &delivery);
@@ -157,7 +157,7 @@ impl Partition {
         seq: u64,
         delivery: &DeliveryRow,
     ) {
-        self.missing_deliveries.forget(seq);
+        self.missing_deliveries.remove(seq);
         rows::put(step.txn, self.keys.delivery(seq), delivery);
     }
 
@@ -167,7 +167,7 @@ impl Partition {
         seq: u64,
         delivery: &DeliveryRow,
     ) {
-        self.missing_deliveries.forget(seq);
+        self.missing_deliveries.remove(seq);
         rows::insert(step.txn, self.keys.delivery(seq), delivery);
     }
 
@@ -192,7 +192,7 @@ impl Partition {
         let group_id = delivery.group_id.clone();
         self.put_visible(step, seq, self.state_of(step, seq, &delivery), delivery)?;
         if step.settings.fifo {
-            self.head_appears(step, &group_id, seq, order)?;
+            self.on_message_visible(step, &group_id, seq, order)?;
         }
         Ok(())
     }
@@ -221,7 +221,7 @@ impl Partition {
         self.change_state(step, seq, from, State::Visible)?;
         step.txn.delete(self.keys.delivery(seq));
         if step.settings.fifo {
-            return self.head_appears(step, &delivery.group_id, seq, GroupOrder::OfHead);
+            return self.on_message_visible(step, &delivery.group_id, seq, GroupOrder::OfHead);
         }
         // The cursor has already passed this message, so the message must be added to an index.
         let ready = State::ready(delivery.tenant, seq, delivery.lane);

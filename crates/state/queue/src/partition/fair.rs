@@ -19,9 +19,9 @@ use std::collections::BTreeMap;
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::Timestamp;
 
-use super::dead_letters::Fate;
+use super::dead_letters::Disposition;
 use super::sample::Sample;
-use super::tenants::Place;
+use super::tenants::SortKey;
 use super::{Candidate, Partition};
 use crate::Limits;
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
@@ -41,8 +41,8 @@ struct Taken {
 
 /// The first visible message of a tenant.
 #[derive(Clone, Copy, Debug)]
-struct Turn {
-    place: Place,
+struct TenantHead {
+    sort_key: SortKey,
     tenant: u32,
 }
 
@@ -56,20 +56,20 @@ struct Noise {
 
 /// The result of scanning the first visible message of each tenant.
 #[derive(Debug, Default)]
-struct Turns {
+struct TenantHeadScan {
     /// The earliest message that belongs to a quiet tenant.
-    quiet: Option<Turn>,
+    quiet: Option<TenantHead>,
     /// The first message of the noisy tenant with the lowest load.
-    noisy: Option<(Noise, Turn)>,
+    noisy: Option<(Noise, TenantHead)>,
     /// Number of noisy tenants whose first message precedes that of the first quiet tenant.
     noisy_tenants: u64,
 }
 
 /// The source of the next message to deliver.
 enum Next {
-    Ready(Place, u32),
+    Ready(SortKey, u32),
     Fresh,
-    Turn(Turn),
+    TenantHead(TenantHead),
 }
 
 /// The messages found by one scan from the cursor. They have never been received and have no
@@ -97,24 +97,24 @@ impl Partition {
             if chosen.len() == count {
                 break;
             }
-            let Some(next) = self.next_in_fairness(step, &mut fresh, &taken)? else {
+            let Some(next) = self.next_fair_message(step, &mut fresh, &taken)? else {
                 break;
             };
-            let (candidate, place) = self.candidate(step, next, &mut fresh)?;
-            match self.take(step, &candidate, place)? {
-                Fate::HandedOut => {
+            let (candidate, sort_key) = self.candidate(step, next, &mut fresh)?;
+            match self.take_candidate(step, &candidate, sort_key)? {
+                Disposition::Deliver => {
                     *taken.by_tenant.entry(candidate.tenant).or_default() += 1;
                     taken.messages += 1;
                     chosen.push(candidate);
                 }
-                Fate::Gone => {}
-                Fate::Waits => break,
+                Disposition::Removed => {}
+                Disposition::Blocked => break,
             }
         }
         Ok(chosen)
     }
 
-    fn next_in_fairness<T: Txn>(
+    fn next_fair_message<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         fresh: &mut Fresh,
@@ -123,56 +123,58 @@ impl Partition {
         let floor = &mut self.row.ready_floor;
         let ready = self.ready.first(step.txn, self.keys, floor)?;
         let ready = match ready {
-            Some((place, lane)) => Some((place, lane_of(&lane)?)),
+            Some((sort_key, lane)) => Some((sort_key, decode_u32(&lane)?)),
             None => None,
         };
         let fresh = fresh.peek().map(|(seq, _)| (*seq, *seq));
-        let turns = self.turns(step.txn, step.now, step.limits, taken)?;
-        let places = [
+        let tenant_heads = self.scan_tenant_heads(step.txn, step.now, step.limits, taken)?;
+        let sort_keys = [
             ready.map(|it| it.0),
             fresh,
-            turns.quiet.map(|turn| turn.place),
+            tenant_heads.quiet.map(|head| head.sort_key),
         ];
-        let Some(first) = places.into_iter().flatten().min() else {
-            return Ok(turns.noisy.map(|(_, turn)| Next::Turn(turn)));
+        let Some(first) = sort_keys.into_iter().flatten().min() else {
+            return Ok(tenant_heads.noisy.map(|(_, head)| Next::TenantHead(head)));
         };
-        Ok(Some(match (ready, turns.quiet) {
-            (Some((place, lane)), _) if place == first => Next::Ready(place, lane),
-            (_, Some(turn)) if turn.place == first => Next::Turn(turn),
+        Ok(Some(match (ready, tenant_heads.quiet) {
+            (Some((sort_key, lane)), _) if sort_key == first => Next::Ready(sort_key, lane),
+            (_, Some(head)) if head.sort_key == first => Next::TenantHead(head),
             _ => Next::Fresh,
         }))
     }
 
     /// Scans the tenant head index up to the first quiet tenant, and ranks the noisy tenants
     /// skipped along the way.
-    fn turns<V: View>(
+    fn scan_tenant_heads<V: View>(
         &mut self,
         view: &V,
         now: Timestamp,
         limits: &Limits,
         taken: &Taken,
-    ) -> Result<Turns, StoreError> {
-        let mut found = Turns::default();
+    ) -> Result<TenantHeadScan, StoreError> {
+        let mut found = TenantHeadScan::default();
         let (mut seen, mut wanted) = (0, 1);
         while seen < wanted && wanted <= limits.step_budget {
-            let floor = &mut self.row.turn_floor;
-            let turns = self.turns.first_many(view, self.keys, floor, wanted)?;
-            for (place, tenant) in turns.iter().skip(seen) {
-                let turn = Turn {
-                    place: *place,
-                    tenant: lane_of(tenant)?,
+            let floor = &mut self.row.tenant_head_floor;
+            let tenant_heads = self
+                .tenant_heads
+                .first_many(view, self.keys, floor, wanted)?;
+            for (sort_key, tenant) in tenant_heads.iter().skip(seen) {
+                let head = TenantHead {
+                    sort_key: *sort_key,
+                    tenant: decode_u32(tenant)?,
                 };
-                let Some(noise) = self.noise(view, now, limits, taken, turn.tenant)? else {
-                    found.quiet = Some(turn);
+                let Some(noise) = self.noise(view, now, limits, taken, head.tenant)? else {
+                    found.quiet = Some(head);
                     return Ok(found);
                 };
                 found.noisy_tenants += 1;
                 if found.noisy.is_none_or(|(least, _)| noise < least) {
-                    found.noisy = Some((noise, turn));
+                    found.noisy = Some((noise, head));
                 }
             }
-            let all = turns.len() < wanted;
-            seen = turns.len();
+            let all = tenant_heads.len() < wanted;
+            seen = tenant_heads.len();
             wanted = if all { seen } else { 2 * wanted };
         }
         Ok(found)
@@ -190,11 +192,11 @@ impl Partition {
         let row = self.tenants.get(view, self.keys, tenant)?;
         let in_flight = row.in_flight + taken.by_tenant.get(&tenant).copied().unwrap_or(0);
         let all_in_flight = self.row.in_flight + taken.messages;
-        let crowds =
+        let has_many_in_flight =
             in_flight >= limits.noisy_in_flight_min && in_flight * NOISY_SHARE > all_in_flight;
         let flight = self.row.flight.unwrap_or_default();
         let flight_ms = Sample::sum(&flight, self.row.in_flight, now);
-        let is_noisy = crowds || Sample::exceeds(row, NOISY_SHARE, flight_ms, now);
+        let is_noisy = has_many_in_flight || Sample::exceeds(row, NOISY_SHARE, flight_ms, now);
         Ok(is_noisy.then(|| Noise {
             in_flight,
             share: Sample::share(row, flight_ms, now),
@@ -203,19 +205,19 @@ impl Partition {
 
     /// Returns the number of tenants that are being skipped because they are noisy, and whether all
     /// visible messages belong to noisy tenants.
-    pub(super) fn held_back<V: View>(
+    pub(super) fn noisy_status<V: View>(
         &mut self,
         view: &V,
         now: Timestamp,
         limits: &Limits,
     ) -> Result<(u64, bool), StoreError> {
-        let of_tenants = self.visible_of_tenants();
-        if of_tenants == 0 {
+        let tenant_messages = self.visible_of_tenants();
+        if tenant_messages == 0 {
             return Ok((0, false));
         }
-        let turns = self.turns(view, now, limits, &Taken::default())?;
-        let noisy_only = turns.quiet.is_none() && of_tenants == self.row.visible;
-        Ok((turns.noisy_tenants, noisy_only))
+        let tenant_heads = self.scan_tenant_heads(view, now, limits, &Taken::default())?;
+        let noisy_only = tenant_heads.quiet.is_none() && tenant_messages == self.row.visible;
+        Ok((tenant_heads.noisy_tenants, noisy_only))
     }
 
     pub(super) fn visible_of_tenants(&self) -> u64 {
@@ -229,8 +231,8 @@ impl Partition {
         step: &Step<'_, T>,
         next: Next,
         fresh: &mut Fresh,
-    ) -> Result<(Candidate, Option<Place>), StoreError> {
-        let (place, tenant, lane) = match next {
+    ) -> Result<(Candidate, Option<SortKey>), StoreError> {
+        let (sort_key, tenant, lane) = match next {
             Next::Fresh => {
                 let (seq, message) = fresh
                     .next()
@@ -238,20 +240,20 @@ impl Partition {
                 let fresh = Candidate::fresh(seq, ORDINARY_LANE);
                 return Ok((Candidate { message, ..fresh }, None));
             }
-            Next::Ready(place, lane) => (place, 0, lane),
-            Next::Turn(turn) => (turn.place, turn.tenant, INDEXED_LANE),
+            Next::Ready(sort_key, lane) => (sort_key, 0, lane),
+            Next::TenantHead(head) => (head.sort_key, head.tenant, INDEXED_LANE),
         };
         let candidate = Candidate {
             tenant,
-            delivery: self.delivery_row(step.txn, place.1)?,
-            ..Candidate::fresh(place.1, lane)
+            delivery: self.delivery_row(step.txn, sort_key.1)?,
+            ..Candidate::fresh(sort_key.1, lane)
         };
-        Ok((candidate, Some(place)))
+        Ok((candidate, Some(sort_key)))
     }
 }
 
 /// Decodes the lane or tenant stored as the value of an index entry.
-pub(super) fn lane_of(value: &[u8]) -> Result<u32, StoreError> {
+pub(super) fn decode_u32(value: &[u8]) -> Result<u32, StoreError> {
     let bytes = value.first_chunk::<4>();
     let bytes = bytes.ok_or_else(|| corrupt("malformed index value"))?;
     Ok(u32::from_be_bytes(*bytes))

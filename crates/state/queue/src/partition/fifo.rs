@@ -18,7 +18,7 @@ use bytes::Bytes;
 use squorum_proto::queue::GroupRow;
 use squorum_store::{Cursor, StoreError, Txn, View};
 
-use super::dead_letters::Fate;
+use super::dead_letters::Disposition;
 use super::{Candidate, Partition, State};
 use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::{self, corrupt};
@@ -54,23 +54,23 @@ impl Partition {
         count: usize,
     ) -> Result<(Vec<Candidate>, Vec<Served>), StoreError> {
         for _ in 0..step.limits.step_budget {
-            let (chosen, served) = self.look_for_fifo(step, count)?;
-            let mut some_went = false;
+            let (chosen, served) = self.find_fifo_candidates(step, count)?;
+            let mut removed_any = false;
             for candidate in &chosen {
                 match self.expire_or_move(step, candidate)? {
-                    Fate::HandedOut => {}
-                    Fate::Gone => some_went = true,
-                    Fate::Waits => return Ok((Vec::new(), Vec::new())),
+                    Disposition::Deliver => {}
+                    Disposition::Removed => removed_any = true,
+                    Disposition::Blocked => return Ok((Vec::new(), Vec::new())),
                 }
             }
-            if !some_went {
+            if !removed_any {
                 return Ok((chosen, served));
             }
         }
         Ok((Vec::new(), Vec::new()))
     }
 
-    fn look_for_fifo<T: Txn>(
+    fn find_fifo_candidates<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         count: usize,
@@ -119,7 +119,7 @@ impl Partition {
         for Served { group_id, mut row } in served {
             self.make_unavailable(step, &mut row);
             if visibility_timeout_ms == 0 {
-                let position = self.take_back_place();
+                let position = self.next_back_order();
                 self.make_available(step, &group_id, &mut row, position);
             }
             rows::put(step.txn, self.keys.message_group(&group_id), &row);
@@ -156,7 +156,7 @@ impl Partition {
             ..GroupRow::default()
         });
         group.count += 1;
-        self.successors.joined(group_id, seq);
+        self.successors.push(group_id, seq);
         if group.head_seq == seq && seq < self.row.mature_seq {
             self.make_available(step, group_id, &mut group, seq);
         }
@@ -183,20 +183,20 @@ impl Partition {
         if group.head_seq == seq {
             self.make_unavailable(step, &mut group);
             if group.count == 0 {
-                self.successors.emptied(group_id, seq);
+                self.successors.remove_group(group_id, seq);
                 step.txn.delete(row_key);
                 return Ok(());
             }
             group.head_seq = self.next_in_group(step.txn, group_id, seq)?;
-            self.offer(step, group_id, &mut group)?;
+            self.make_available_if_ready(step, group_id, &mut group)?;
         }
-        self.successors.left(seq);
+        self.successors.remove(seq);
         rows::put(step.txn, row_key, &group);
         Ok(())
     }
 
     /// Makes a group available if the message that just became visible is the group's head.
-    pub(crate) fn head_appears<T: Txn>(
+    pub(crate) fn on_message_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         group_id: &str,
@@ -207,7 +207,7 @@ impl Partition {
         if group.head_seq == seq && group.position == 0 {
             let position = match order {
                 GroupOrder::OfHead => seq,
-                GroupOrder::Last => self.take_back_place(),
+                GroupOrder::Last => self.next_back_order(),
             };
             self.make_available(step, group_id, &mut group, position);
             rows::put(step.txn, self.keys.message_group(group_id), &group);
@@ -216,7 +216,7 @@ impl Partition {
     }
 
     /// Makes a group available, at the position of its head, if the head is deliverable.
-    fn offer<T: Txn>(
+    fn make_available_if_ready<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         group_id: &str,
@@ -303,7 +303,7 @@ impl Partition {
         {
             seqs.push(trailing_seq(key).ok_or_else(|| corrupt("malformed group message key"))?);
         }
-        self.successors.found(&seqs);
+        self.successors.record_run(&seqs);
         seqs.get(1)
             .copied()
             .ok_or_else(|| corrupt("a group has fewer messages than its row records"))

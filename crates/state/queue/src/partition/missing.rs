@@ -14,10 +14,10 @@ const WORD_BITS: u64 = u64::BITS as u64;
 /// A subset of the sequence numbers that have no row in a table. The numbers tend to be clustered,
 /// so they are stored as a sparse bitmap.
 #[derive(Debug, Default)]
-pub(super) struct Missing(BTreeMap<u64, u64>);
+pub(super) struct MissingRows(BTreeMap<u64, u64>);
 
-impl Missing {
-    pub(super) fn note(&mut self, seq: u64) {
+impl MissingRows {
+    pub(super) fn insert(&mut self, seq: u64) {
         if self.0.len() < WORDS_MAX {
             *self.0.entry(seq / WORD_BITS).or_default() |= bit(seq);
         }
@@ -25,7 +25,7 @@ impl Missing {
 
     /// Removes `seq` from the cache. Call this when the row is written, or when it will never be
     /// looked up again.
-    pub(super) fn forget(&mut self, seq: u64) {
+    pub(super) fn remove(&mut self, seq: u64) {
         if let Entry::Occupied(mut word) = self.0.entry(seq / WORD_BITS) {
             *word.get_mut() &= !bit(seq);
             if *word.get() == 0 {
@@ -53,16 +53,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn positions_share_words_and_leave_nothing_behind() {
-        let mut missing = Missing::default();
+    fn sequence_numbers_share_words_and_empty_words_are_removed() {
+        let mut missing = MissingRows::default();
         for seq in [0, 1, 63, 64] {
-            missing.note(seq);
+            missing.insert(seq);
         }
-        missing.forget(1);
+        missing.remove(1);
         let known = Vec::from_iter((0..200).filter(|seq| missing.contains(*seq)));
         assert_eq!((known, missing.len()), (vec![0, 63, 64], 2));
         for seq in [0, 63, 64, 65] {
-            missing.forget(seq);
+            missing.remove(seq);
         }
         assert_eq!(missing.len(), 0);
     }

@@ -45,7 +45,7 @@ use squorum_proto::queue::{DeliveryRow, PartitionRow};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{PartitionId, Timestamp};
 
-use self::missing::Missing;
+use self::missing::MissingRows;
 use self::scheduled_messages::SCHEDULED;
 use self::successors::Successors;
 use self::tenants::Tenants;
@@ -56,9 +56,9 @@ use crate::step::Step;
 use crate::{Limits, rows};
 
 pub(crate) use attempts::{AttemptHash, Replay};
-pub(crate) use dead_letters::is_well_formed;
+pub(crate) use dead_letters::is_valid_target;
 pub(crate) use delivery::Candidate;
-pub(crate) use scheduled_messages::{scheduled_message, scheduled_message_of};
+pub(crate) use scheduled_messages::{scheduled_due, scheduled_time};
 pub(crate) use state::State;
 pub use status::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 
@@ -83,14 +83,14 @@ pub(crate) struct Partition {
     /// before them.
     expiries: Index<(u64, u64)>,
     /// Index of the first visible message of each tenant.
-    turns: Index<(u64, u64)>,
+    tenant_heads: Index<(u64, u64)>,
     tenants: Tenants,
     /// Cached links between consecutive messages of a group. Used only by FIFO queues.
     successors: Successors,
     /// Sequence numbers of removed messages that the head has not passed yet.
-    missing_messages: Missing,
+    missing_messages: MissingRows,
     /// Sequence numbers of FIFO messages that have never been received.
-    missing_deliveries: Missing,
+    missing_deliveries: MissingRows,
     /// The cached send time of the message at the head, if known.
     head_sent_at_ms: Option<u64>,
 }
@@ -119,11 +119,11 @@ impl Partition {
             deduplication_expiries: Index::new(Table::DeduplicationExpiry, window),
             attempt_expiries: Index::new(Table::AttemptExpiry, window),
             expiries: Index::new(Table::Expiry, window),
-            turns: Index::new(Table::Turn, window),
+            tenant_heads: Index::new(Table::TenantHead, window),
             tenants: Tenants::default(),
             successors: Successors::default(),
-            missing_messages: Missing::default(),
-            missing_deliveries: Missing::default(),
+            missing_messages: MissingRows::default(),
+            missing_deliveries: MissingRows::default(),
             head_sent_at_ms: None,
         })
     }
@@ -148,7 +148,7 @@ impl Partition {
             + self.deduplication_expiries.len()
             + self.attempt_expiries.len()
             + self.expiries.len()
-            + self.turns.len()
+            + self.tenant_heads.len()
             + self.successors.len()
             + self.missing_messages.len()
             + self.missing_deliveries.len()
@@ -166,7 +166,11 @@ impl Partition {
     }
 
     /// Returns the delivery row of a message. A missing row is reported as corruption.
-    fn received<V: View>(&self, view: &V, seq: u64) -> Result<DeliveryRow, StoreError> {
+    fn required_delivery_row<V: View>(
+        &self,
+        view: &V,
+        seq: u64,
+    ) -> Result<DeliveryRow, StoreError> {
         let delivery = self.delivery_row(view, seq)?;
         delivery.ok_or_else(|| corrupt("an index entry refers to a missing delivery row"))
     }
@@ -176,16 +180,16 @@ impl Partition {
         let seq = self.row.next_seq;
         self.row.next_seq += 1;
         if step.settings.fifo {
-            self.missing_deliveries.note(seq);
+            self.missing_deliveries.insert(seq);
         }
         seq
     }
 
     /// Allocates an order that sorts after every stored message, including those previously moved
     /// to the back of the queue.
-    fn take_back_place(&mut self) -> u64 {
-        self.row.back_place = self.row.next_seq.max(self.row.back_place + 1);
-        self.row.back_place
+    fn next_back_order(&mut self) -> u64 {
+        self.row.last_back_order = self.row.next_seq.max(self.row.last_back_order + 1);
+        self.row.last_back_order
     }
 
     /// Returns the send time for a new message. Send times never decrease as sequence numbers
@@ -211,7 +215,7 @@ impl Partition {
             return Ok(None);
         }
         let lanes = match self.row.flight {
-            _ if seq > self.row.last_delayed_seq => &[ORDINARY_LANE][..],
+            _ if seq > self.row.last_indexed_seq => &[ORDINARY_LANE][..],
             None => &[ORDINARY_LANE, INDEXED_LANE],
             // If the partition has tenants, most messages are likely to be in the indexed lane.
             Some(_) => &[INDEXED_LANE, ORDINARY_LANE],

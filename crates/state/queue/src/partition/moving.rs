@@ -30,9 +30,9 @@ impl Partition {
     /// route.
     ///
     /// Stops at the first message that has no route and returns that message to the caller. The
-    /// message contains the name of its source queue, which the caller needs because a different
-    /// queue may now have that name.
-    pub(crate) fn send_on<T: Txn>(
+    /// caller needs the source queue's name from the message to find a route, because the queue
+    /// may have been recreated under the same name with a new ID.
+    pub(crate) fn move_out<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         command: &MoveMessages,
@@ -42,11 +42,11 @@ impl Partition {
             let Some(mut progress) = progress.filter(|progress| progress.left > 0) else {
                 return Ok(());
             };
-            if step.outbox.messages() >= step.limits.outbox_max || !step.has_room_to_move() {
+            if step.outbox.messages() >= step.limits.outbox_max || !step.has_move_budget() {
                 return Ok(());
             }
             let Some(candidate) = self.choose_one(step)? else {
-                if !step.has_room_to_move() {
+                if !step.has_move_budget() {
                     return Ok(());
                 }
                 progress.left = 0;
@@ -64,7 +64,7 @@ impl Partition {
                 self.row.move_progress = Some(progress);
                 return Ok(());
             };
-            self.leave_for(step, &candidate, target, command.task)?;
+            self.move_to_outbox(step, &candidate, target, command.task)?;
             progress.left -= 1;
             progress.in_transfer += 1;
             progress.unrouted = None;
@@ -113,7 +113,7 @@ impl Partition {
     }
 
     /// Moves a selected message to the outbox.
-    fn leave_for<T: Txn>(
+    fn move_to_outbox<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         candidate: &Candidate,
@@ -135,10 +135,10 @@ impl Partition {
         let known = delivery.clone().unwrap_or_default();
         let message = TransferredMessage {
             envelope: stored.envelope,
-            sent_at_ms: step.shown_ms(sent_at.0),
+            sent_at_ms: step.to_wall_ms(sent_at.0),
             group_id: group_id.clone(),
             receive_count: known.receive_count,
-            first_received_at_ms: step.shown_ms(known.first_received_at_ms),
+            first_received_at_ms: step.to_wall_ms(known.first_received_at_ms),
             source: Some(self.id.into()),
             dead_letter_source: String::new(),
             r#move: Some(Move {

@@ -64,7 +64,7 @@ impl Partition {
             self.state_in_group(seq)
         } else if lane == ORDINARY_LANE && seq >= self.row.cursor_seq {
             State::Visible
-        } else if self.is_shown(step, seq, head)? {
+        } else if self.is_visible(step, seq, head)? {
             State::ready(tenant, seq, lane)
         } else {
             State::Delayed { tenant, due_ms }
@@ -75,7 +75,7 @@ impl Partition {
 
     /// Returns `true` if a message is visible, or `false` if it is delayed. Applies only to
     /// standard messages that have never been received and are not covered by the cursor.
-    fn is_shown<T: Txn>(
+    fn is_visible<T: Txn>(
         &self,
         step: &Step<'_, T>,
         seq: u64,
@@ -96,8 +96,8 @@ impl Partition {
         group_id: &str,
     ) -> Result<(), StoreError> {
         step.txn.delete(self.keys.message(lane, seq));
-        self.missing_messages.note(seq);
-        self.missing_deliveries.forget(seq);
+        self.missing_messages.insert(seq);
+        self.missing_deliveries.remove(seq);
         if seq == self.row.head_seq {
             self.head_sent_at_ms = None;
         }
@@ -140,7 +140,7 @@ impl Partition {
                 }
                 step.discards.retention += 1;
             }
-            self.missing_messages.forget(seq);
+            self.missing_messages.remove(seq);
             self.row.head_seq = seq + 1;
             self.row.cursor_seq = self.row.cursor_seq.max(seq + 1);
             self.head_sent_at_ms = None;

@@ -8,7 +8,7 @@
 //! tenant's first few messages (ten, for a threshold of one tenth) are discounted until the sample
 //! covers a long enough period.
 
-use squorum_proto::queue::{Flight, TenantRow};
+use squorum_proto::queue::{FlightStats, TenantRow};
 use squorum_types::Timestamp;
 
 /// Sample duration at which the accumulated times are halved, so that older activity gradually
@@ -23,51 +23,51 @@ pub(super) struct Sample;
 
 impl Sample {
     /// Returns the total in-flight time of all messages in the partition, up to `now`.
-    pub(super) fn sum(flight: &Flight, in_flight: u64, now: Timestamp) -> u64 {
+    pub(super) fn sum(flight: &FlightStats, in_flight: u64, now: Timestamp) -> u64 {
         flight.message_ms + in_flight * (now.0 - flight.at_ms)
     }
 
     /// Starts a new sample. `flight_ms` is the partition's total in-flight time.
     pub(super) fn begin(row: &mut TenantRow, flight_ms: u64, now: Timestamp) {
-        (row.held_ms, row.of_ms) = (0, 0);
+        (row.tenant_ms, row.total_ms) = (0, 0);
         (row.since_ms, row.at_ms, row.flight_ms) = (now.0, now.0, flight_ms);
         row.messages = row.in_flight;
     }
 
     /// Adds the in-flight time that has accumulated since the last update.
     pub(super) fn count(row: &mut TenantRow, flight_ms: u64, now: Timestamp) {
-        (row.held_ms, row.of_ms) = Sample::until(row, flight_ms, now);
+        (row.tenant_ms, row.total_ms) = Sample::until(row, flight_ms, now);
         (row.at_ms, row.flight_ms) = (now.0, flight_ms);
         if now.0 - row.since_ms >= SAMPLE_MS_MAX {
-            row.held_ms /= 2;
-            row.of_ms /= 2;
+            row.tenant_ms /= 2;
+            row.total_ms /= 2;
             row.since_ms = now.0 - SAMPLE_MS_LONG;
         }
     }
 
     /// Returns `true` if the tenant accounts for more than `1 / share` of the in-flight time.
     pub(super) fn exceeds(row: &TenantRow, share: u64, flight_ms: u64, now: Timestamp) -> bool {
-        let (held_ms, of_ms) = Sample::until(row, flight_ms, now);
+        let (tenant_ms, total_ms) = Sample::until(row, flight_ms, now);
         let is_long = now.0 - row.since_ms >= SAMPLE_MS_LONG;
-        let telling = match is_long {
+        let counted_messages = match is_long {
             true => row.messages,
             false => row.messages.saturating_sub(share),
         };
-        let [held_ms, of_ms, share] = [held_ms, of_ms, share].map(u128::from);
-        let [telling, messages] = [telling, row.messages].map(u128::from);
-        held_ms * share * telling > of_ms * messages
+        let [tenant_ms, total_ms, share] = [tenant_ms, total_ms, share].map(u128::from);
+        let [counted_messages, messages] = [counted_messages, row.messages].map(u128::from);
+        tenant_ms * share * counted_messages > total_ms * messages
     }
 
     /// Returns the tenant's share of the in-flight time, in parts per million.
     pub(super) fn share(row: &TenantRow, flight_ms: u64, now: Timestamp) -> u64 {
-        let (held_ms, of_ms) = Sample::until(row, flight_ms, now);
-        let share = u128::from(held_ms) * 1_000_000 / u128::from(of_ms.max(1));
+        let (tenant_ms, total_ms) = Sample::until(row, flight_ms, now);
+        let share = u128::from(tenant_ms) * 1_000_000 / u128::from(total_ms.max(1));
         u64::try_from(share).unwrap_or(u64::MAX)
     }
 
     /// Returns the in-flight time of the tenant's messages and of all messages, up to `now`.
     fn until(row: &TenantRow, flight_ms: u64, now: Timestamp) -> (u64, u64) {
-        let held_ms = row.held_ms + row.in_flight * (now.0 - row.at_ms);
-        (held_ms, row.of_ms + (flight_ms - row.flight_ms))
+        let tenant_ms = row.tenant_ms + row.in_flight * (now.0 - row.at_ms);
+        (tenant_ms, row.total_ms + (flight_ms - row.flight_ms))
     }
 }

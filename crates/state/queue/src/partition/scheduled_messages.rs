@@ -12,25 +12,25 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::Timestamp;
 
 use super::Partition;
-use crate::step::{Now, Step};
+use crate::step::{EntryTime, Step};
 
 /// Flag bit that marks a due time as a wall-clock time.
 pub(super) const SCHEDULED: u64 = 1 << 63;
 
 /// Encodes a wall-clock time as the due time of a scheduled message.
-pub(crate) fn scheduled_message(moment: Timestamp) -> Timestamp {
-    Timestamp(SCHEDULED | moment.0)
+pub(crate) fn scheduled_due(deliver_at: Timestamp) -> Timestamp {
+    Timestamp(SCHEDULED | deliver_at.0)
 }
 
 /// Decodes the wall-clock time from a due time. Returns `None` if the message is not a scheduled
 /// message.
-pub(crate) fn scheduled_message_of(due: Timestamp) -> Option<Timestamp> {
+pub(crate) fn scheduled_time(due: Timestamp) -> Option<Timestamp> {
     due.0.checked_sub(SCHEDULED).map(Timestamp)
 }
 
 impl Partition {
     /// Makes scheduled messages visible once their delivery time has been reached.
-    pub(super) fn keep_scheduled_messages<T: Txn>(
+    pub(super) fn activate_scheduled_messages<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
     ) -> Result<(), StoreError> {
@@ -39,7 +39,7 @@ impl Partition {
             let Some((due, seq, tenant)) = self.first_scheduled_message(step.txn)? else {
                 return Ok(());
             };
-            if scheduled_message_of(due) > Some(now.shown(now.at)) {
+            if scheduled_time(due) > Some(now.to_wall_clock(now.at)) {
                 return Ok(());
             }
             self.end_delay(step, seq, due.0, &tenant)?;
@@ -52,11 +52,11 @@ impl Partition {
     pub(super) fn next_scheduled_message<V: View>(
         &mut self,
         view: &V,
-        now: Now,
+        now: EntryTime,
     ) -> Result<Option<Timestamp>, StoreError> {
         let first = self.first_scheduled_message(view)?;
-        let moment = first.and_then(|(due, ..)| scheduled_message_of(due));
-        Ok(moment.map(|moment| now.counted(moment)))
+        let deliver_at = first.and_then(|(due, ..)| scheduled_time(due));
+        Ok(deliver_at.map(|deliver_at| now.to_log_clock(deliver_at)))
     }
 
     fn first_scheduled_message<V: View>(

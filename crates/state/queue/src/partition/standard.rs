@@ -6,10 +6,10 @@
 use bytes::Bytes;
 use squorum_store::{Cursor, StoreError, Txn};
 
-use super::dead_letters::Fate;
-use super::fair::lane_of;
+use super::dead_letters::Disposition;
+use super::fair::decode_u32;
 use super::scheduled_messages::SCHEDULED;
-use super::tenants::Place;
+use super::tenants::SortKey;
 use super::{Candidate, Partition, State};
 use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::corrupt;
@@ -30,8 +30,8 @@ impl Partition {
         let mut chosen = Vec::with_capacity(count);
         for _ in 0..step.limits.step_budget {
             let wanted = count - chosen.len();
-            let some_went = self.choose_some(step, wanted, &mut chosen)?;
-            if !some_went || chosen.len() == count {
+            let removed_any = self.choose_round(step, wanted, &mut chosen)?;
+            if !removed_any || chosen.len() == count {
                 break;
             }
         }
@@ -40,7 +40,7 @@ impl Partition {
 
     /// Runs one round of selection. Returns `true` if a message was removed instead of selected, in
     /// which case another round may find more.
-    fn choose_some<T: Txn>(
+    fn choose_round<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         count: usize,
@@ -60,11 +60,14 @@ impl Partition {
         };
         let mut fresh = fresh.into_iter().peekable();
 
-        let mut some_went = false;
+        let mut removed_any = false;
         for _ in 0..count {
             let fresh_seq = fresh.peek().map_or(u64::MAX, |(seq, _)| *seq);
-            let (candidate, place) = match ready.next_if(|((order, _), _)| *order <= fresh_seq) {
-                Some((place, lane)) => (self.ready_candidate(step, place.1, &lane)?, Some(place)),
+            let (candidate, sort_key) = match ready.next_if(|((order, _), _)| *order <= fresh_seq) {
+                Some((sort_key, lane)) => (
+                    self.ready_candidate(step, sort_key.1, &lane)?,
+                    Some(sort_key),
+                ),
                 None => {
                     let Some((seq, message)) = fresh.next() else {
                         break;
@@ -73,32 +76,32 @@ impl Partition {
                     (Candidate { message, ..fresh }, None)
                 }
             };
-            match self.take(step, &candidate, place)? {
-                Fate::HandedOut => chosen.push(candidate),
-                Fate::Gone => some_went = true,
-                Fate::Waits => return Ok(false),
+            match self.take_candidate(step, &candidate, sort_key)? {
+                Disposition::Deliver => chosen.push(candidate),
+                Disposition::Removed => removed_any = true,
+                Disposition::Blocked => return Ok(false),
             }
         }
-        Ok(some_went)
+        Ok(removed_any)
     }
 
     /// Takes a candidate out of its index, or advances the cursor past it. A blocked candidate is
     /// left in place.
-    pub(super) fn take<T: Txn>(
+    pub(super) fn take_candidate<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         candidate: &Candidate,
-        place: Option<Place>,
-    ) -> Result<Fate, StoreError> {
-        let fate = self.expire_or_move(step, candidate)?;
-        match place {
-            Some((order, seq)) if fate == Fate::HandedOut => {
+        sort_key: Option<SortKey>,
+    ) -> Result<Disposition, StoreError> {
+        let disposition = self.expire_or_move(step, candidate)?;
+        match sort_key {
+            Some((order, seq)) if disposition == Disposition::Deliver => {
                 self.change_state(step, seq, candidate.ready(order), State::Visible)?;
             }
-            None if fate != Fate::Waits => self.row.cursor_seq = candidate.seq + 1,
+            None if disposition != Disposition::Blocked => self.row.cursor_seq = candidate.seq + 1,
             _ => {}
         }
-        Ok(fate)
+        Ok(disposition)
     }
 
     fn ready_candidate<T: Txn>(
@@ -109,7 +112,7 @@ impl Partition {
     ) -> Result<Candidate, StoreError> {
         Ok(Candidate {
             delivery: self.delivery_row(step.txn, seq)?,
-            ..Candidate::fresh(seq, lane_of(lane)?)
+            ..Candidate::fresh(seq, decode_u32(lane)?)
         })
     }
 
@@ -182,6 +185,6 @@ impl Partition {
             (&mut self.scheduled_messages, floor)
         };
         index.insert(step.txn, self.keys, floor, (due_ms, seq), tenant);
-        self.row.last_delayed_seq = seq;
+        self.row.last_indexed_seq = seq;
     }
 }

@@ -90,7 +90,7 @@ impl Partition {
             State::Visible => self.row.visible -= 1,
             State::Ready { tenant, order, .. } => {
                 self.row.visible -= 1;
-                self.hide(step, tenant, (order, seq))?;
+                self.remove_visible(step, tenant, (order, seq))?;
             }
             State::Delayed { due_ms, .. } => {
                 self.row.delayed -= 1;
@@ -107,7 +107,7 @@ impl Partition {
             } => {
                 self.deadlines
                     .remove(step.txn, self.keys, (deadline_ms, seq));
-                self.change_flight(step, tenant, -1)?;
+                self.update_in_flight(step, tenant, -1)?;
             }
         }
         Ok(())
@@ -128,7 +128,7 @@ impl Partition {
                 lane,
             } => {
                 self.row.visible += 1;
-                self.show(step, tenant, (order, seq), lane)?;
+                self.add_visible(step, tenant, (order, seq), lane)?;
             }
             State::Delayed { tenant, due_ms } => {
                 self.row.delayed += 1;
@@ -142,7 +142,7 @@ impl Partition {
                 let (floor, key) = (&mut self.row.deadline_floor, (deadline_ms, seq));
                 self.deadlines
                     .insert(step.txn, self.keys, floor, key, Bytes::new());
-                self.change_flight(step, tenant, 1)?;
+                self.update_in_flight(step, tenant, 1)?;
             }
         }
         Ok(())

@@ -9,7 +9,7 @@ use super::Partition;
 use crate::Limits;
 use crate::keys::{ShardKeys, Table};
 use crate::rows;
-use crate::step::Now;
+use crate::step::EntryTime;
 use crate::stored_message::MessageHead;
 
 /// The message counts of a partition, and the time of its next scheduled state change.
@@ -60,7 +60,7 @@ impl Partition {
         &mut self,
         view: &V,
         settings: &QueueSettings,
-        now: Now,
+        now: EntryTime,
         limits: &Limits,
     ) -> Result<PartitionStatus, StoreError> {
         let floor = &mut self.row.deadline_floor;
@@ -80,7 +80,7 @@ impl Partition {
         let scheduled_message = self.next_scheduled_message(view, now)?;
         let dues = [deadline, delay, scheduled_message, expiry, arrival_expiry];
         let at_head = self.head_sent_at().filter(|_| expiry.is_some());
-        let (noisy_tenants, noisy_only) = self.held_back(view, now.at, limits)?;
+        let (noisy_tenants, noisy_only) = self.noisy_status(view, now.at, limits)?;
         Ok(PartitionStatus {
             noisy_tenants,
             noisy_only,

@@ -18,8 +18,8 @@ pub(super) struct Successors {
 
 impl Successors {
     /// Records that a message was appended to its group.
-    pub(super) fn joined(&mut self, group_id: &str, seq: u64) {
-        self.make_room();
+    pub(super) fn push(&mut self, group_id: &str, seq: u64) {
+        self.clear_if_full();
         if let Some(last) = self.last.get_mut(group_id) {
             self.next.insert(std::mem::replace(last, seq), seq);
         } else {
@@ -29,13 +29,13 @@ impl Successors {
 
     /// Records a run of consecutive messages found by scanning a group. Messages are only ever
     /// appended, so no message can be inserted into the run later.
-    pub(super) fn found(&mut self, seqs: &[u64]) {
-        self.make_room();
+    pub(super) fn record_run(&mut self, seqs: &[u64]) {
+        self.clear_if_full();
         self.next
             .extend(seqs.windows(2).map(|pair| (pair[0], pair[1])));
     }
 
-    fn make_room(&mut self) {
+    fn clear_if_full(&mut self) {
         if self.len() >= LINKS_MAX {
             *self = Successors::default();
         }
@@ -47,13 +47,13 @@ impl Successors {
         self.next.get(&seq).copied()
     }
 
-    pub(super) fn left(&mut self, seq: u64) {
+    pub(super) fn remove(&mut self, seq: u64) {
         self.next.remove(&seq);
     }
 
     /// Records that the last remaining message of a group was removed.
-    pub(super) fn emptied(&mut self, group_id: &str, seq: u64) {
-        self.left(seq);
+    pub(super) fn remove_group(&mut self, group_id: &str, seq: u64) {
+        self.remove(seq);
         self.last.remove(group_id);
     }
 
@@ -67,18 +67,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_group_has_a_line_of_its_own() {
+    fn successors_are_tracked_per_group() {
         let mut successors = Successors::default();
         for (group_id, seq) in [("a", 1), ("b", 2), ("a", 3), ("a", 4)] {
-            successors.joined(group_id, seq);
+            successors.push(group_id, seq);
         }
         assert_eq!(
             [1, 2, 3, 4].map(|seq| successors.after(seq)),
             [Some(3), None, Some(4), None]
         );
-        successors.left(1);
-        successors.emptied("b", 2);
-        successors.joined("b", 5);
+        successors.remove(1);
+        successors.remove_group("b", 2);
+        successors.push("b", 5);
         assert_eq!([1, 2].map(|seq| successors.after(seq)), [None, None]);
     }
 }

@@ -19,7 +19,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use squorum_proto::queue::{Flight, TenantRow};
+use squorum_proto::queue::{FlightStats, TenantRow};
 use squorum_store::{Cursor, StoreError, Txn, View};
 
 use super::sample::Sample;
@@ -29,7 +29,7 @@ use crate::rows::{self, corrupt};
 use crate::step::Step;
 
 /// The sort key of a visible message, consisting of its order and its sequence number.
-pub(super) type Place = (u64, u64);
+pub(super) type SortKey = (u64, u64);
 
 /// The tenant rows accessed by the current entry. They are written back at the end of the entry.
 #[derive(Debug, Default)]
@@ -78,15 +78,15 @@ impl Tenants {
 
 impl Partition {
     /// Adds a visible message to its tenant's index, or to the ready index if `tenant` is 0.
-    pub(super) fn show<T: Txn>(
+    pub(super) fn add_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         tenant: u32,
-        place: Place,
+        sort_key: SortKey,
         lane: u32,
     ) -> Result<(), StoreError> {
         if tenant == 0 {
-            self.insert_ready(step, place, lane);
+            self.insert_ready(step, sort_key, lane);
             return Ok(());
         }
         let in_flight = self.row.in_flight;
@@ -99,58 +99,58 @@ impl Partition {
         }
         row.visible += 1;
         let head = (row.head_order, row.head_seq);
-        let behind = if head == (0, 0) || place < head {
-            (row.head_order, row.head_seq) = place;
+        let non_head = if head == (0, 0) || sort_key < head {
+            (row.head_order, row.head_seq) = sort_key;
             if head != (0, 0) {
-                self.turns.remove(step.txn, self.keys, head);
+                self.tenant_heads.remove(step.txn, self.keys, head);
             }
-            self.give_turn(step, tenant, place);
+            self.insert_tenant_head(step, tenant, sort_key);
             head
         } else {
-            place
+            sort_key
         };
-        if behind != (0, 0) {
-            let key = self.keys.tenant_message(tenant, behind);
+        if non_head != (0, 0) {
+            let key = self.keys.tenant_message(tenant, non_head);
             step.txn.put_bytes(key, Bytes::new());
         }
         Ok(())
     }
 
     /// Removes a visible message from its tenant's index, or from the ready index if `tenant` is 0.
-    pub(super) fn hide<T: Txn>(
+    pub(super) fn remove_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         tenant: u32,
-        place: Place,
+        sort_key: SortKey,
     ) -> Result<(), StoreError> {
         if tenant == 0 {
-            self.ready.remove(step.txn, self.keys, place);
+            self.ready.remove(step.txn, self.keys, sort_key);
             return Ok(());
         }
         self.flight(step).visible -= 1;
         let row = self.tenants.get(step.txn, self.keys, tenant)?;
         row.visible -= 1;
-        if place != (row.head_order, row.head_seq) {
-            step.txn.delete(self.keys.tenant_message(tenant, place));
+        if sort_key != (row.head_order, row.head_seq) {
+            step.txn.delete(self.keys.tenant_message(tenant, sort_key));
             return Ok(());
         }
-        self.turns.remove(step.txn, self.keys, place);
+        self.tenant_heads.remove(step.txn, self.keys, sort_key);
         if row.visible == 0 {
             (row.head_order, row.head_seq) = (0, 0);
             return Ok(());
         }
-        let range = self.keys.tenant_messages_behind(tenant, place);
-        let next = first_place(step.txn, &range.start, &range.end)?;
+        let range = self.keys.tenant_messages_after(tenant, sort_key);
+        let next = first_sort_key(step.txn, &range.start, &range.end)?;
         let next = next
             .ok_or_else(|| corrupt("a tenant has fewer visible messages than its row records"))?;
         (row.head_order, row.head_seq) = next;
         step.txn.delete(self.keys.tenant_message(tenant, next));
-        self.give_turn(step, tenant, next);
+        self.insert_tenant_head(step, tenant, next);
         Ok(())
     }
 
     /// Makes a newly stored standard message visible.
-    pub(crate) fn show_new<T: Txn>(
+    pub(crate) fn add_new_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
@@ -160,32 +160,38 @@ impl Partition {
             // Messages without a tenant are read at the cursor, so they need no index entry.
             return self.change_state(step, seq, State::Absent, State::Visible);
         }
-        self.row.last_delayed_seq = seq;
+        self.row.last_indexed_seq = seq;
         let ready = State::ready(tenant, seq, INDEXED_LANE);
         self.change_state(step, seq, State::Absent, ready)
     }
 
-    fn give_turn<T: Txn>(&mut self, step: &mut Step<'_, T>, tenant: u32, place: Place) {
+    fn insert_tenant_head<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        tenant: u32,
+        sort_key: SortKey,
+    ) {
         let value = Bytes::copy_from_slice(&tenant.to_be_bytes());
-        let floor = &mut self.row.turn_floor;
-        self.turns.insert(step.txn, self.keys, floor, place, value);
+        let floor = &mut self.row.tenant_head_floor;
+        self.tenant_heads
+            .insert(step.txn, self.keys, floor, sort_key, value);
     }
 
     /// Returns the partition's in-flight statistics, creating them when the first message with a
     /// tenant arrives.
-    fn flight<T>(&mut self, step: &Step<'_, T>) -> &mut Flight {
+    fn flight<T>(&mut self, step: &Step<'_, T>) -> &mut FlightStats {
         if self.row.flight.is_none() {
-            self.row.turn_floor = u64::MAX;
+            self.row.tenant_head_floor = u64::MAX;
         }
-        self.row.flight.get_or_insert(Flight {
+        self.row.flight.get_or_insert(FlightStats {
             at_ms: step.now.0,
-            ..Flight::default()
+            ..FlightStats::default()
         })
     }
 
     /// Updates the counters and the tenant's sample when a message enters (`change` is 1) or leaves
     /// (`change` is -1) the in-flight state.
-    pub(super) fn change_flight<T: Txn>(
+    pub(super) fn update_in_flight<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         tenant: u32,
@@ -213,7 +219,11 @@ fn changed(count: u64, change: i64) -> u64 {
 }
 
 /// Returns the first sort key in a range of the tenant message table.
-fn first_place<V: View>(view: &V, start: &[u8], end: &[u8]) -> Result<Option<Place>, StoreError> {
+fn first_sort_key<V: View>(
+    view: &V,
+    start: &[u8],
+    end: &[u8],
+) -> Result<Option<SortKey>, StoreError> {
     let mut cursor = view.scan(start..end)?;
     let Some((key, _)) = cursor.next()? else {
         return Ok(None);

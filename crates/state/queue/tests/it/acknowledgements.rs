@@ -47,7 +47,7 @@ fn apply(
 }
 
 #[test]
-fn no_acknowledgement_is_passed_over() {
+fn no_acknowledgement_is_dropped() {
     let mut replica = Replica::new(Limits::default());
     apply(&mut replica, 1..=2 * OPEN, &[]);
     // Acknowledge every second command, starting with the highest number.
@@ -61,10 +61,10 @@ fn no_acknowledgement_is_passed_over() {
         assert_eq!(rejected, Some(proto::RejectionReason::Session), "{number}");
     }
     // Each acknowledged outcome frees one slot in the window.
-    let room = 8_192 - OPEN;
+    let capacity = 8_192 - OPEN;
     let next = 2 * OPEN + 1;
-    let last = apply(&mut replica, next..next + room, &[]);
+    let last = apply(&mut replica, next..next + capacity, &[]);
     assert_ne!(last, Some(proto::RejectionReason::WindowFull));
-    let beyond = apply(&mut replica, [next + room], &[]);
+    let beyond = apply(&mut replica, [next + capacity], &[]);
     assert_eq!(beyond, Some(proto::RejectionReason::WindowFull));
 }

@@ -5,16 +5,16 @@ use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::CommandOutcome;
 
-use crate::story::{RETENTION_MS, Story, receive};
+use crate::scenario::{RETENTION_MS, Scenario, receive};
 
-const NOBODY: u32 = 0;
+const NO_TENANT: u32 = 0;
 const BODY_BYTES: usize = 1_000;
 
 fn body() -> bytes::Bytes {
     vec![7; BODY_BYTES].into()
 }
 
-fn given(outcome: &CommandOutcome) -> usize {
+fn delivered_count(outcome: &CommandOutcome) -> usize {
     match &outcome.outcome.kind {
         Some(Kind::Received(received)) => received.messages.len(),
         other => panic!("{other:?}"),
@@ -22,14 +22,15 @@ fn given(outcome: &CommandOutcome) -> usize {
 }
 
 #[test]
-fn receives_beyond_the_bound_of_an_answer_bring_their_bodies_when_asked_again() {
-    let bytes = |limits: &mut squorum_queue::Limits| limits.answer_bytes = 15 * BODY_BYTES;
-    let mut story = Story::with(bytes, proto::QueueSettings::default());
-    story.send_of(NOBODY, body(), 25);
-    let outcomes = story.run_together(vec![receive(10, 30_000); 4]);
-    let told = |outcomes: &[CommandOutcome]| -> Vec<_> {
-        let told = outcomes.iter();
-        told.map(|one| (given(one), one.messages.len(), one.left_out))
+fn bodies_omitted_from_a_full_response_are_returned_on_retry() {
+    let bytes = |limits: &mut squorum_queue::Limits| limits.response_bytes = 15 * BODY_BYTES;
+    let mut scenario = Scenario::with(bytes, proto::QueueSettings::default());
+    scenario.send_envelopes(NO_TENANT, body(), 25);
+    let outcomes = scenario.run_together(vec![receive(10, 30_000); 4]);
+    let summarize = |outcomes: &[CommandOutcome]| -> Vec<_> {
+        let summarize = outcomes.iter();
+        summarize
+            .map(|one| (delivered_count(one), one.messages.len(), one.left_out))
             .collect()
     };
     // The second receive is the last to include bodies. The fourth finds no messages, so it has
@@ -40,14 +41,14 @@ fn receives_beyond_the_bound_of_an_answer_bring_their_bodies_when_asked_again() 
         (5, 0, true),
         (0, 0, false),
     ];
-    assert_eq!(told(&outcomes), expected);
+    assert_eq!(summarize(&outcomes), expected);
 
     let third = proto::Command {
         number: outcomes[2].number,
         operation: Some(receive(10, 30_000)),
     };
-    let again = story.run_all(vec![third]);
-    assert_eq!(told(&again), [(5, 5, false)]);
+    let again = scenario.run_all(vec![third]);
+    assert_eq!(summarize(&again), [(5, 5, false)]);
     assert_eq!(
         again[0].outcome, outcomes[2].outcome,
         "the receive must run only once"
@@ -72,22 +73,22 @@ fn dead_letters() -> proto::QueueSettings {
 
 /// Dead-letters messages whose combined size exceeds the limit for a single entry.
 #[test]
-fn few_bodies_leave_in_one_entry() {
-    for tenant in [NOBODY, 5] {
+fn an_entry_moves_a_limited_number_of_bytes() {
+    for tenant in [NO_TENANT, 5] {
         let bytes = |limits: &mut squorum_queue::Limits| limits.moved_bytes_max = 20 * BODY_BYTES;
-        let mut story = Story::with(bytes, dead_letters());
-        story.send_of(tenant, body(), 60);
+        let mut scenario = Scenario::with(bytes, dead_letters());
+        scenario.send_envelopes(tenant, body(), 60);
         for _ in 0..6 {
-            assert_eq!(story.receive(10, 1_000).0.len(), 10);
+            assert_eq!(scenario.receive(10, 1_000).0.len(), 10);
         }
-        story.now_ms += 1_000;
-        story.send_of(tenant, body(), 5);
+        scenario.now_ms += 1_000;
+        scenario.send_envelopes(tenant, body(), 5);
         for left in [20, 40, 60] {
             // No message is delivered twice, and the new messages wait until the old ones have been
             // moved.
-            let outcomes = story.run_together(vec![receive(10, 1_000); 3]);
-            let fresh = outcomes.iter().map(given).sum::<usize>();
-            assert_eq!(story.replica.shard.transfers_waiting(), left);
+            let outcomes = scenario.run_together(vec![receive(10, 1_000); 3]);
+            let fresh = outcomes.iter().map(delivered_count).sum::<usize>();
+            assert_eq!(scenario.replica.shard.transfers_waiting(), left);
             assert_eq!(fresh, if left == 60 { 5 } else { 0 }, "tenant {tenant}");
         }
     }
@@ -96,27 +97,27 @@ fn few_bodies_leave_in_one_entry() {
 /// An undeleted message at the head expires, and is followed by more deleted messages than one
 /// entry can skip. Newer messages must still be delivered.
 #[test]
-fn a_long_gap_behind_an_expired_head_holds_nothing_up() {
-    for (fifo, tenant) in [(true, NOBODY), (false, NOBODY), (false, 5)] {
+fn a_long_gap_after_an_expired_head_does_not_block_receives() {
+    for (fifo, tenant) in [(true, NO_TENANT), (false, NO_TENANT), (false, 5)] {
         let step = |limits: &mut squorum_queue::Limits| limits.step_budget = 8;
         let settings = proto::QueueSettings {
             fifo,
             ..Default::default()
         };
-        let mut story = Story::with(step, settings);
-        story.send_in(tenant, "stuck", 1);
-        assert_eq!(story.receive(1, 3_600_000 * 12).0.len(), 1);
+        let mut scenario = Scenario::with(step, settings);
+        scenario.send_to_group(tenant, "stuck", 1);
+        assert_eq!(scenario.receive(1, 3_600_000 * 12).0.len(), 1);
         for _ in 0..30 {
-            story.send_in(tenant, "flows", 10);
-            let (_, deliveries) = story.receive(10, 30_000);
+            scenario.send_to_group(tenant, "flows", 10);
+            let (_, deliveries) = scenario.receive(10, 30_000);
             assert_eq!(deliveries.len(), 10);
-            story.delete(deliveries);
+            scenario.delete(deliveries);
         }
-        story.send_in(tenant, "late", 5);
-        story.now_ms += RETENTION_MS - 1_000;
-        story.send_in(tenant, "flows", 3);
-        story.now_ms += 1_000;
-        let (_, deliveries) = story.receive(10, 30_000);
+        scenario.send_to_group(tenant, "late", 5);
+        scenario.now_ms += RETENTION_MS - 1_000;
+        scenario.send_to_group(tenant, "flows", 3);
+        scenario.now_ms += 1_000;
+        let (_, deliveries) = scenario.receive(10, 30_000);
         assert_eq!(
             deliveries.len(),
             3,
@@ -124,7 +125,7 @@ fn a_long_gap_behind_an_expired_head_holds_nothing_up() {
         );
         for _ in 0..60 {
             assert_eq!(
-                story.receive(10, 30_000).0.len(),
+                scenario.receive(10, 30_000).0.len(),
                 0,
                 "no duplicate or expired message should be delivered"
             );
@@ -135,20 +136,20 @@ fn a_long_gap_behind_an_expired_head_holds_nothing_up() {
 /// The shard allows two sessions, and the scenario has already opened session 1. A third session
 /// can open only after session 1 has been idle for ten minutes.
 #[test]
-fn in_a_full_house_the_session_that_was_silent_for_longest_makes_room() {
-    let mut story = Story::begin();
-    story.now_ms += 1;
-    assert!(story.opens(2));
-    assert!(!story.opens(3));
-    story.now_ms += 599_998;
+fn the_longest_idle_session_is_evicted_at_the_session_limit() {
+    let mut scenario = Scenario::standard();
+    scenario.now_ms += 1;
+    assert!(scenario.opens(2));
+    assert!(!scenario.opens(3));
+    scenario.now_ms += 599_998;
     assert!(
-        !story.opens(3),
+        !scenario.opens(3),
         "session 1 must not be evicted a millisecond early"
     );
-    story.now_ms += 1;
-    assert!(story.opens(3), "session 3 should replace session 1");
-    assert!(story.opens(2), "session 2 should still be open");
-    assert!(!story.opens(1));
+    scenario.now_ms += 1;
+    assert!(scenario.opens(3), "session 3 should replace session 1");
+    assert!(scenario.opens(2), "session 2 should still be open");
+    assert!(!scenario.opens(1));
 }
 
 /// Scans are the most expensive store operation. A restart clears the successor cache, so
@@ -160,17 +161,18 @@ fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
         ..Default::default()
     };
     for batch in [1, 10] {
-        let mut story = Story::with(|limits| limits.window_entries_total = 1_000, fifo.clone());
-        story.send_in(NOBODY, "group", 110);
-        story.replica.restart();
+        let mut scenario =
+            Scenario::with(|limits| limits.window_entries_total = 1_000, fifo.clone());
+        scenario.send_to_group(NO_TENANT, "group", 110);
+        scenario.replica.restart();
         let mut scans_for = |messages| {
-            story.replica.scans.set(0);
+            scenario.replica.scans.set(0);
             for _ in 0..messages / batch {
-                let (_, deliveries) = story.receive(batch, 30_000);
+                let (_, deliveries) = scenario.receive(batch, 30_000);
                 assert_eq!(deliveries.len(), batch as usize);
-                story.delete(deliveries);
+                scenario.delete(deliveries);
             }
-            story.replica.scans.get()
+            scenario.replica.scans.get()
         };
         // Warm up, because the first receives also load the indexes.
         scans_for(10);

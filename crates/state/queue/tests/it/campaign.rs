@@ -110,11 +110,11 @@ fn report(seed: u64, campaign: Campaign, failure: Failure) -> ! {
 }
 
 #[test]
-fn shards_do_as_the_reference_does() {
+fn shards_match_the_reference_model() {
     play_all(UNBOUNDED, size(50, 600) as u64);
 }
 
 #[test]
-fn nothing_is_lost_when_work_is_left_over() {
+fn nothing_is_lost_with_a_small_step_budget() {
     play_all(TIGHT, size(5, 100) as u64);
 }

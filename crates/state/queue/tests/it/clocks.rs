@@ -7,26 +7,26 @@ use squorum_types::PartitionId;
 use squorum_types::service::MessageState;
 
 use crate::replica::SHARD;
-use crate::story::{PARTITION, Story, receive};
+use crate::scenario::{PARTITION, Scenario, receive};
 
 const MINUTE_MS: u64 = 60_000;
 
-fn story(level: u32) -> Story {
-    let mut story = Story::begin();
-    story.run(Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel {
+fn scenario(level: u32) -> Scenario {
+    let mut scenario = Scenario::standard();
+    scenario.run(Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel {
         level,
     }));
-    story
+    scenario
 }
 
-fn send_at(story: &mut Story, deliver_at_ms: u64) {
+fn send_at(scenario: &mut Scenario, deliver_at_ms: u64) {
     let message = proto::NewMessage {
         envelope: vec![7].into(),
         id: vec![0; 16].into(),
         deliver_at_ms,
         ..Default::default()
     };
-    story.run(Operation::Send(proto::Send {
+    scenario.run(Operation::Send(proto::Send {
         partition: PARTITION,
         version: 1,
         messages: vec![message],
@@ -34,56 +34,56 @@ fn send_at(story: &mut Story, deliver_at_ms: u64) {
 }
 
 /// Returns `true` if a message can be received. The message remains visible afterwards.
-fn comes(story: &mut Story) -> bool {
-    !story.receive(1, 0).0.is_empty()
+fn can_receive(scenario: &mut Scenario) -> bool {
+    !scenario.receive(1, 0).0.is_empty()
 }
 
 #[test]
-fn a_message_for_a_time_of_its_own_waits_for_the_wall_clock_which_may_be_set_meanwhile() {
+fn a_scheduled_message_follows_wall_clock_adjustments() {
     // The wall clock moves forward by 30 seconds, moves back by a minute, or stays unchanged.
     for (step_ms, waits_ms) in [
         (30_000, MINUTE_MS - 30_000),
         (-60_000, 2 * MINUTE_MS),
         (0, MINUTE_MS),
     ] {
-        let mut story = story(2);
-        let sent_ms = story.now_ms;
-        send_at(&mut story, sent_ms + MINUTE_MS);
-        assert!(!comes(&mut story));
-        story.wall_ahead_ms = step_ms;
-        story.now_ms = sent_ms + waits_ms - 1;
-        assert!(!comes(&mut story), "{step_ms}");
-        story.now_ms += 1;
-        assert!(comes(&mut story), "{step_ms}");
+        let mut scenario = scenario(2);
+        let sent_ms = scenario.now_ms;
+        send_at(&mut scenario, sent_ms + MINUTE_MS);
+        assert!(!can_receive(&mut scenario));
+        scenario.wall_ahead_ms = step_ms;
+        scenario.now_ms = sent_ms + waits_ms - 1;
+        assert!(!can_receive(&mut scenario), "{step_ms}");
+        scenario.now_ms += 1;
+        assert!(can_receive(&mut scenario), "{step_ms}");
     }
 }
 
 #[test]
-fn a_shard_that_older_programs_share_knows_one_clock() {
-    let mut story = story(1);
-    let sent_ms = story.now_ms;
-    story.wall_ahead_ms = 30_000;
-    send_at(&mut story, sent_ms + MINUTE_MS);
-    story.now_ms = sent_ms + MINUTE_MS - 1;
-    assert!(!comes(&mut story));
-    assert_eq!(story.replica.shard.wall_ahead_ms(), 0);
-    story.now_ms += 1;
-    assert!(comes(&mut story));
+fn feature_level_1_ignores_the_wall_clock_offset() {
+    let mut scenario = scenario(1);
+    let sent_ms = scenario.now_ms;
+    scenario.wall_ahead_ms = 30_000;
+    send_at(&mut scenario, sent_ms + MINUTE_MS);
+    scenario.now_ms = sent_ms + MINUTE_MS - 1;
+    assert!(!can_receive(&mut scenario));
+    assert_eq!(scenario.replica.shard.wall_ahead_ms(), 0);
+    scenario.now_ms += 1;
+    assert!(can_receive(&mut scenario));
 }
 
 #[test]
-fn messages_tell_the_wall_clocks_time_and_are_as_old_as_they_are_when_it_is_set_right() {
-    let mut story = story(2);
-    let sent_ms = story.now_ms;
-    story.wall_ahead_ms = -20_000;
-    story.send(0, 1);
+fn reported_timestamps_use_the_current_wall_clock_offset() {
+    let mut scenario = scenario(2);
+    let sent_ms = scenario.now_ms;
+    scenario.wall_ahead_ms = -20_000;
+    scenario.send(0, 1);
     for ahead_ms in [-20_000, 0] {
-        story.wall_ahead_ms = ahead_ms;
-        story.now_ms += 1_000;
-        let outcome = story.run(receive(1, 0));
-        let shown_ms = sent_ms.saturating_add_signed(ahead_ms);
-        assert_eq!(outcome.messages[0].sent_at.0, shown_ms);
-        let first_ms = shown_ms + 1_000;
+        scenario.wall_ahead_ms = ahead_ms;
+        scenario.now_ms += 1_000;
+        let outcome = scenario.run(receive(1, 0));
+        let wall_ms = sent_ms.saturating_add_signed(ahead_ms);
+        assert_eq!(outcome.messages[0].sent_at.0, wall_ms);
+        let first_ms = wall_ms + 1_000;
         let Some(proto::outcome::Kind::Received(received)) = outcome.outcome.kind else {
             panic!("expected a `Received` outcome");
         };
@@ -94,9 +94,9 @@ fn messages_tell_the_wall_clocks_time_and_are_as_old_as_they_are_when_it_is_set_
             rows: 10,
             bytes: 1_000,
         };
-        let view = &story.replica.store;
+        let view = &scenario.replica.store;
         let peeked = peek(view, SHARD, partition, MessageState::Visible, None, bounds).unwrap();
-        assert_eq!(peeked.messages[0].message.sent_at.0, shown_ms);
+        assert_eq!(peeked.messages[0].message.sent_at.0, wall_ms);
         assert_eq!(peeked.messages[0].first_received_at.unwrap().0, first_ms);
     }
 }

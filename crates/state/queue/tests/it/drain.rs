@@ -10,7 +10,7 @@ use crate::model::PartitionKey;
 use crate::run::{Run, same};
 
 /// An idle period longer than any visibility timeout, delay or session lifetime.
-const SILENCE_MS: u64 = 13 * 3_600_000;
+const IDLE_MS: u64 = 13 * 3_600_000;
 const DRAINING_SESSION: u64 = 1 << 50;
 
 struct Drainer<'a> {
@@ -24,7 +24,7 @@ struct Drainer<'a> {
 /// only the expected permanent rows.
 pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> {
     // This entry expires the existing sessions, so that the drainer can open its own.
-    let now_ms = run.clock_ms() + SILENCE_MS;
+    let now_ms = run.clock_ms() + IDLE_MS;
     run.apply(
         &proto::Entry {
             now_ms,
@@ -106,7 +106,7 @@ impl Drainer<'_> {
                 }
             };
             if received.messages.is_empty() {
-                if self.run.is_behind(key) {
+                if self.run.has_unfinished_work(key) {
                     let partitions = partition.into_iter().collect();
                     self.command(Operation::Tick(proto::Tick { partitions }))?;
                     continue;
@@ -144,7 +144,7 @@ impl Drainer<'_> {
     /// Waits for records to expire and for garbage collection to finish, then checks the number of
     /// remaining rows.
     fn sweep(&mut self) -> Result<(), String> {
-        let now_ms = self.run.clock_ms() + SILENCE_MS;
+        let now_ms = self.run.clock_ms() + IDLE_MS;
         self.run.apply(
             &proto::Entry {
                 now_ms,

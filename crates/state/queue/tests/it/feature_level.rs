@@ -5,34 +5,34 @@ use squorum_proto::queue::command::Operation;
 use squorum_store::Overlay;
 use squorum_types::FEATURE_LEVEL;
 
-use crate::story::Story;
+use crate::scenario::Scenario;
 
 fn raise(level: u32) -> Operation {
     Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel { level })
 }
 
 #[test]
-fn a_shard_keeps_the_highest_level_that_it_was_told() {
-    let mut story = Story::begin();
-    assert_eq!(story.replica.shard.feature_level(), 1);
-    for (told, level) in [(1, 1), (2, 2), (1, 2)] {
-        story.run(raise(told));
-        assert_eq!(story.replica.shard.feature_level(), level);
-        story.replica.copy();
-        assert_eq!(story.replica.shard.feature_level(), level);
+fn the_feature_level_never_decreases() {
+    let mut scenario = Scenario::standard();
+    assert_eq!(scenario.replica.shard.feature_level(), 1);
+    for (requested, level) in [(1, 1), (2, 2), (1, 2)] {
+        scenario.run(raise(requested));
+        assert_eq!(scenario.replica.shard.feature_level(), level);
+        scenario.replica.copy();
+        assert_eq!(scenario.replica.shard.feature_level(), level);
     }
 }
 
 /// A replica that continued without the new features would diverge from the other replicas.
 #[test]
-fn a_level_that_the_program_does_not_know_ends_it() {
-    let mut story = Story::begin();
+fn an_unsupported_feature_level_is_a_fatal_error() {
+    let mut scenario = Scenario::standard();
     let command = proto::Command {
         number: 1_000,
         operation: Some(raise(FEATURE_LEVEL + 1)),
     };
     let entry = proto::Entry {
-        now_ms: story.now_ms,
+        now_ms: scenario.now_ms,
         first_stamp: false,
         wall_ahead_ms: 0,
         batches: vec![proto::SessionBatch {
@@ -41,8 +41,8 @@ fn a_level_that_the_program_does_not_know_ends_it() {
             ..proto::SessionBatch::default()
         }],
     };
-    let mut overlay = Overlay::new(&story.replica.store);
-    let applied = story.replica.shard.apply(&mut overlay, &entry, false);
+    let mut overlay = Overlay::new(&scenario.replica.store);
+    let applied = scenario.replica.shard.apply(&mut overlay, &entry, false);
     let error = applied.unwrap_err().to_string();
     let needed = format!("needs feature level {}", FEATURE_LEVEL + 1);
     assert!(error.contains(&needed), "{error}");

@@ -75,7 +75,7 @@ impl History {
             if let Some(lost) = partition
                 .messages
                 .values()
-                .find(|message| message.must_live())
+                .find(|message| message.must_exist())
             {
                 return Err(format!("P1: partition {key:?} lost {lost:?}"));
             }
@@ -139,7 +139,7 @@ impl History {
             }
         }
         let sessions = self.sessions.entry(session).or_default();
-        if !sessions.is_first_answer(command.number, outcome)? {
+        if !sessions.is_first_outcome(command.number, outcome)? {
             return Ok(());
         }
         if matches!(kind, Kind::Rejected(_)) {
@@ -291,7 +291,9 @@ impl History {
                     .ok_or("P6: delivered a message that was never sent")?
                     .group_id;
                 let overtaken = messages.range(..seq).find(|(other, message)| {
-                    message.group_id == *group_id && message.must_live() && !before.contains(*other)
+                    message.group_id == *group_id
+                        && message.must_exist()
+                        && !before.contains(*other)
                 });
                 if let Some((overtaken, _)) = overtaken {
                     return Err(format!(
@@ -339,7 +341,7 @@ impl History {
             let current = message.is_current(reference.delivery_number, self.clock_ms);
             match result {
                 proto::EntryResult::Ok => {
-                    if settings.fifo && message.must_live() && !current {
+                    if settings.fifo && message.must_exist() && !current {
                         return Err(format!("P1: deleted with a stale handle: {message:?}"));
                     }
                     // A message that was never received has no valid handle, so the delete has no

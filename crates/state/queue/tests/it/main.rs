@@ -18,8 +18,8 @@ mod peek;
 mod publish;
 mod replica;
 mod run;
+mod scenario;
 mod shrink;
-mod story;
 mod transfers;
 
 /// Returns `long` if `SQUORUM_LONG` is set, and `short` otherwise.

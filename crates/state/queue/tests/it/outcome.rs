@@ -16,10 +16,13 @@ pub(crate) fn released() -> proto::Outcome {
 }
 
 pub(crate) fn rejected(rejection: proto::RejectionReason) -> proto::Outcome {
-    refused_version(rejection, 0)
+    rejected_with_version(rejection, 0)
 }
 
-pub(crate) fn refused_version(rejection: proto::RejectionReason, version: u64) -> proto::Outcome {
+pub(crate) fn rejected_with_version(
+    rejection: proto::RejectionReason,
+    version: u64,
+) -> proto::Outcome {
     outcome(Kind::Rejected(proto::Rejected {
         rejection: rejection.into(),
         version,

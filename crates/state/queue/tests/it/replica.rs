@@ -49,11 +49,11 @@ pub(crate) fn limits(rules: Rules, caches: Caches, step_budget: usize) -> Limits
         session_window: rules.session_window,
         sessions_max: rules.sessions_max,
         session_ttl_ms: rules.session_ttl_ms,
-        session_quiet_ms: rules.session_quiet_ms,
+        session_idle_ms: rules.session_idle_ms,
         step_budget,
         // With a small step budget, allow only a few messages to move per entry.
         moved_bytes_max: step_budget.saturating_mul(16),
-        answer_bytes: usize::MAX,
+        response_bytes: usize::MAX,
         in_flight_max: rules.in_flight_max,
         noisy_in_flight_min: rules.noisy_in_flight_min,
         outbox_max: rules.outbox_max,
@@ -91,10 +91,10 @@ impl View for Counted<'_> {
 
 impl Replica {
     pub(crate) fn new(limits: Limits) -> Replica {
-        Replica::of(SHARD, limits)
+        Replica::for_shard(SHARD, limits)
     }
 
-    pub(crate) fn of(id: ShardId, limits: Limits) -> Replica {
+    pub(crate) fn for_shard(id: ShardId, limits: Limits) -> Replica {
         let store = MemoryStore::new();
         let shard = Shard::open(&store, id, limits.clone()).unwrap();
         Replica {

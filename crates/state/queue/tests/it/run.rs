@@ -311,7 +311,7 @@ impl Run {
 
     /// Returns `true` if the last entry for the partition ran out of budget and left work
     /// unfinished.
-    pub(crate) fn is_behind(&self, key: PartitionKey) -> bool {
+    pub(crate) fn has_unfinished_work(&self, key: PartitionKey) -> bool {
         let status = self.statuses.get(&key);
         let next_due = status.and_then(|status| status.next_due);
         next_due.is_some_and(|due| due.0 <= self.clock_ms())

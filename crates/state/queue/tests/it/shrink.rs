@@ -46,11 +46,11 @@ pub(crate) fn shrink(mut steps: Vec<Step>, play: Play<'_>) -> Vec<Step> {
         attempts.set(attempts.get() + 1);
         attempt(steps, play).is_err()
     };
-    let patient = || attempts.get() < ATTEMPTS_MAX;
+    let has_attempts_left = || attempts.get() < ATTEMPTS_MAX;
     let mut length = steps.len().div_ceil(2);
-    while length > 0 && patient() {
+    while length > 0 && has_attempts_left() {
         let mut at = 0;
-        while at < steps.len() && patient() {
+        while at < steps.len() && has_attempts_left() {
             let mut fewer = steps.clone();
             fewer.drain(at..(at + length).min(steps.len()));
             if fails(&fewer) {
@@ -63,7 +63,7 @@ pub(crate) fn shrink(mut steps: Vec<Step>, play: Play<'_>) -> Vec<Step> {
     }
     for at in 0..steps.len() {
         let mut nth = 0;
-        while patient() {
+        while has_attempts_left() {
             let Some(smaller) = without_command(&steps[at], nth) else {
                 break;
             };

@@ -14,8 +14,8 @@ fn step(world: &mut World, random: &mut Random) {
     match random.below(100) {
         0..20 => world.send(random),
         20..50 => world.receive(random),
-        50..70 => world.outbox_relay(random),
-        70..85 => world.pump_late(random),
+        50..70 => world.run_relay(random),
+        70..85 => world.deliver_delayed(random),
         85..95 => world.pass_time(random),
         95..98 => world.restart(random),
         98 if random.once_in(10) => world.drop_target(random),

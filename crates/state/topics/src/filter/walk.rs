@@ -11,7 +11,7 @@ pub(super) struct Choices(u32);
 
 /// A position in a message, described by how far it matches the path of each condition.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
+struct PathPosition {
     /// The conditions whose paths pass through this position.
     open: Conditions,
     /// Number of bytes of those paths that have been matched so far.
@@ -25,7 +25,7 @@ struct Walk<'a> {
     /// The conditions whose paths lead to a non-null value.
     present: Conditions,
     /// A stack of object members that have not been visited yet, sorted within each object.
-    pending: Vec<(Place, Node<'a>)>,
+    pending: Vec<(PathPosition, Node<'a>)>,
     scratch: Scratch,
 }
 
@@ -38,7 +38,7 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
         pending: Vec::new(),
         scratch: Scratch::default(),
     };
-    let root = Place {
+    let root = PathPosition {
         open: Conditions::MAX,
         offset: 0,
         ended: 0,
@@ -49,9 +49,13 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
         Content::Attributes(all) => all.iter().fold(Choices::NONE, |found, (name, value)| {
             found.and(match (walk.follow(root, name), value) {
                 (None, _) => Choices::NONE,
-                (Some(place), Attribute::String(text)) => walk.leaf(Leaf::String(text), place),
-                (Some(place), Attribute::Number(number)) => walk.leaf(Leaf::Number(*number), place),
-                (Some(place), Attribute::Array(array)) => walk.node(array.root(), place),
+                (Some(position), Attribute::String(text)) => {
+                    walk.leaf(Leaf::String(text), position)
+                }
+                (Some(position), Attribute::Number(number)) => {
+                    walk.leaf(Leaf::Number(*number), position)
+                }
+                (Some(position), Attribute::Array(array)) => walk.node(array.root(), position),
             })
         }),
     };
@@ -61,44 +65,44 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
 impl<'a> Walk<'a> {
     /// Evaluates a node recursively. The recursion is bounded, because a document's index has a
     /// maximum depth.
-    fn node(&mut self, node: Node<'a>, place: Place) -> Choices {
+    fn node(&mut self, node: Node<'a>, position: PathPosition) -> Choices {
         match node.value() {
             // Conditions must be satisfied by the same array element, so the results for different
             // elements are alternatives.
             Value::Array(elements) => {
-                elements.fold(Choices::NONE, |found, it| found.or(self.node(it, place)))
+                elements.fold(Choices::NONE, |found, it| found.or(self.node(it, position)))
             }
-            Value::Object(children) => self.object(children, place),
-            Value::Null => self.leaf(Leaf::Null, place),
-            Value::Boolean(value) => self.leaf(Leaf::Boolean(value), place),
-            Value::Number(text) => self.leaf(Leaf::Number(json::number(text)), place),
-            Value::String(text) => self.leaf(Leaf::String(&text), place),
+            Value::Object(children) => self.object(children, position),
+            Value::Null => self.leaf(Leaf::Null, position),
+            Value::Boolean(value) => self.leaf(Leaf::Boolean(value), position),
+            Value::Number(text) => self.leaf(Leaf::Number(json::number(text)), position),
+            Value::String(text) => self.leaf(Leaf::String(&text), position),
         }
     }
 
-    fn object(&mut self, children: Children<'a>, place: Place) -> Choices {
+    fn object(&mut self, children: Children<'a>, position: PathPosition) -> Choices {
         let start = self.pending.len();
         for (key, member) in children.members() {
-            let Some(place) = self.follow(place, &key) else {
+            let Some(position) = self.follow(position, &key) else {
                 continue;
             };
             // Only duplicate keys map to the same position. The last occurrence wins.
-            match self.pending[start..].binary_search_by_key(&place, |(place, _)| *place) {
+            match self.pending[start..].binary_search_by_key(&position, |(position, _)| *position) {
                 Ok(at) => self.pending[start + at].1 = member,
-                Err(at) => self.pending.insert(start + at, (place, member)),
+                Err(at) => self.pending.insert(start + at, (position, member)),
             }
         }
         let mut found = Choices::NONE;
         while self.pending.len() > start
-            && let Some((place, member)) = self.pending.pop()
+            && let Some((position, member)) = self.pending.pop()
         {
-            found = found.and(self.node(member, place));
+            found = found.and(self.node(member, position));
         }
         found
     }
 
-    fn leaf(&mut self, leaf: Leaf<'_>, place: Place) -> Choices {
-        let here = place.ended;
+    fn leaf(&mut self, leaf: Leaf<'_>, position: PathPosition) -> Choices {
+        let here = position.ended;
         if here == 0 {
             return Choices::NONE;
         }
@@ -110,12 +114,15 @@ impl<'a> Walk<'a> {
 
     /// Returns the position of the object member `key`, or `None` if no condition's path includes
     /// it.
-    fn follow(&self, place: Place, key: &str) -> Option<Place> {
-        let leads_on =
+    fn follow(&self, position: PathPosition, key: &str) -> Option<PathPosition> {
+        let continues_with_key =
             |rest: &[u8]| rest.get(key.len()) == Some(&b'.') && rest.starts_with(key.as_bytes());
-        let (open, offset) = (self.select(place, leads_on), place.offset + key.len() + 1);
+        let (open, offset) = (
+            self.select(position, continues_with_key),
+            position.offset + key.len() + 1,
+        );
         let ended = 0;
-        let mut below = Some(Place {
+        let mut below = Some(PathPosition {
             open,
             offset,
             ended,
@@ -126,10 +133,10 @@ impl<'a> Walk<'a> {
     }
 
     /// Returns the open conditions whose remaining path satisfies `is_chosen`.
-    fn select(&self, place: Place, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
+    fn select(&self, position: PathPosition, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
         let paths = self.policy.paths.iter().enumerate();
-        let open = paths.filter(|(at, _)| place.open & (1 << at) != 0);
-        let chosen = open.filter(|(_, path)| is_chosen(&path.as_bytes()[place.offset..]));
+        let open = paths.filter(|(at, _)| position.open & (1 << at) != 0);
+        let chosen = open.filter(|(_, path)| is_chosen(&path.as_bytes()[position.offset..]));
         chosen.fold(0, |all, (at, _)| all | 1 << at)
     }
 }

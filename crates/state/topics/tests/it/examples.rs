@@ -3,17 +3,17 @@
 use serde_json::{Value, json};
 use squorum_topics::{FilterPolicy, Filterable};
 
-fn takes(policy: &Value, body: &str) -> bool {
+fn is_match(policy: &Value, body: &str) -> bool {
     let policy = FilterPolicy::parse(&policy.to_string()).unwrap().unwrap();
     policy.takes(&Filterable::of_body(body.as_bytes()))
 }
 
 #[test]
-fn the_last_of_two_equal_keys_counts() {
+fn the_last_duplicate_key_wins() {
     let policy = json!({"a": [1]});
-    assert!(takes(&policy, r#"{"a": 2, "\u0061": 1}"#));
-    assert!(!takes(&policy, r#"{"a": 1, "a": 2}"#));
-    assert!(takes(
+    assert!(is_match(&policy, r#"{"a": 2, "\u0061": 1}"#));
+    assert!(!is_match(&policy, r#"{"a": 1, "a": 2}"#));
+    assert!(is_match(
         &json!({"a": [{"exists": false}]}),
         r#"{"a": 1, "a": null}"#
     ));
@@ -43,8 +43,8 @@ fn ranges_include_their_ends_and_nothing_else() {
             r#""0.0.0.1""#,
         ),
     ] {
-        let takes = |value| takes(&json!({"a": [matcher]}), &format!(r#"{{"a": {value}}}"#));
-        assert!(takes(inside) && !takes(outside), "{matcher}");
+        let is_match = |value| is_match(&json!({"a": [matcher]}), &format!(r#"{{"a": {value}}}"#));
+        assert!(is_match(inside) && !is_match(outside), "{matcher}");
     }
 }
 
@@ -52,19 +52,19 @@ fn ranges_include_their_ends_and_nothing_else() {
 fn each_list_of_anything_but_is_checked_separately() {
     let lists = (0..150).map(|own| json!({"anything-but": [-1, if own == 149 { -3 } else { -2 }]}));
     let policy = json!({"a": Value::from_iter(lists)});
-    assert!(!takes(&policy, r#"{"a": -1}"#));
-    assert!(takes(&policy, r#"{"a": -2}"#));
+    assert!(!is_match(&policy, r#"{"a": -1}"#));
+    assert!(is_match(&policy, r#"{"a": -2}"#));
 }
 
 #[test]
 fn a_thousand_values_are_compared_with_a_long_one() {
     let values = Value::from_iter((0..1_000).map(|number| format!("É{number}")));
     let policy = json!({"a": [{"anything-but": {"equals-ignore-case": values}}]});
-    assert!(takes(
+    assert!(is_match(
         &policy,
         &json!({"a": "É".repeat(125_000)}).to_string()
     ));
-    assert!(!takes(&policy, r#"{"a": "é999"}"#));
+    assert!(!is_match(&policy, r#"{"a": "é999"}"#));
 }
 
 #[test]

@@ -11,16 +11,16 @@ use std::time::UNIX_EPOCH;
 use squorum_topics::{FilterPolicy, Filterable};
 use squorum_types::Random;
 
-const MESSAGES_OF_A_POLICY: u64 = 20;
+const MESSAGES_PER_POLICY: u64 = 20;
 
 #[test]
-fn policies_take_what_the_naive_matcher_takes() {
+fn policies_agree_with_the_naive_matcher() {
     let is_long = std::env::var_os("SQUORUM_LONG").is_some();
     let pairs = if is_long { 1_000_000 } else { 50_000 };
     let seed = std::env::var("SQUORUM_SEED").map(|seed| seed.parse().unwrap());
     let seed = seed.unwrap_or_else(|_| UNIX_EPOCH.elapsed().unwrap().as_secs());
     let mut random = Random::new(seed);
-    let (mut compared, mut taken) = (0, 0);
+    let (mut compared, mut matched) = (0, 0);
     while compared < pairs {
         let json = generator::policy(&mut random, 2);
         let policy = match FilterPolicy::parse(&FilterPolicy::compact(&format!("{json:#}"))) {
@@ -34,18 +34,18 @@ fn policies_take_what_the_naive_matcher_takes() {
             }
             Err(error) => panic!("seed {seed}: {json}: {error}"),
         };
-        for _ in 0..MESSAGES_OF_A_POLICY {
+        for _ in 0..MESSAGES_PER_POLICY {
             let message = generator::message(&mut random, 2);
-            let takes = policy.takes(&Filterable::of_body(message.to_string().as_bytes()));
+            let is_match = policy.takes(&Filterable::of_body(message.to_string().as_bytes()));
             assert_eq!(
-                takes,
-                naive::takes(&json, &message),
+                is_match,
+                naive::is_match(&json, &message),
                 "seed {seed}: {json} on {message}"
             );
             compared += 1;
-            taken += u64::from(takes);
+            matched += u64::from(is_match);
         }
     }
-    println!("seed {seed}: {taken} of {compared} pairs match");
-    assert!(taken > pairs / 20 && taken < pairs / 2);
+    println!("seed {seed}: {matched} of {compared} pairs match");
+    assert!(matched > pairs / 20 && matched < pairs / 2);
 }

@@ -8,20 +8,25 @@ use serde_json::{Value, json};
 /// Scalar values paired with their paths.
 type Leaves<'a> = Vec<(String, &'a Value)>;
 
-pub(crate) fn takes(policy: &Value, message: &Value) -> bool {
-    let ways = ways(message, "");
-    let all = ways.concat();
-    ways.iter().any(|kept| holds(policy, "", kept, &all))
+pub(crate) fn is_match(policy: &Value, message: &Value) -> bool {
+    let combinations = combinations(message, "");
+    let all = combinations.concat();
+    combinations
+        .iter()
+        .any(|kept| holds(policy, "", kept, &all))
 }
 
-fn ways<'a>(value: &'a Value, path: &str) -> Vec<Leaves<'a>> {
+fn combinations<'a>(value: &'a Value, path: &str) -> Vec<Leaves<'a>> {
     match value {
         Value::Array(elements) if elements.is_empty() => vec![Vec::new()],
-        Value::Array(elements) => elements.iter().flat_map(|it| ways(it, path)).collect(),
+        Value::Array(elements) => elements
+            .iter()
+            .flat_map(|it| combinations(it, path))
+            .collect(),
         Value::Object(members) => members
             .iter()
             .fold(vec![Vec::new()], |before, (key, member)| {
-                let more = ways(member, &format!("{path}.{key}"));
+                let more = combinations(member, &format!("{path}.{key}"));
                 let pairs = before
                     .iter()
                     .flat_map(|one| more.iter().map(|other| [&one[..], other].concat()));
@@ -45,36 +50,36 @@ fn holds(policy: &Value, path: &str, kept: &Leaves<'_>, all: &Leaves<'_>) -> boo
                     .all(|(at, value)| *at != below || value.is_null())
             } else {
                 kept.iter()
-                    .any(|(at, value)| *at == below && fits(rule, value))
+                    .any(|(at, value)| *at == below && matches_rule(rule, value))
             }
         })
     })
 }
 
-fn fits(rule: &Value, value: &Value) -> bool {
+fn matches_rule(rule: &Value, value: &Value) -> bool {
     let (operator, operand) = match rule {
         Value::Object(members) => members.iter().next().unwrap(),
-        Value::Array(rules) => return rules.iter().any(|rule| fits(rule, value)),
+        Value::Array(rules) => return rules.iter().any(|rule| matches_rule(rule, value)),
         Value::Number(_) => return rule.as_f64() == value.as_f64(),
         _ => return rule == value,
     };
     match (operator.as_str(), value) {
         ("exists", _) => !value.is_null(),
-        ("anything-but", _) => !fits(operand, value),
+        ("anything-but", _) => !matches_rule(operand, value),
         ("numeric", _) => operand.as_array().unwrap().chunks(2).all(|term| {
             let order = value.as_f64().partial_cmp(&term[1].as_f64()).unwrap();
             let sign = ['<', '=', '>'][(order as i8 + 1) as usize];
             value.is_number() && term[0].as_str().unwrap().contains(sign)
         }),
         (_, Value::String(text)) => match operand["equals-ignore-case"].as_str() {
-            Some(operand) => text_fits(operator, &operand.to_uppercase(), &text.to_uppercase()),
-            None => text_fits(operator, operand.as_str().unwrap(), text),
+            Some(operand) => matches_text(operator, &operand.to_uppercase(), &text.to_uppercase()),
+            None => matches_text(operator, operand.as_str().unwrap(), text),
         },
         _ => false,
     }
 }
 
-fn text_fits(operator: &str, operand: &str, text: &str) -> bool {
+fn matches_text(operator: &str, operand: &str, text: &str) -> bool {
     match operator {
         "prefix" => text.starts_with(operand),
         "suffix" => text.ends_with(operand),

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use squorum_proto::queue as proto;
 use squorum_types::Random;
 
-use super::{FLOOD, NOBODY, Story};
+use super::{FLOOD, NO_TENANT, Scenario};
 use crate::{seed, size};
 
 const WORK_MS: u64 = 10;
@@ -58,44 +58,44 @@ fn load(
     milliseconds: u64,
 ) -> LoadResult {
     let random = &mut Random::new(seed);
-    let mut story = Story::begin();
-    let group = |tenant: u32| if with_groups { tenant } else { NOBODY };
+    let mut scenario = Scenario::standard();
+    let group = |tenant: u32| if with_groups { tenant } else { NO_TENANT };
     for _ in 0..backlog / 10 {
-        story.send_of(group(FLOOD), vec![0; 9].into(), 10);
+        scenario.send_envelopes(group(FLOOD), vec![0; 9].into(), 10);
     }
     let mut free = setting.consumers;
     let mut working: BTreeMap<(u64, u64), proto::DeliveryReference> = BTreeMap::new();
     let mut dwells_ms = Vec::new();
     let mut handled = 0;
     for _ in 0..milliseconds {
-        story.now_ms += 1;
-        let still_working = working.split_off(&(story.now_ms + 1, 0));
+        scenario.now_ms += 1;
+        let still_working = working.split_off(&(scenario.now_ms + 1, 0));
         for (_, done) in std::mem::replace(&mut working, still_working) {
-            story.delete(vec![done]);
+            scenario.delete(vec![done]);
             handled += 1;
             free += 1;
         }
         while free > 0 {
-            let (sent, deliveries) = story.receive_whole(1, 600_000);
+            let (sent, deliveries) = scenario.receive_envelopes(1, 600_000);
             let Some(delivery) = deliveries.first() else {
                 break;
             };
             let sent_at = sent[0][SENT_AT..].first_chunk::<8>().copied();
             match sent_at.map_or(0, u64::from_be_bytes) {
                 0 => {}
-                sent_at => dwells_ms.push(story.now_ms - sent_at),
+                sent_at => dwells_ms.push(scenario.now_ms - sent_at),
             }
             // Randomize the processing time so that consumers do not run in lockstep.
             let work_ms = WORK_MS / 2 + random.below(WORK_MS + 1);
-            working.insert((story.now_ms + work_ms, delivery.seq), *delivery);
+            working.insert((scenario.now_ms + work_ms, delivery.seq), *delivery);
             free -= 1;
         }
         // Messages sent here can be received starting in the next millisecond.
         for _ in 0..setting.consumers {
             if random.below(100 * WORK_MS) < setting.quiet_percent {
                 let tenant = FLOOD + 1 + random.below(setting.quiet_tenants) as u32;
-                let envelope = [&[1][..], &story.now_ms.to_be_bytes()].concat();
-                story.send_of(group(tenant), envelope.into(), 1);
+                let envelope = [&[1][..], &scenario.now_ms.to_be_bytes()].concat();
+                scenario.send_envelopes(group(tenant), envelope.into(), 1);
             }
         }
     }
@@ -108,7 +108,7 @@ fn load(
 }
 
 #[test]
-fn quiet_tenants_dwell_at_most_twice_as_long_beside_a_flood() {
+fn a_flood_at_most_doubles_the_dwell_time_of_quiet_tenants() {
     let seed = seed().unwrap_or(1);
     let backlog = size(20_000, 100_000) as u64;
     let milliseconds = size(5_000, 30_000) as u64;
@@ -129,7 +129,7 @@ fn quiet_tenants_dwell_at_most_twice_as_long_beside_a_flood() {
 }
 
 /// Returns the 99th percentile dwell time of quiet tenants during a flood, in milliseconds.
-fn p99_beside_a_flood(setting: Setting) -> u64 {
+fn p99_during_flood(setting: Setting) -> u64 {
     let seed = seed().unwrap_or(1);
     let backlog = size(10_000, 100_000) as u64;
     let milliseconds = size(20_000, 200_000) as u64;
@@ -139,15 +139,15 @@ fn p99_beside_a_flood(setting: Setting) -> u64 {
 /// With only three consumers, even a quiet tenant has a third of the in-flight messages whenever it
 /// has any.
 #[test]
-fn quiet_tenants_wait_for_the_next_free_consumer_at_most() {
-    let p99_ms = p99_beside_a_flood(FEW);
+fn quiet_tenants_only_wait_for_the_next_free_consumer() {
+    let p99_ms = p99_during_flood(FEW);
     assert!(p99_ms <= WORK_MS * 3 / 2, "{p99_ms} ms");
 }
 
 /// Tenants that each use more than a tenth of the capacity are noisy too, but they have a lower
 /// load than the flooding tenant.
 #[test]
-fn who_is_hardly_noisy_does_not_wait_behind_the_flood() {
-    let p99_ms = p99_beside_a_flood(BUSY);
+fn a_slightly_noisy_tenant_does_not_wait_behind_the_flood() {
+    let p99_ms = p99_during_flood(BUSY);
     assert!(p99_ms <= WORK_MS * 3, "{p99_ms} ms");
 }

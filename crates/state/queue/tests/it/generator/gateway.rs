@@ -18,7 +18,7 @@ pub(super) struct Gateway {
     held: Vec<u64>,
     /// Commands that have been sent but not yet acknowledged.
     pending: BTreeMap<u64, proto::Command>,
-    answered: BTreeSet<u64>,
+    completed: BTreeSet<u64>,
     acknowledged: BTreeSet<u64>,
 }
 
@@ -31,7 +31,7 @@ impl Gateway {
             next_number: 1,
             held: Vec::new(),
             pending: BTreeMap::new(),
-            answered: BTreeSet::new(),
+            completed: BTreeSet::new(),
             acknowledged: BTreeSet::new(),
         }
     }
@@ -54,9 +54,9 @@ impl Gateway {
             batch.commands.push(command);
             return batch;
         }
-        for number in self.answered.clone() {
+        for number in self.completed.clone() {
             if random.below(100) < percent {
-                self.answered.remove(&number);
+                self.completed.remove(&number);
                 self.pending.remove(&number);
                 self.acknowledged.insert(number);
             }
@@ -72,16 +72,20 @@ impl Gateway {
             let at = random.below(self.pending.len() as u64) as usize;
             let number = *self.pending.keys().nth(at).unwrap();
             self.pending.remove(&number);
-            self.answered.remove(&number);
+            self.completed.remove(&number);
             self.acknowledged.insert(number);
         }
-        let mut line = 1;
-        while self.acknowledged.contains(&line) {
-            line += 1;
+        let mut watermark = 1;
+        while self.acknowledged.contains(&watermark) {
+            watermark += 1;
         }
-        batch.acknowledged_below = if random.once_in(10) { line / 2 } else { line };
+        batch.acknowledged_below = if random.once_in(10) {
+            watermark / 2
+        } else {
+            watermark
+        };
         if !random.once_in(4) {
-            batch.acknowledged = ranges(self.acknowledged.range(line..).copied());
+            batch.acknowledged = ranges(self.acknowledged.range(watermark..).copied());
         }
         batch
     }
@@ -136,7 +140,7 @@ impl Gateway {
         self.pending.insert(command.number, command.clone());
     }
 
-    pub(super) fn answered(&mut self, command: &proto::Command, outcome: &proto::Outcome) {
+    pub(super) fn completed(&mut self, command: &proto::Command, outcome: &proto::Outcome) {
         match &outcome.kind {
             Some(Kind::Rejected(rejected)) => match rejected.rejection() {
                 proto::RejectionReason::Session => {
@@ -146,12 +150,12 @@ impl Gateway {
                 // The command was not executed, so it stays pending and is retried with the same
                 // number.
                 proto::RejectionReason::WindowFull => {}
-                _ => _ = self.answered.insert(command.number),
+                _ => _ = self.completed.insert(command.number),
             },
             _ => {
                 self.rejections = 0;
                 self.opened = true;
-                self.answered.insert(command.number);
+                self.completed.insert(command.number);
             }
         }
     }

@@ -151,7 +151,7 @@ impl Generator {
 
     fn batch(&mut self) -> proto::SessionBatch {
         if self.random.once_in(60) {
-            return self.strangers_batch();
+            return self.unknown_session_batch();
         }
         let at = self.random.below(self.gateways.len() as u64) as usize;
         // Move the gateway out temporarily, because generating commands borrows the generator
@@ -185,7 +185,7 @@ impl Generator {
     }
 
     /// Generates a batch with a session ID that is either zero or unknown.
-    fn strangers_batch(&mut self) -> proto::SessionBatch {
+    fn unknown_session_batch(&mut self) -> proto::SessionBatch {
         let session = if self.random.once_in(2) { 0 } else { 1 << 40 };
         let operation = self.operation(&Gateway::new(session));
         let command = proto::Command {
@@ -252,7 +252,7 @@ impl Generator {
                 .iter_mut()
                 .find(|gateway| gateway.session == session);
             if let Some(gateway) = gateway {
-                gateway.answered(command, &expected.outcome);
+                gateway.completed(command, &expected.outcome);
             }
             let Some(Operation::Receive(receive)) = &command.operation else {
                 continue;

@@ -286,7 +286,7 @@ impl Generator {
         } as u64;
         if latest == 0 {
             let partition = self.queues[at].partition(random);
-            return (partition, vec![made_up(partition, random)]);
+            return (partition, vec![fabricated_handle(partition, random)]);
         }
         let chosen = self.handles.len() - 1 - random.below(latest) as usize;
         let partition = self.handles[chosen].partition;
@@ -298,7 +298,7 @@ impl Generator {
             .filter(|handle| handle.partition == partition);
         handles.extend(near.take(8).filter(|_| random.once_in(3)));
         if random.once_in(10) {
-            handles.push(made_up(partition, random));
+            handles.push(fabricated_handle(partition, random));
         }
         (partition, handles)
     }
@@ -321,7 +321,7 @@ pub(super) fn target(random: &mut Random) -> proto::TransferTarget {
     }
 }
 
-fn made_up(partition: proto::Partition, random: &mut Random) -> Handle {
+fn fabricated_handle(partition: proto::Partition, random: &mut Random) -> Handle {
     let (seq, delivery_number) = (1 + random.below(50), random.below(100));
     Handle {
         partition,

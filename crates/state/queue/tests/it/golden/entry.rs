@@ -84,7 +84,7 @@ fn entry() {
 }
 
 #[test]
-fn commands_of_queues() {
+fn queue_commands() {
     check_command(
         "OpenSession",
         Operation::OpenSession(proto::OpenSession {}),
@@ -153,7 +153,7 @@ fn send() {
 
 /// The delivery time is an optional field, so a send without one keeps its original encoding.
 #[test]
-fn send_for_a_time() {
+fn scheduled_send() {
     let message = proto::NewMessage {
         envelope: b"envelope"[..].into(),
         id: sixteen(0xaa),
@@ -190,7 +190,7 @@ fn receive() {
 }
 
 #[test]
-fn commands_of_deliveries() {
+fn delivery_commands() {
     let deliveries = vec![delivery(1), delivery(2)];
     let delete = proto::Delete {
         partition: PARTITION,
@@ -246,7 +246,7 @@ fn envelope() {
 }
 
 #[test]
-fn commands_between_shards() {
+fn transfer_commands() {
     let accept = proto::AcceptTransfers {
         source_shard: 3,
         settled_below: 4,

@@ -95,7 +95,7 @@ fn outcomes() {
 }
 
 #[test]
-fn refusals_keep_their_numbers() {
+fn rejection_reasons_keep_their_numbers() {
     let rejections = [
         (proto::RejectionReason::Session, 1),
         (proto::RejectionReason::WindowFull, 2),

@@ -80,13 +80,13 @@ fn queues_and_partitions() {
         available_floor: 14,
         deduplication_floor: 15,
         attempt_floor: u64::MAX,
-        last_delayed_seq: 17,
+        last_indexed_seq: 17,
         sent_floor_ms: 18,
         expiry_floor: 19,
         move_progress: Some(progress()),
-        turn_floor: 0,
+        tenant_head_floor: 0,
         flight: None,
-        back_place: 23,
+        last_back_order: 23,
         schedule_floor: 0,
     };
     check(

@@ -204,7 +204,7 @@ fn the_state_of_a_log_with_tenants_never_changes() {
 }
 
 #[test]
-fn the_state_of_a_log_with_times_of_delivery_never_changes() {
+fn the_state_of_a_log_with_scheduled_messages_never_changes() {
     let state = state_after(operations_with_times());
     assert_eq!(state, (21, 0x39a72344e18efa34, 0x1a6bde8015f828a8));
 }
@@ -216,7 +216,7 @@ fn state_after(operations: Vec<Operation>) -> (usize, u64, u64) {
         session_window: 100,
         sessions_max: 2,
         session_ttl_ms: 3_600_000,
-        session_quiet_ms: 600_000,
+        session_idle_ms: 600_000,
         in_flight_max: 100,
         noisy_in_flight_min: 30,
         outbox_max: 100,

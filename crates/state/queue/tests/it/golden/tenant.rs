@@ -23,8 +23,8 @@ fn tenants() {
     };
     check("DeliveryRow", &delivery, "58ac02");
     let partition = proto::PartitionRow {
-        turn_floor: 21,
-        flight: Some(proto::Flight {
+        tenant_head_floor: 21,
+        flight: Some(proto::FlightStats {
             message_ms: 300,
             at_ms: 301,
             visible: 302,
@@ -37,8 +37,8 @@ fn tenants() {
         head_seq: 2,
         visible: 3,
         in_flight: 4,
-        held_ms: 5,
-        of_ms: 6,
+        tenant_ms: 5,
+        total_ms: 6,
         since_ms: 7,
         at_ms: 8,
         flight_ms: 9,

@@ -52,7 +52,7 @@ impl MessageHistory {
         }
     }
 
-    pub(super) fn must_live(&self) -> bool {
+    pub(super) fn must_exist(&self) -> bool {
         !self.removed && !self.may_have_expired
     }
 
@@ -162,9 +162,9 @@ impl MessageHistory {
         let Some(delivery) = &mut self.delivery else {
             return;
         };
-        let was_its_own = delivery.holders.remove(&receive) && delivery.holders.is_empty();
+        let was_last_holder = delivery.holders.remove(&receive) && delivery.holders.is_empty();
         // A delivery whose visibility timeout has expired is not undone.
-        if !was_its_own || !self.is_current(delivery_number, clock_ms) {
+        if !was_last_holder || !self.is_current(delivery_number, clock_ms) {
             return;
         }
         if is_attempt {

@@ -9,7 +9,7 @@ use crate::model::PartitionKey;
 
 #[derive(Debug, Default)]
 pub(super) struct SessionHistory {
-    answers: BTreeMap<u64, proto::Outcome>,
+    outcomes: BTreeMap<u64, proto::Outcome>,
     /// The receives that have completed and have not been released.
     pub(super) receives: BTreeMap<u64, (PartitionKey, proto::Received)>,
     acknowledged_below: u64,
@@ -32,7 +32,7 @@ impl SessionHistory {
 
     /// Returns `true` if this is the first outcome for the command number. Fails if a retry returns
     /// a different outcome.
-    pub(super) fn is_first_answer(
+    pub(super) fn is_first_outcome(
         &mut self,
         number: u64,
         outcome: &proto::Outcome,
@@ -40,13 +40,13 @@ impl SessionHistory {
         if self.is_acknowledged(number) {
             return Err("P4: an acknowledged command was executed".to_owned());
         }
-        match self.answers.get(&number) {
+        match self.outcomes.get(&number) {
             Some(first) if first == outcome => Ok(false),
             Some(first) => Err(format!(
                 "P4: the outcome differs from the original outcome {first:?}"
             )),
             None => {
-                self.answers.insert(number, outcome.clone());
+                self.outcomes.insert(number, outcome.clone());
                 Ok(true)
             }
         }
@@ -62,8 +62,8 @@ impl SessionHistory {
             kind: Some(Kind::Released(proto::Done {})),
         };
         let received = self.receives.remove(&number);
-        if received.is_some() || !self.answers.contains_key(&number) {
-            self.answers.insert(number, released);
+        if received.is_some() || !self.outcomes.contains_key(&number) {
+            self.outcomes.insert(number, released);
         }
         received
     }

@@ -5,40 +5,40 @@ use std::collections::BTreeMap;
 use squorum_proto::queue as proto;
 use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
-use super::Desk;
+use super::ReceiveContext;
 use super::partition::{Attempt, Partition, State};
 use crate::outcome::{received, received_of, rejected};
 
 impl Partition {
     pub(super) fn receive_fifo(
         &mut self,
-        desk: &mut Desk<'_>,
+        context: &mut ReceiveContext<'_>,
         receive: &proto::Receive,
     ) -> proto::Outcome {
-        let clock_ms = desk.clock_ms;
-        if desk.feature_level >= 5 && self.is_modified(clock_ms, receive) {
+        let clock_ms = context.clock_ms;
+        if context.feature_level >= 5 && self.is_modified(clock_ms, receive) {
             return rejected(proto::RejectionReason::AttemptNotRetryable);
         }
         if let Some(replayed) = self.replay(clock_ms, receive) {
             return received_of(replayed);
         }
-        let take_max = self.take_max(desk.rules.in_flight_max, receive);
+        let take_max = self.take_max(context.rules.in_flight_max, receive);
         if receive.replay_only || take_max == 0 {
             return received(Vec::new(), receive);
         }
         let timeout_ms = receive.visibility_timeout_ms;
         let mut deliveries = Vec::new();
         let mut served = Vec::new();
-        for seq in self.choose_or_bury(desk, take_max) {
+        for seq in self.choose_or_dead_letter(context, take_max) {
             let at = self.position_of(seq).unwrap();
-            deliveries.push(self.deliver(at, desk, timeout_ms));
+            deliveries.push(self.deliver(at, context, timeout_ms));
             served.push(self.messages[at].group_id.clone());
         }
         served.dedup();
         for group_id in served {
             self.rotated.remove(&group_id);
             if timeout_ms == 0 {
-                let place = self.last_place();
+                let place = self.back_order();
                 self.rotated.insert(group_id, place);
             }
         }
@@ -62,11 +62,18 @@ impl Partition {
     }
 
     /// Selects messages, repeating the selection until none of them needs to be dead-lettered.
-    pub(super) fn choose_or_bury(&mut self, desk: &mut Desk<'_>, messages_max: usize) -> Vec<u64> {
+    pub(super) fn choose_or_dead_letter(
+        &mut self,
+        context: &mut ReceiveContext<'_>,
+        messages_max: usize,
+    ) -> Vec<u64> {
         loop {
             let chosen = self.choose(messages_max);
-            let buried: Vec<bool> = chosen.iter().map(|seq| self.bury(desk, *seq)).collect();
-            if !buried.contains(&true) {
+            let dead_lettered: Vec<bool> = chosen
+                .iter()
+                .map(|seq| self.dead_letter(context, *seq))
+                .collect();
+            if !dead_lettered.contains(&true) {
                 return chosen;
             }
         }

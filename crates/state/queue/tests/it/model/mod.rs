@@ -25,8 +25,8 @@ use squorum_proto::queue::outcome::Kind;
 
 pub(crate) use self::partition::{Partition, State};
 use self::session::Session;
-use self::transfers::{Came, Outbox, envelope_of, id_change_of};
-use crate::outcome::{done, refused_version, rejected, results};
+use self::transfers::{Inbox, Outbox, envelope_of, id_change_of};
+use crate::outcome::{done, rejected, rejected_with_version, results};
 
 /// Maximum amount by which an ordinary entry can advance the clock.
 const CLOCK_STEP_MS_MAX: u64 = 60_000;
@@ -37,7 +37,7 @@ pub(crate) struct Rules {
     pub(crate) session_window: usize,
     pub(crate) sessions_max: usize,
     pub(crate) session_ttl_ms: u64,
-    pub(crate) session_quiet_ms: u64,
+    pub(crate) session_idle_ms: u64,
     pub(crate) in_flight_max: u64,
     pub(crate) noisy_in_flight_min: u64,
     pub(crate) outbox_max: u64,
@@ -84,7 +84,7 @@ impl Queue {
 }
 
 /// The shard state that a receive needs in addition to its partition.
-struct Desk<'a> {
+struct ReceiveContext<'a> {
     clock_ms: u64,
     rules: Rules,
     feature_level: u32,
@@ -105,7 +105,7 @@ pub(crate) struct Model {
     pub(crate) partitions: BTreeMap<PartitionKey, Partition>,
     pub(crate) outbox: Outbox,
     /// The state of incoming transfers, keyed by source shard.
-    inbox: BTreeMap<u32, Came>,
+    inbox: BTreeMap<u32, Inbox>,
     /// The send time and envelope of the message that the last command could not route.
     unrouted: Option<(u64, bytes::Bytes)>,
 }
@@ -132,8 +132,8 @@ impl Model {
 
     /// Returns the next expected transfer number from a shard.
     pub(crate) fn next_from(&self, source_shard: u32) -> u64 {
-        let came = self.inbox.get(&source_shard);
-        came.map_or(1, |came| came.next_number)
+        let inbox = self.inbox.get(&source_shard);
+        inbox.map_or(1, |inbox| inbox.next_number)
     }
 
     pub(crate) fn is_fifo(&self, queue: u64) -> bool {
@@ -213,14 +213,14 @@ impl Model {
     fn open_session(&mut self, id: u64, clock_ms: u64) {
         let Rules {
             sessions_max,
-            session_quiet_ms,
+            session_idle_ms,
             ..
         } = self.rules;
         if self.sessions.len() == sessions_max {
             let mut by_age: Vec<_> = self.sessions.iter().collect();
             by_age.sort_by_key(|(id, session)| (session.last_seen_ms, **id));
             let (oldest, last_seen_ms) = (*by_age[0].0, by_age[0].1.last_seen_ms);
-            if clock_ms - last_seen_ms < session_quiet_ms {
+            if clock_ms - last_seen_ms < session_idle_ms {
                 return;
             }
             self.sessions.remove(&oldest);
@@ -359,7 +359,7 @@ impl Model {
         let queue = match self.queues.get(&key.0) {
             Some(queue) if queue.dropped => return Err(rejected(RejectionReason::QueueDropped)),
             Some(queue) if queue.version > 0 => queue,
-            _ => return Err(refused_version(RejectionReason::VersionUnknown, 0)),
+            _ => return Err(rejected_with_version(RejectionReason::VersionUnknown, 0)),
         };
         if queue.version != version {
             let behind = queue.version < version;
@@ -368,7 +368,7 @@ impl Model {
             } else {
                 RejectionReason::VersionOld
             };
-            return Err(refused_version(rejection, queue.version));
+            return Err(rejected_with_version(rejection, queue.version));
         }
         let partition = self.partitions.entry(key).or_default();
         partition.advance(clock_ms, &queue.settings);
@@ -389,7 +389,7 @@ impl Model {
         let outcome = match self.partition(&receive.partition, receive.version) {
             Ok((partition, queue, outbox)) => {
                 let dead_letters = queue.settings.dead_letters.as_ref();
-                let mut desk = Desk {
+                let mut context = ReceiveContext {
                     clock_ms,
                     rules,
                     feature_level,
@@ -399,9 +399,9 @@ impl Model {
                     outbox,
                 };
                 if queue.settings.fifo {
-                    partition.receive_fifo(&mut desk, receive)
+                    partition.receive_fifo(&mut context, receive)
                 } else {
-                    partition.receive_standard(&mut desk, receive)
+                    partition.receive_standard(&mut context, receive)
                 }
             }
             Err(outcome) => outcome,
@@ -453,33 +453,37 @@ impl Model {
     }
 
     fn accept_transfers(&mut self, accept: &proto::AcceptTransfers) -> proto::Outcome {
-        let mut came = self.inbox.remove(&accept.source_shard).unwrap_or(Came {
+        let mut inbox = self.inbox.remove(&accept.source_shard).unwrap_or(Inbox {
             next_number: 1,
             gone: Vec::new(),
         });
-        let outcome = self.accept_from(&mut came, accept);
-        if came.next_number > 1 || matches!(outcome.kind, Some(Kind::Transferred(_))) {
-            self.inbox.insert(accept.source_shard, came);
+        let outcome = self.accept_from(&mut inbox, accept);
+        if inbox.next_number > 1 || matches!(outcome.kind, Some(Kind::Transferred(_))) {
+            self.inbox.insert(accept.source_shard, inbox);
         }
         outcome
     }
 
-    fn accept_from(&mut self, came: &mut Came, accept: &proto::AcceptTransfers) -> proto::Outcome {
+    fn accept_from(
+        &mut self,
+        inbox: &mut Inbox,
+        accept: &proto::AcceptTransfers,
+    ) -> proto::Outcome {
         let numbers = accept.transfers.iter().map(|transfer| transfer.number);
-        let first = numbers.clone().next().unwrap_or(came.next_number);
-        if first > came.next_number || !numbers.eq((first..).take(accept.transfers.len())) {
+        let first = numbers.clone().next().unwrap_or(inbox.next_number);
+        if first > inbox.next_number || !numbers.eq((first..).take(accept.transfers.len())) {
             return rejected(RejectionReason::Malformed);
         }
         let new = accept.transfers.iter();
-        let new: Vec<_> = new.filter(|one| one.number >= came.next_number).collect();
-        let is_decided = |transfer: &&proto::Transfer| {
+        let new: Vec<_> = new.filter(|one| one.number >= inbox.next_number).collect();
+        let is_queue_known = |transfer: &&proto::Transfer| {
             let queue = self.queues.get(&key_of(&transfer.target).0);
             queue.is_some_and(|queue| queue.dropped || queue.version > 0)
         };
-        if !new.iter().all(is_decided) {
+        if !new.iter().all(is_queue_known) {
             return rejected(RejectionReason::VersionUnknown);
         }
-        came.gone.retain(|number| *number >= accept.settled_below);
+        inbox.gone.retain(|number| *number >= accept.settled_below);
         let clock_ms = self.clock_ms();
         for transfer in new {
             let (key, message) = (key_of(&transfer.target), transfer.message.as_ref().unwrap());
@@ -492,16 +496,16 @@ impl Model {
                     let place = (transfer.target.as_ref().unwrap(), partition.next_seq());
                     envelope.extend(id_change_of(message, place, clock_ms));
                 }
-                partition.arrive(clock_ms, &queue.settings, message, envelope.into());
+                partition.accept_transfer(clock_ms, &queue.settings, message, envelope.into());
             } else {
-                came.gone.push(transfer.number);
+                inbox.gone.push(transfer.number);
             }
-            came.next_number += 1;
+            inbox.next_number += 1;
         }
         proto::Outcome {
             kind: Some(Kind::Transferred(proto::Transferred {
-                below: came.next_number,
-                gone: came.gone.clone(),
+                below: inbox.next_number,
+                gone: inbox.gone.clone(),
             })),
         }
     }
@@ -519,19 +523,20 @@ impl Model {
             if arrived && message.r#move.is_none() {
                 continue;
             }
-            let aim = queue.settings.dead_letters.as_ref();
-            let aim = aim.map(|dead_letters| dead_letters.target.unwrap().queue);
-            if !arrived && aim == transfer.target.map(|target| target.queue) {
+            let configured_target = queue.settings.dead_letters.as_ref();
+            let configured_target =
+                configured_target.map(|dead_letters| dead_letters.target.unwrap().queue);
+            if !arrived && configured_target == transfer.target.map(|target| target.queue) {
                 queue.dead_letters_gone = true;
             }
             let partition = self.partitions.entry(key).or_default();
             partition.advance(clock_ms, &queue.settings);
             if !arrived {
-                partition.come_back(clock_ms, &queue.settings, &message);
+                partition.restore_transfer(clock_ms, &queue.settings, &message);
             }
-            if let Some(sent_on) = message.r#move
+            if let Some(redrive) = message.r#move
                 && let Some(progress) = &mut partition.progress
-                && progress.task == sent_on.task
+                && progress.task == redrive.task
             {
                 progress.in_transfer -= 1;
                 progress.moved += u64::from(arrived);
@@ -551,7 +556,7 @@ impl Model {
         let partition = self.partitions.entry(key).or_default();
         partition.advance(clock_ms, &queue.settings);
         let dead_letters = queue.settings.dead_letters.as_ref();
-        let mut desk = Desk {
+        let mut context = ReceiveContext {
             feature_level: self.feature_level,
             clock_ms,
             rules,
@@ -560,7 +565,7 @@ impl Model {
             dead_letters: dead_letters.filter(|_| !queue.dead_letters_gone),
             outbox: &mut self.outbox,
         };
-        let unrouted = partition.send_on(&mut desk, queue.settings.fifo, command);
+        let unrouted = partition.move_out(&mut context, queue.settings.fifo, command);
         let unrouted = unrouted.and_then(|seq| partition.message(seq));
         self.unrouted = unrouted.map(|message| (message.sent_at_ms, message.envelope.clone()));
         proto::Outcome {

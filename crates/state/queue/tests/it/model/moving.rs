@@ -2,15 +2,15 @@
 
 use squorum_proto::queue as proto;
 
-use super::Desk;
+use super::ReceiveContext;
 use super::partition::{Partition, State};
 
 impl Partition {
     /// Executes a move command. Returns the sequence number of the first message without a route,
     /// if any.
-    pub(super) fn send_on(
+    pub(super) fn move_out(
         &mut self,
-        desk: &mut Desk<'_>,
+        context: &mut ReceiveContext<'_>,
         fifo: bool,
         command: &proto::MoveMessages,
     ) -> Option<u64> {
@@ -23,14 +23,14 @@ impl Partition {
         }
         for _ in 0..command.count {
             let progress = self.progress.unwrap();
-            let full = desk.outbox.len() >= desk.rules.outbox_max;
+            let full = context.outbox.len() >= context.rules.outbox_max;
             if progress.task != command.task || progress.left == 0 || full {
                 return None;
             }
             let chosen = if fifo {
-                self.choose_or_bury(desk, 1).pop()
+                self.choose_or_dead_letter(context, 1).pop()
             } else {
-                self.first_or_bury(desk)
+                self.first_or_dead_letter(context)
             };
             let progress = self.progress.as_mut().unwrap();
             let Some(seq) = chosen else {
@@ -46,13 +46,13 @@ impl Partition {
                 progress.unrouted = Some(proto::Unrouted { origin });
                 // Mirror the real implementation, which selects the message and then puts it back.
                 self.messages[at].state = State::Chosen;
-                self.show(at);
+                self.make_visible(at);
                 return Some(seq);
             };
             progress.unrouted = None;
             progress.left -= 1;
             progress.in_transfer += 1;
-            let message = self.leaving(desk, at, String::new());
+            let message = self.to_transfer(context, at, String::new());
             let message = proto::TransferredMessage {
                 r#move: Some(proto::Move {
                     task: command.task,
@@ -60,7 +60,7 @@ impl Partition {
                 }),
                 ..message
             };
-            desk.outbox.push(&route.target.unwrap(), seq, message);
+            context.outbox.push(&route.target.unwrap(), seq, message);
             self.remove(at);
         }
         None
@@ -68,10 +68,10 @@ impl Partition {
 
     /// Returns the next visible message of a standard queue, dead-lettering any that have reached
     /// the maximum receive count.
-    fn first_or_bury(&mut self, desk: &mut Desk<'_>) -> Option<u64> {
+    fn first_or_dead_letter(&mut self, context: &mut ReceiveContext<'_>) -> Option<u64> {
         loop {
-            let seq = self.next_in_fairness(desk.rules)?;
-            if !self.bury(desk, seq) {
+            let seq = self.next_fair_message(context.rules)?;
+            if !self.dead_letter(context, seq) {
                 return Some(seq);
             }
         }

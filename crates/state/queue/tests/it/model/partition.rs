@@ -7,7 +7,7 @@ use bytes::Bytes;
 use squorum_proto::queue as proto;
 use squorum_types::limits::{DEDUPLICATION_WINDOW_MS, VISIBILITY_TIMEOUT_MS_MAX};
 
-use super::Desk;
+use super::ReceiveContext;
 use super::tenants::Tenants;
 use crate::outcome::sent;
 
@@ -88,7 +88,7 @@ pub(crate) struct Partition {
     /// visible again.
     pub(super) rotated: BTreeMap<String, u64>,
     /// The order most recently assigned at the back of the queue.
-    last_place: u64,
+    back_order: u64,
     /// Number of times the partition has been purged.
     pub(crate) purges: u32,
     /// The progress of the most recent move task.
@@ -127,9 +127,9 @@ impl Partition {
         for (_, at) in ends {
             match self.messages[at].state {
                 State::InFlight(deadline) if deadline <= clock_ms => {
-                    self.give_back(at, settings.fifo);
+                    self.make_visible_again(at, settings.fifo);
                 }
-                State::Delayed(until) if until <= clock_ms => self.show(at),
+                State::Delayed(until) if until <= clock_ms => self.make_visible(at),
                 _ => {}
             }
         }
@@ -152,32 +152,32 @@ impl Partition {
     }
 
     /// Makes a previously received message visible again.
-    pub(super) fn give_back(&mut self, at: usize, fifo: bool) {
-        self.show(at);
+    pub(super) fn make_visible_again(&mut self, at: usize, fifo: bool) {
+        self.make_visible(at);
         if fifo {
-            self.group_goes_back(at);
+            self.move_group_to_back(at);
         } else {
             let back = self.messages[at].receive_count >= RECEIVES_BEFORE_BACK_OF_QUEUE;
             let seq = self.messages[at].seq;
-            self.messages[at].order = if back { self.last_place() } else { seq };
+            self.messages[at].order = if back { self.back_order() } else { seq };
         }
     }
 
     /// Moves a message's group to the back of the queue if the message is the group's head.
-    fn group_goes_back(&mut self, at: usize) {
+    fn move_group_to_back(&mut self, at: usize) {
         let group_id = self.messages[at].group_id.clone();
         let mut before = self.messages[..at].iter();
         if before.all(|other| other.group_id != group_id) {
-            let place = self.last_place();
+            let place = self.back_order();
             self.rotated.insert(group_id, place);
         }
     }
 
     /// Allocates an order that sorts after every message, including those previously moved to the
     /// back.
-    pub(super) fn last_place(&mut self) -> u64 {
-        self.last_place = self.next_seq().max(self.last_place + 1);
-        self.last_place
+    pub(super) fn back_order(&mut self) -> u64 {
+        self.back_order = self.next_seq().max(self.back_order + 1);
+        self.back_order
     }
 
     pub(super) fn remove(&mut self, at: usize) {
@@ -267,7 +267,7 @@ impl Partition {
         let seq = self.next_seq();
         self.last_seq = seq;
         if state == State::Visible {
-            self.backlog_begins(tenant);
+            self.start_sample_if_idle(tenant);
         }
         self.messages.push(Message {
             seq,
@@ -295,7 +295,7 @@ impl Partition {
     }
 
     /// Stores a transferred message. The source may be another queue or this queue.
-    pub(super) fn arrive(
+    pub(super) fn accept_transfer(
         &mut self,
         clock_ms: u64,
         settings: &proto::QueueSettings,
@@ -317,11 +317,11 @@ impl Partition {
         if message.r#move.is_some() {
             return;
         }
-        self.keeps_its_past(clock_ms, settings, message, message.source);
+        self.restore_history(clock_ms, settings, message, message.source);
     }
 
     /// Restores the receive history of the most recently stored message.
-    fn keeps_its_past(
+    fn restore_history(
         &mut self,
         clock_ms: u64,
         settings: &proto::QueueSettings,
@@ -335,32 +335,32 @@ impl Partition {
         if !settings.fifo {
             arrived.lane = INDEXED_LANE;
             arrived.sent_at_ms = message.sent_at_ms.min(clock_ms);
-            self.give_back(self.messages.len() - 1, false);
+            self.make_visible_again(self.messages.len() - 1, false);
         }
     }
 
     /// Restores a message whose destination queue no longer exists.
-    pub(super) fn come_back(
+    pub(super) fn restore_transfer(
         &mut self,
         clock_ms: u64,
         settings: &proto::QueueSettings,
         message: &proto::TransferredMessage,
     ) {
-        let sent_on = message.r#move;
+        let redrive = message.r#move;
         let new = proto::TransferredMessage {
-            r#move: Some(sent_on.unwrap_or_default()),
+            r#move: Some(redrive.unwrap_or_default()),
             ..message.clone()
         };
-        self.arrive(clock_ms, settings, &new, message.envelope.clone());
+        self.accept_transfer(clock_ms, settings, &new, message.envelope.clone());
         if message.receive_count > 0 {
-            let source = sent_on.and_then(|sent_on| sent_on.origin);
-            self.keeps_its_past(clock_ms, settings, message, source);
+            let source = redrive.and_then(|redrive| redrive.origin);
+            self.restore_history(clock_ms, settings, message, source);
         }
     }
 
-    pub(super) fn leaving(
+    pub(super) fn to_transfer(
         &self,
-        desk: &Desk<'_>,
+        context: &ReceiveContext<'_>,
         at: usize,
         dead_letter_source: String,
     ) -> proto::TransferredMessage {
@@ -372,8 +372,8 @@ impl Partition {
             receive_count: message.receive_count,
             first_received_at_ms: message.first_received_at_ms,
             source: Some(proto::Partition {
-                queue: desk.key.0,
-                index: desk.key.1,
+                queue: context.key.0,
+                index: context.key.1,
             }),
             dead_letter_source,
             r#move: None,
@@ -383,19 +383,20 @@ impl Partition {
 
     /// Dead-letters a message that has reached its maximum receive count. Returns `false` if the
     /// message is below that count or cannot be moved.
-    pub(super) fn bury(&mut self, desk: &mut Desk<'_>, seq: u64) -> bool {
+    pub(super) fn dead_letter(&mut self, context: &mut ReceiveContext<'_>, seq: u64) -> bool {
         let at = self.position_of(seq).unwrap();
         let message = &self.messages[at];
-        let Some(dead_letters) = desk.dead_letters else {
+        let Some(dead_letters) = context.dead_letters else {
             return false;
         };
         let too_often = message.receive_count >= dead_letters.receives_max;
-        if !too_often || desk.outbox.len() >= desk.rules.outbox_max {
+        if !too_often || context.outbox.len() >= context.rules.outbox_max {
             return false;
         }
-        let leaving = self.leaving(desk, at, dead_letters.source_arn.clone());
-        desk.outbox
-            .push(&dead_letters.target.unwrap(), seq, leaving);
+        let to_transfer = self.to_transfer(context, at, dead_letters.source_arn.clone());
+        context
+            .outbox
+            .push(&dead_letters.target.unwrap(), seq, to_transfer);
         self.remove(at);
         true
     }
@@ -405,18 +406,18 @@ impl Partition {
     pub(super) fn deliver(
         &mut self,
         at: usize,
-        desk: &mut Desk<'_>,
+        context: &mut ReceiveContext<'_>,
         visibility_timeout_ms: u64,
     ) -> proto::DeliveredMessage {
-        let clock_ms = desk.clock_ms;
+        let clock_ms = context.clock_ms;
         let message = &mut self.messages[at];
         if message.receive_count == 0 {
             message.first_received_at_ms = clock_ms;
         }
         message.receive_count += 1;
         message.received_at_ms = clock_ms;
-        message.delivery_number = *desk.next_number;
-        *desk.next_number += 1;
+        message.delivery_number = *context.next_number;
+        *context.next_number += 1;
         let delivered = proto::DeliveredMessage {
             seq: message.seq,
             delivery_number: message.delivery_number,
@@ -425,7 +426,7 @@ impl Partition {
             lane: message.lane,
         };
         if visibility_timeout_ms > 0 {
-            self.fly(at, clock_ms + visibility_timeout_ms);
+            self.put_in_flight(at, clock_ms + visibility_timeout_ms);
         }
         delivered
     }
@@ -433,8 +434,8 @@ impl Partition {
     /// Returns the maximum number of messages that a receive may take, which is 0 at the in-flight
     /// limit.
     pub(super) fn take_max(&self, in_flight_max: u64, receive: &proto::Receive) -> usize {
-        let room = in_flight_max.saturating_sub(self.status().in_flight);
-        room.min(receive.messages_max.into()) as usize
+        let capacity = in_flight_max.saturating_sub(self.status().in_flight);
+        capacity.min(receive.messages_max.into()) as usize
     }
 
     pub(super) fn delete(
@@ -481,9 +482,9 @@ impl Partition {
             return proto::EntryResult::BeyondLimit;
         }
         if change.visibility_timeout_ms > 0 {
-            self.fly(at, deadline_ms);
+            self.put_in_flight(at, deadline_ms);
         } else if in_flight {
-            self.give_back(at, fifo);
+            self.make_visible_again(at, fifo);
         }
         proto::EntryResult::Ok
     }
@@ -522,9 +523,9 @@ impl Partition {
             }
             if fifo {
                 // The group keeps its position, as if the message had never been received.
-                self.show(at);
+                self.make_visible(at);
             } else {
-                self.give_back(at, false);
+                self.make_visible_again(at, false);
             }
         }
     }

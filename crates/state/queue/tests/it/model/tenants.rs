@@ -20,8 +20,8 @@ struct Backlog {
     since_ms: u64,
     /// The in-flight time of the tenant's messages. `total_ms` is the in-flight time of all
     /// messages.
-    held_ms: u64,
-    of_ms: u64,
+    tenant_ms: u64,
+    total_ms: u64,
     /// Number of the tenant's messages that have been in flight.
     messages: u64,
 }
@@ -41,20 +41,20 @@ impl Partition {
 
     pub(crate) fn pass_time(&mut self, clock_ms: u64) {
         let passed_ms = clock_ms - self.tenants.clock_ms;
-        let of_ms = passed_ms * self.in_flight(|_| true);
+        let total_ms = passed_ms * self.in_flight(|_| true);
         let tenants: Vec<u32> = self.tenants.backlogs.keys().copied().collect();
         for tenant in tenants {
-            let held_ms = passed_ms * self.in_flight(|message| message.tenant == tenant);
+            let tenant_ms = passed_ms * self.in_flight(|message| message.tenant == tenant);
             let backlog = self.tenants.backlogs.get_mut(&tenant).unwrap();
-            backlog.held_ms += held_ms;
-            backlog.of_ms += of_ms;
+            backlog.tenant_ms += tenant_ms;
+            backlog.total_ms += total_ms;
         }
         self.tenants.clock_ms = clock_ms;
     }
 
     /// Starts a new sample if the tenant has no visible messages. Call this just before one of its
     /// messages becomes visible.
-    pub(super) fn backlog_begins(&mut self, tenant: u32) {
+    pub(super) fn start_sample_if_idle(&mut self, tenant: u32) {
         let visible = |message: &Message| message.state == State::Visible;
         let mut messages = self.messages.iter();
         if tenant == 0 || messages.any(|message| message.tenant == tenant && visible(message)) {
@@ -62,8 +62,8 @@ impl Partition {
         }
         let backlog = Backlog {
             since_ms: self.tenants.clock_ms,
-            held_ms: 0,
-            of_ms: 0,
+            tenant_ms: 0,
+            total_ms: 0,
             messages: self.in_flight(|message| message.tenant == tenant),
         };
         self.tenants.backlogs.insert(tenant, backlog);
@@ -71,45 +71,45 @@ impl Partition {
 
     /// Halves the tenant's sample if it is old enough. Call this whenever a message enters or
     /// leaves the in-flight state.
-    fn flight_changes(&mut self, at: usize) {
+    fn decay_sample(&mut self, at: usize) {
         let clock_ms = self.tenants.clock_ms;
         let tenant = self.messages[at].tenant;
         if let Some(backlog) = self.tenants.backlogs.get_mut(&tenant)
             && clock_ms - backlog.since_ms >= SAMPLE_MS_MAX
         {
             backlog.since_ms = clock_ms - SAMPLE_MS_MAX / 2;
-            backlog.held_ms /= 2;
-            backlog.of_ms /= 2;
+            backlog.tenant_ms /= 2;
+            backlog.total_ms /= 2;
         }
     }
 
     pub(super) fn leave_flight(&mut self, at: usize) {
         if matches!(self.messages[at].state, State::InFlight(_)) {
-            self.flight_changes(at);
+            self.decay_sample(at);
         }
     }
 
-    pub(super) fn fly(&mut self, at: usize, deadline_ms: u64) {
-        self.flight_changes(at);
+    pub(super) fn put_in_flight(&mut self, at: usize, deadline_ms: u64) {
+        self.decay_sample(at);
         if let Some(backlog) = self.tenants.backlogs.get_mut(&self.messages[at].tenant) {
             backlog.messages += 1;
         }
         self.messages[at].state = State::InFlight(deadline_ms);
     }
 
-    pub(super) fn show(&mut self, at: usize) {
+    pub(super) fn make_visible(&mut self, at: usize) {
         self.leave_flight(at);
         if self.messages[at].state != State::Visible {
             // The message must not be counted as in flight when the new sample starts.
             self.messages[at].state = State::Chosen;
-            self.backlog_begins(self.messages[at].tenant);
+            self.start_sample_if_idle(self.messages[at].tenant);
         }
         self.messages[at].state = State::Visible;
     }
 
     /// Returns the visible messages in delivery order, as tuples of noise, order, sequence number
     /// and tenant. The noise of a quiet tenant is `None`, which sorts first.
-    fn in_fairness(&self, rules: Rules) -> BTreeSet<(Option<Noise>, u64, u64, u32)> {
+    fn delivery_order(&self, rules: Rules) -> BTreeSet<(Option<Noise>, u64, u64, u32)> {
         let visible = self.messages.iter();
         let visible = visible.filter(|message| message.state == State::Visible);
         let keys = visible.map(|message| {
@@ -119,19 +119,21 @@ impl Partition {
         keys.collect()
     }
 
-    pub(super) fn next_in_fairness(&self, rules: Rules) -> Option<u64> {
-        self.in_fairness(rules).first().map(|(_, _, seq, _)| *seq)
+    pub(super) fn next_fair_message(&self, rules: Rules) -> Option<u64> {
+        self.delivery_order(rules)
+            .first()
+            .map(|(_, _, seq, _)| *seq)
     }
 
     pub(crate) fn noisy_only(&self, rules: Rules) -> bool {
-        let first = self.in_fairness(rules).first().copied();
+        let first = self.delivery_order(rules).first().copied();
         first.is_some_and(|(noise, ..)| noise.is_some())
     }
 
     /// Returns the number of noisy tenants with a visible message that precedes all messages of
     /// quiet tenants.
     pub(crate) fn noisy_tenants(&self, rules: Rules) -> u64 {
-        let all = self.in_fairness(rules);
+        let all = self.delivery_order(rules);
         let of_tenants = all.iter().filter(|(.., tenant)| *tenant != 0);
         let quiet = of_tenants.clone().find(|(noise, ..)| noise.is_none());
         let quiet = quiet.map_or((u64::MAX, 0), |(_, order, seq, _)| (*order, *seq));
@@ -149,14 +151,14 @@ impl Partition {
         let all = self.messages.iter().filter(busy).count() as u64;
         let own = self.messages.iter().filter(busy);
         let own = own.filter(|message| message.tenant == tenant).count() as u64;
-        let crowds = own >= rules.noisy_in_flight_min && own * NOISY_SHARE > all;
+        let has_many_in_flight = own >= rules.noisy_in_flight_min && own * NOISY_SHARE > all;
         // The first `NOISY_SHARE` messages are discounted until the sample is long enough.
         let is_long = self.tenants.clock_ms - backlog.since_ms >= SAMPLE_MS_MAX / 2;
-        let untold = if is_long { 0.0 } else { NOISY_SHARE as f64 };
+        let discounted = if is_long { 0.0 } else { NOISY_SHARE as f64 };
         let messages = backlog.messages as f64;
-        let told_ms = backlog.held_ms as f64 * (messages - untold).max(0.0);
-        let slow = told_ms * NOISY_SHARE as f64 > backlog.of_ms as f64 * messages;
-        let share = backlog.held_ms * 1_000_000 / backlog.of_ms.max(1);
-        (crowds || slow).then_some((own, share))
+        let counted_ms = backlog.tenant_ms as f64 * (messages - discounted).max(0.0);
+        let slow = counted_ms * NOISY_SHARE as f64 > backlog.total_ms as f64 * messages;
+        let share = backlog.tenant_ms * 1_000_000 / backlog.total_ms.max(1);
+        (has_many_in_flight || slow).then_some((own, share))
     }
 }

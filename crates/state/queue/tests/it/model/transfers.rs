@@ -15,7 +15,7 @@ pub(crate) struct Waiting {
 
 /// The state of incoming transfers from one shard.
 #[derive(Debug)]
-pub(super) struct Came {
+pub(super) struct Inbox {
     pub(super) next_number: u64,
     pub(super) gone: Vec<u64>,
 }
@@ -66,9 +66,11 @@ impl Outbox {
         let Some(waiting) = self.waiting.get_mut(&shard) else {
             return Vec::new();
         };
-        let answered = waiting.transfers.iter();
-        let answered = answered.filter(|transfer| transfer.number < below).count();
-        waiting.transfers.drain(..answered).collect()
+        let acknowledged = waiting.transfers.iter();
+        let acknowledged = acknowledged
+            .filter(|transfer| transfer.number < below)
+            .count();
+        waiting.transfers.drain(..acknowledged).collect()
     }
 }
 

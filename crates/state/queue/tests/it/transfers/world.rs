@@ -43,10 +43,10 @@ pub(super) struct World {
     dropped: BTreeSet<u64>,
     messages_sent: u64,
     /// For each message, the queues from which it was received and deleted.
-    ended: BTreeMap<u64, Vec<u64>>,
+    consumed_from: BTreeMap<u64, Vec<u64>>,
     late: Vec<Sent>,
     /// Delayed responses, each paired with the source shard that it is addressed to.
-    answers: Vec<(u16, proto::TruncateOutbox)>,
+    responses: Vec<(u16, proto::TruncateOutbox)>,
     returned: usize,
 }
 
@@ -56,14 +56,14 @@ impl World {
             session_window: 100,
             sessions_max: 4,
             session_ttl_ms: u64::MAX / 2,
-            session_quiet_ms: u64::MAX / 2,
+            session_idle_ms: u64::MAX / 2,
             in_flight_max: 1000,
             noisy_in_flight_min: 3,
             outbox_max: 1 + random.below(30),
         };
         let caches = [Caches::TINY, Caches::SMALL, Caches::LARGE];
         let machines = (0..SHARDS).map(|shard| Machine {
-            replica: Replica::of(
+            replica: Replica::for_shard(
                 ShardId(shard),
                 limits(rules, caches[usize::from(shard)], 64),
             ),
@@ -77,9 +77,9 @@ impl World {
             next_queue: 10,
             dropped: BTreeSet::new(),
             messages_sent: 0,
-            ended: BTreeMap::new(),
+            consumed_from: BTreeMap::new(),
             late: Vec::new(),
-            answers: Vec::new(),
+            responses: Vec::new(),
             returned: 0,
         };
         for shard in 0..SHARDS {
@@ -239,7 +239,7 @@ impl World {
         for (delivered, message) in received.iter().zip(&messages) {
             if random.once_in(6) && timeout_ms > 0 {
                 self.delete(partition, version, delivered);
-                self.end(message, source);
+                self.record_consumed(message, source);
             }
         }
     }
@@ -283,10 +283,10 @@ impl World {
         self.command(partition.shard(SHARDS).0, Operation::Delete(delete));
     }
 
-    fn end(&mut self, message: &StoredMessage, queue: u64) {
+    fn record_consumed(&mut self, message: &StoredMessage, queue: u64) {
         let envelope = proto::MessageEnvelope::decode(message.envelope.clone()).unwrap();
         let number = String::from_utf8(envelope.body.to_vec()).unwrap();
-        self.ended
+        self.consumed_from
             .entry(number.parse().unwrap())
             .or_default()
             .push(queue);
@@ -314,7 +314,7 @@ impl World {
 
     /// Runs one round of an outbox relay. Its requests and responses may be lost or delivered again
     /// later.
-    pub(super) fn outbox_relay(&mut self, random: &mut Random) {
+    pub(super) fn run_relay(&mut self, random: &mut Random) {
         let source = random.below(SHARDS.into()) as u16;
         let store = &self.machines[usize::from(source)].replica.store;
         let count = 1 + random.below(8) as usize;
@@ -349,7 +349,7 @@ impl World {
 
     /// Delivers a delayed or duplicate request from an earlier relay round, and possibly a delayed
     /// response.
-    pub(super) fn pump_late(&mut self, random: &mut Random) {
+    pub(super) fn deliver_delayed(&mut self, random: &mut Random) {
         if !self.late.is_empty() {
             let at = random.below(self.late.len() as u64) as usize;
             let sent = match random.once_in(3) {
@@ -358,9 +358,9 @@ impl World {
             };
             self.deliver(&sent, random);
         }
-        if !self.answers.is_empty() && random.once_in(2) {
-            let at = random.below(self.answers.len() as u64) as usize;
-            let (source, truncate) = self.answers.swap_remove(at);
+        if !self.responses.is_empty() && random.once_in(2) {
+            let at = random.below(self.responses.len() as u64) as usize;
+            let (source, truncate) = self.responses.swap_remove(at);
             self.command(source, Operation::TruncateOutbox(truncate));
         }
     }
@@ -380,7 +380,7 @@ impl World {
         match random.below(4) {
             // Drop the response.
             0 => {}
-            1 => self.answers.push((sent.source, truncate)),
+            1 => self.responses.push((sent.source, truncate)),
             _ => {
                 self.command(sent.source, Operation::TruncateOutbox(truncate));
             }
@@ -392,20 +392,20 @@ impl World {
     pub(super) fn drain(&mut self) {
         let mut random = Random::new(1);
         for _ in 0..1_000 {
-            if !self.waits() {
+            if !self.has_pending_transfers() {
                 break;
             }
-            self.outbox_relay(&mut random);
+            self.run_relay(&mut random);
         }
         for queue in SOURCES.into_iter().chain(10..self.next_queue) {
             if !self.dropped.contains(&queue) {
                 self.receive_all(queue);
             }
         }
-        assert!(!self.waits(), "the outboxes did not drain");
+        assert!(!self.has_pending_transfers(), "the outboxes did not drain");
     }
 
-    fn waits(&self) -> bool {
+    fn has_pending_transfers(&self) -> bool {
         let mut machines = self.machines.iter();
         machines.any(|machine| machine.replica.shard.transfers_waiting() > 0)
     }
@@ -438,7 +438,7 @@ impl World {
                         "the receive count was not preserved"
                     );
                     self.delete(partition, version, delivered);
-                    self.end(message, queue);
+                    self.record_consumed(message, queue);
                 }
             }
         }
@@ -446,19 +446,19 @@ impl World {
 
     pub(super) fn check(&self, seed: u64) {
         for number in 1..=self.messages_sent {
-            let ends = self.ended.get(&number).cloned().unwrap_or_default();
+            let queues = self.consumed_from.get(&number).cloned().unwrap_or_default();
             assert_eq!(
-                ends.len(),
+                queues.len(),
                 1,
-                "SQUORUM_SEED={seed}: message {number} was consumed from queues {ends:?}"
+                "SQUORUM_SEED={seed}: message {number} was consumed from queues {queues:?}"
             );
         }
     }
 
     /// Returns the number of messages that were consumed from a dead-letter queue.
     pub(super) fn moved(&self) -> usize {
-        let ends = self.ended.values().flatten();
-        ends.filter(|queue| !SOURCES.contains(queue)).count()
+        let queues = self.consumed_from.values().flatten();
+        queues.filter(|queue| !SOURCES.contains(queue)).count()
     }
 
     pub(super) fn returned(&self) -> usize {

@@ -13,7 +13,7 @@ pub(crate) const PARTITION: Option<proto::Partition> =
 
 pub(crate) const RETENTION_MS: u64 = 345_600_000;
 
-pub(crate) struct Story {
+pub(crate) struct Scenario {
     pub(crate) replica: Replica,
     pub(crate) now_ms: u64,
     /// The offset of the wall clock from `now_ms`.
@@ -22,42 +22,45 @@ pub(crate) struct Story {
     sent: u64,
 }
 
-impl Story {
+impl Scenario {
     /// Creates a standard queue with the same limits as AWS.
-    pub(crate) fn begin() -> Story {
-        Story::with(|_| (), proto::QueueSettings::default())
+    pub(crate) fn standard() -> Scenario {
+        Scenario::with(|_| (), proto::QueueSettings::default())
     }
 
-    pub(crate) fn with(change: impl FnOnce(&mut Limits), settings: proto::QueueSettings) -> Story {
+    pub(crate) fn with(
+        change: impl FnOnce(&mut Limits),
+        settings: proto::QueueSettings,
+    ) -> Scenario {
         let rules = Rules {
             session_window: 1_000,
             sessions_max: 2,
             session_ttl_ms: 3_600_000,
-            session_quiet_ms: 600_000,
+            session_idle_ms: 600_000,
             in_flight_max: 120_000,
             noisy_in_flight_min: 30,
             outbox_max: 100,
         };
         let mut limits = limits(rules, Caches::SMALL, 1_024);
         change(&mut limits);
-        let mut story = Story {
+        let mut scenario = Scenario {
             replica: Replica::new(limits),
             now_ms: 1_700_000_000_000,
             wall_ahead_ms: 0,
             number: 0,
             sent: 0,
         };
-        story.run(Operation::OpenSession(proto::OpenSession {}));
+        scenario.run(Operation::OpenSession(proto::OpenSession {}));
         let settings = Some(proto::QueueSettings {
             retention_ms: RETENTION_MS,
             ..settings
         });
-        story.run(Operation::Configure(proto::Configure {
+        scenario.run(Operation::Configure(proto::Configure {
             queue: 1,
             version: 1,
             settings,
         }));
-        story
+        scenario
     }
 
     pub(crate) fn run(&mut self, operation: Operation) -> CommandOutcome {
@@ -116,10 +119,10 @@ impl Story {
     }
 
     pub(crate) fn send(&mut self, tenant: u32, count: u64) {
-        self.send_of(tenant, vec![tenant as u8].into(), count);
+        self.send_envelopes(tenant, vec![tenant as u8].into(), count);
     }
 
-    pub(crate) fn send_of(&mut self, tenant: u32, envelope: bytes::Bytes, count: u64) {
+    pub(crate) fn send_envelopes(&mut self, tenant: u32, envelope: bytes::Bytes, count: u64) {
         self.send_messages(count, |id| proto::NewMessage {
             envelope: envelope.clone(),
             id,
@@ -129,7 +132,7 @@ impl Story {
     }
 
     /// Sends messages to `group` in a FIFO queue, or for `tenant` in a standard queue.
-    pub(crate) fn send_in(&mut self, tenant: u32, group: &str, count: u64) {
+    pub(crate) fn send_to_group(&mut self, tenant: u32, group: &str, count: u64) {
         self.send_messages(count, |id| proto::NewMessage {
             envelope: vec![0].into(),
             deduplication_hash: id.clone(),
@@ -161,13 +164,13 @@ impl Story {
         count: u32,
         timeout_ms: u64,
     ) -> (Vec<u32>, Vec<proto::DeliveryReference>) {
-        let (envelopes, deliveries) = self.receive_whole(count, timeout_ms);
+        let (envelopes, deliveries) = self.receive_envelopes(count, timeout_ms);
         let tenants = envelopes.iter().map(|envelope| u32::from(envelope[0]));
         (tenants.collect(), deliveries)
     }
 
     /// Receives up to `count` messages and returns their envelopes and delivery references.
-    pub(crate) fn receive_whole(
+    pub(crate) fn receive_envelopes(
         &mut self,
         count: u32,
         timeout_ms: u64,
