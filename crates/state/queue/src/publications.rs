@@ -1,7 +1,8 @@
-//! What FIFO topics remember: a publication's deduplication id blocks the same id for five minutes.
+//! Deduplication for FIFO topics.
 //!
-//! All topics of a shard share one sequence. The shard's clock never goes back, so records expire in
-//! the order of their positions.
+//! After a message is published, other messages with the same deduplication ID are discarded for
+//! five minutes. All topics on a shard share one sequence. The log clock is monotonic, so records
+//! expire in sequence order.
 
 use bytes::Bytes;
 use squorum_proto::queue::{
@@ -14,8 +15,9 @@ use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
 use crate::keys::ShardKeys;
 use crate::rows::{self, corrupt};
 
-/// Gives a publication its position, or names the one that it repeats.
-pub(crate) fn remember<T: Txn>(
+/// Assigns a sequence number to a new publication. For a duplicate, returns the sequence number and
+/// ID of the original instead.
+pub(crate) fn deduplicate<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
     now: Timestamp,
@@ -34,9 +36,9 @@ pub(crate) fn remember<T: Txn>(
         first_seq: 1,
         next_seq: 1,
     };
-    let mut remembered = rows::get(txn, &keys.publications())?.unwrap_or(none);
-    let (seq, id) = (remembered.next_seq, publication.id.clone());
-    remembered.next_seq += 1;
+    let mut range = rows::get(txn, &keys.publications())?.unwrap_or(none);
+    let (seq, id) = (range.next_seq, publication.id.clone());
+    range.next_seq += 1;
     let expires_at_ms = now.plus_ms(DEDUPLICATION_WINDOW_MS).0;
     let expiry = PublicationExpiryRow {
         expires_at_ms,
@@ -52,15 +54,15 @@ pub(crate) fn remember<T: Txn>(
         },
     );
     rows::insert(txn, keys.publication_expiry(seq), &expiry);
-    rows::put(txn, keys.publications(), &remembered);
+    rows::put(txn, keys.publications(), &range);
     Ok(SentMessage {
         seq,
         duplicate_of: Bytes::new(),
     })
 }
 
-/// Removes up to `budget` records whose time is over.
-pub(crate) fn forget<T: Txn>(
+/// Removes up to `budget` expired deduplication records.
+pub(crate) fn expire<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
     now: Timestamp,
@@ -69,23 +71,23 @@ pub(crate) fn forget<T: Txn>(
     let Some(before) = rows::get::<PublicationsRow, _>(txn, &keys.publications())? else {
         return Ok(());
     };
-    let mut remembered = before;
+    let mut range = before;
     for seq in (before.first_seq..before.next_seq).take(budget) {
         let expiry: Option<PublicationExpiryRow> = rows::get(txn, &keys.publication_expiry(seq))?;
-        let expiry = expiry.ok_or_else(|| corrupt("expiry of a publication"))?;
+        let expiry = expiry.ok_or_else(|| corrupt("missing publication expiry row"))?;
         if expiry.expires_at_ms > now.0 {
             break;
         }
         let key = keys.publication(&expiry.deduplication_hash);
-        // A later publication may have taken the hash over.
+        // A later publication with the same hash may have replaced the record.
         if rows::get::<DeduplicationRow, _>(txn, &key)?.is_some_and(|record| record.seq == seq) {
             txn.delete(key);
         }
         txn.delete(keys.publication_expiry(seq));
-        remembered.first_seq += 1;
+        range.first_seq += 1;
     }
-    if remembered != before {
-        rows::put(txn, keys.publications(), &remembered);
+    if range != before {
+        rows::put(txn, keys.publications(), &range);
     }
     Ok(())
 }

@@ -5,13 +5,14 @@ use squorum_types::Timestamp;
 
 use super::rejected;
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
-use crate::partition::{Partition, State, scheduled_message};
+use crate::partition::{Partition, State, scheduled_due};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 const GROUP_ID_BYTES_MAX: usize = 128;
 
-/// Stores messages, each unless its deduplication hash is remembered.
+/// Stores new messages. In a FIFO queue, a message is skipped if its hash matches an unexpired
+/// deduplication record.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
@@ -91,13 +92,13 @@ fn send_one<T: Txn>(
         head.encode(&message.envelope),
     );
     if let Some(hash) = hash {
-        partition.remember_deduplication(step, hash, record, seq, message.id.clone());
+        partition.record_deduplication(step, hash, record, seq, message.id.clone());
         partition.join_group(step, &head.group_id, seq)?;
     } else if is_delayed {
         let due_ms = due.0;
         partition.change_state(step, seq, State::Absent, State::Delayed { tenant, due_ms })?;
     } else {
-        partition.show_new(step, seq, tenant)?;
+        partition.add_new_visible(step, seq, tenant)?;
     }
     Ok(SentMessage {
         seq,
@@ -105,14 +106,15 @@ fn send_one<T: Txn>(
     })
 }
 
-/// When a message that is sent at `sent_at` becomes visible; never before `sent_at`.
+/// Returns the time at which a message sent at `sent_at` becomes visible. The result is never
+/// earlier than `sent_at`.
 fn due_of<T>(step: &Step<'_, T>, message: &NewMessage, sent_at: Timestamp) -> Timestamp {
     let deliver_at = Timestamp(message.deliver_at_ms);
     match message.deliver_at_ms {
         _ if step.settings.fifo => sent_at,
         0 => sent_at.plus_ms(message.delay_ms),
         _ if !step.has_scheduled_messages => sent_at.max(deliver_at),
-        _ if deliver_at <= step.time().shown(sent_at) => sent_at,
-        _ => scheduled_message(deliver_at),
+        _ if deliver_at <= step.time().to_wall_clock(sent_at) => sent_at,
+        _ => scheduled_due(deliver_at),
     }
 }

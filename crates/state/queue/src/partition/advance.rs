@@ -1,8 +1,8 @@
-//! What time does to a partition. Every command on it starts here.
+//! Time-based state changes, which are processed before every command on a partition.
 
 use squorum_store::{StoreError, Txn};
 
-use super::fair::lane_of;
+use super::fair::decode_u32;
 use super::fifo::GroupOrder;
 use super::{Partition, State};
 use crate::keys::INDEXED_LANE;
@@ -10,24 +10,26 @@ use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 impl Partition {
-    /// Lets everything due happen, each kind within the step budget. What is left shows in the
-    /// status as due. False if messages beyond their retention may be left.
+    /// Processes all expired timeouts, delays and retention periods, spending at most one step
+    /// budget on each kind. Any remaining work is reported as due in the partition's status.
+    ///
+    /// Returns `false` if the partition may still contain messages past their retention period.
     pub(crate) fn advance<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<bool, StoreError> {
         self.return_due(step)?;
         if step.settings.fifo {
             self.mature(step)?;
-            self.forget_deduplication(step)?;
-            self.forget_attempts(step)?;
+            self.expire_deduplication(step)?;
+            self.expire_attempts(step)?;
         } else {
             self.end_delays(step)?;
-            self.keep_scheduled_messages(step)?;
+            self.activate_scheduled_messages(step)?;
         }
-        let arrivals_behind = self.expire_arrivals(step)?;
-        let behind = self.advance_head(step)?;
-        Ok(!behind && !arrivals_behind)
+        let arrivals_lagging = self.expire_arrivals(step)?;
+        let head_lagging = self.advance_head(step)?;
+        Ok(!head_lagging && !arrivals_lagging)
     }
 
-    /// Messages in flight whose deadline has come become visible.
+    /// Makes in-flight messages visible again once their visibility timeout has expired.
     fn return_due<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let floor = &mut self.row.deadline_floor;
@@ -38,13 +40,13 @@ impl Partition {
             if deadline_ms > step.now.0 {
                 return Ok(());
             }
-            let delivery = self.received(step.txn, seq)?;
+            let delivery = self.required_delivery_row(step.txn, seq)?;
             self.return_from_flight(step, seq, delivery)?;
         }
         Ok(())
     }
 
-    /// Standard: messages whose delay has ended become visible.
+    /// Makes the messages of a standard queue visible once their delay has elapsed.
     fn end_delays<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let floor = &mut self.row.delay_floor;
@@ -60,7 +62,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Shows a message of an index of delayed ones, with the tenant that it has there.
+    /// Moves a message out of the delay index and makes it visible. `tenant` is the value stored
+    /// with the index key.
     pub(super) fn end_delay<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -71,14 +74,17 @@ impl Partition {
         let tenant = if tenant.is_empty() {
             0
         } else {
-            lane_of(tenant)?
+            decode_u32(tenant)?
         };
         let ready = State::ready(tenant, seq, INDEXED_LANE);
         self.change_state(step, seq, State::Delayed { tenant, due_ms }, ready)
     }
 
-    /// FIFO: moves the maturity line over messages whose delay has ended. The delay is the queue's
-    /// as it is now, so a change applies to stored messages; what was mature stays so.
+    /// Advances the maturity watermark of a FIFO partition past the messages whose delay has
+    /// elapsed.
+    ///
+    /// The queue's current delay setting is used, so changing it also affects stored messages. A
+    /// message that is already below the watermark is never delayed again.
     fn mature<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let seq = self.row.mature_seq;
@@ -95,7 +101,7 @@ impl Partition {
             }
             self.row.mature_seq = seq + 1;
             self.change_state(step, seq, State::Immature, State::Visible)?;
-            self.head_appears(step, &head.group_id, seq, GroupOrder::OfHead)?;
+            self.on_message_visible(step, &head.group_id, seq, GroupOrder::OfHead)?;
         }
         Ok(())
     }

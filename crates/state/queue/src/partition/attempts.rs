@@ -1,5 +1,8 @@
-//! Receive attempts: a FIFO receive repeated with its attempt id gives the same messages under the
-//! same handles. It is rejected if one of them was deleted or had its visibility changed since.
+//! Receive attempts in FIFO queues.
+//!
+//! Retrying a receive with the same attempt ID returns the same messages and receipt handles. The
+//! retry is rejected if any of those messages has since been deleted or had its visibility timeout
+//! changed.
 
 use bytes::Bytes;
 use squorum_proto::queue::{AttemptRow, DeliveredMessage, DeliveryRow};
@@ -18,13 +21,15 @@ pub(crate) type AttemptHash = [u8; 16];
 #[derive(Debug)]
 pub(crate) enum Replay {
     Repeated(Vec<DeliveredMessage>),
-    /// The attempt is unknown or its visibility timeout has expired, so the receive is a new one.
+    /// The attempt is unknown or its visibility timeout has expired, so the request is treated as a
+    /// new receive.
     Nothing,
     NotRetryable,
 }
 
 impl Partition {
-    /// The deliveries that the attempt got before, their visibility timeouts restarted.
+    /// Returns the deliveries previously made for this attempt and restarts their visibility
+    /// timeouts.
     pub(crate) fn replay_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -71,15 +76,15 @@ impl Partition {
         Ok(Replay::Repeated(attempt.deliveries))
     }
 
-    /// Remembers what an attempt received.
-    pub(crate) fn remember_attempt<T: Txn>(
+    /// Records the deliveries made for an attempt so that a retry can return them.
+    pub(crate) fn record_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         hash: AttemptHash,
         deliveries: &[DeliveredMessage],
         visibility_timeout_ms: u64,
     ) -> Result<(), StoreError> {
-        self.forget_attempt(step, hash)?;
+        self.remove_attempt(step, hash)?;
         if deliveries.is_empty() || visibility_timeout_ms == 0 {
             return Ok(());
         }
@@ -98,9 +103,10 @@ impl Partition {
         Ok(())
     }
 
-    /// Notes that one of the receives that gave an attempt's deliveries is undone. True if it was
-    /// the last such receive: nobody has the deliveries then. Also false if the attempt has no
-    /// record any more.
+    /// Records that one of the receives that returned an attempt's deliveries was undone.
+    ///
+    /// Returns `true` if every such receive has now been undone, which means that no client holds
+    /// the deliveries. Returns `false` if the attempt's record no longer exists.
     pub(crate) fn release_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -117,12 +123,12 @@ impl Partition {
             rows::put(step.txn, key, &attempt);
             return Ok(false);
         }
-        self.forget_attempt(step, hash)?;
+        self.remove_attempt(step, hash)?;
         Ok(true)
     }
 
-    /// Removes an attempt's record, if there is one.
-    pub(crate) fn forget_attempt<T: Txn>(
+    /// Removes an attempt's record, if it exists.
+    pub(crate) fn remove_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         hash: AttemptHash,
@@ -136,8 +142,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Removes records whose time is over.
-    pub(crate) fn forget_attempts<T: Txn>(
+    /// Removes expired attempt records.
+    pub(crate) fn expire_attempts<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
     ) -> Result<(), StoreError> {
@@ -146,7 +152,7 @@ impl Partition {
             let first = self.attempt_expiries.first(step.txn, self.keys, floor)?;
             match first {
                 Some(((expires_at_ms, hash), _)) if expires_at_ms <= step.now.0 => {
-                    self.forget_attempt(step, hash)?;
+                    self.remove_attempt(step, hash)?;
                 }
                 _ => return Ok(()),
             }
@@ -155,7 +161,8 @@ impl Partition {
     }
 }
 
-/// Whether a delivery whose original visibility timeout has expired is still in flight.
+/// Returns `true` if a delivery is still in flight after its original visibility timeout has
+/// expired.
 fn is_extended(row: &DeliveryRow, delivered: &DeliveredMessage) -> bool {
     row.delivery_number == delivered.delivery_number && row.deadline_ms > 0
 }

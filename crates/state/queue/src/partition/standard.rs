@@ -1,13 +1,15 @@
-//! Standard partitions: messages that came back or whose delay ended are in the ready index, those
-//! never received lie at the cursor. Whichever is lower in order goes first.
+//! Message selection in standard partitions.
+//!
+//! Messages that became visible after a timeout or a delay are in the ready index. Messages that
+//! have never been received are read at the cursor. A receive merges the two sources in order.
 
 use bytes::Bytes;
 use squorum_store::{Cursor, StoreError, Txn};
 
-use super::dead_letters::Fate;
-use super::fair::lane_of;
+use super::dead_letters::Disposition;
+use super::fair::decode_u32;
 use super::scheduled_messages::SCHEDULED;
-use super::tenants::Place;
+use super::tenants::SortKey;
 use super::{Candidate, Partition, State};
 use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::corrupt;
@@ -15,8 +17,8 @@ use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
 impl Partition {
-    /// Takes up to `count` visible messages out of the ready index and from the cursor. Those that
-    /// were received too often leave instead, within the step budget.
+    /// Selects up to `count` visible messages from the ready index and the cursor. Messages that
+    /// have reached their maximum receive count are dead-lettered instead, up to the step budget.
     pub(crate) fn choose_standard<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -28,16 +30,17 @@ impl Partition {
         let mut chosen = Vec::with_capacity(count);
         for _ in 0..step.limits.step_budget {
             let wanted = count - chosen.len();
-            let some_went = self.choose_some(step, wanted, &mut chosen)?;
-            if !some_went || chosen.len() == count {
+            let removed_any = self.choose_round(step, wanted, &mut chosen)?;
+            if !removed_any || chosen.len() == count {
                 break;
             }
         }
         Ok(chosen)
     }
 
-    /// True if a message went instead, so that another look may find more.
-    fn choose_some<T: Txn>(
+    /// Runs one round of selection. Returns `true` if a message was removed instead of selected, in
+    /// which case another round may find more.
+    fn choose_round<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         count: usize,
@@ -46,7 +49,8 @@ impl Partition {
         let floor = &mut self.row.ready_floor;
         let ready = self.ready.first_many(step.txn, self.keys, floor, count)?;
         let mut ready = ready.into_iter().peekable();
-        // Nothing fresh is lower than the cursor: if enough ready ones are, no scan is needed.
+        // Fresh messages never sort below the cursor, so the scan can be skipped if enough ready
+        // messages do.
         let below_cursor = |key: &(u64, u64)| key.0 <= self.row.cursor_seq;
         let scan = ready.len() < count || !ready.clone().all(|(key, _)| below_cursor(&key));
         let fresh = if scan {
@@ -56,11 +60,14 @@ impl Partition {
         };
         let mut fresh = fresh.into_iter().peekable();
 
-        let mut some_went = false;
+        let mut removed_any = false;
         for _ in 0..count {
             let fresh_seq = fresh.peek().map_or(u64::MAX, |(seq, _)| *seq);
-            let (candidate, place) = match ready.next_if(|((order, _), _)| *order <= fresh_seq) {
-                Some((place, lane)) => (self.ready_candidate(step, place.1, &lane)?, Some(place)),
+            let (candidate, sort_key) = match ready.next_if(|((order, _), _)| *order <= fresh_seq) {
+                Some((sort_key, lane)) => (
+                    self.ready_candidate(step, sort_key.1, &lane)?,
+                    Some(sort_key),
+                ),
                 None => {
                     let Some((seq, message)) = fresh.next() else {
                         break;
@@ -69,31 +76,32 @@ impl Partition {
                     (Candidate { message, ..fresh }, None)
                 }
             };
-            match self.take(step, &candidate, place)? {
-                Fate::HandedOut => chosen.push(candidate),
-                Fate::Gone => some_went = true,
-                Fate::Waits => return Ok(false),
+            match self.take_candidate(step, &candidate, sort_key)? {
+                Disposition::Deliver => chosen.push(candidate),
+                Disposition::Removed => removed_any = true,
+                Disposition::Blocked => return Ok(false),
             }
         }
-        Ok(some_went)
+        Ok(removed_any)
     }
 
-    /// Takes a message from its place in an index, or from the cursor, unless it has to wait there.
-    pub(super) fn take<T: Txn>(
+    /// Takes a candidate out of its index, or advances the cursor past it. A blocked candidate is
+    /// left in place.
+    pub(super) fn take_candidate<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         candidate: &Candidate,
-        place: Option<Place>,
-    ) -> Result<Fate, StoreError> {
-        let fate = self.expire_or_move(step, candidate)?;
-        match place {
-            Some((order, seq)) if fate == Fate::HandedOut => {
+        sort_key: Option<SortKey>,
+    ) -> Result<Disposition, StoreError> {
+        let disposition = self.expire_or_move(step, candidate)?;
+        match sort_key {
+            Some((order, seq)) if disposition == Disposition::Deliver => {
                 self.change_state(step, seq, candidate.ready(order), State::Visible)?;
             }
-            None if fate != Fate::Waits => self.row.cursor_seq = candidate.seq + 1,
+            None if disposition != Disposition::Blocked => self.row.cursor_seq = candidate.seq + 1,
             _ => {}
         }
-        Ok(fate)
+        Ok(disposition)
     }
 
     fn ready_candidate<T: Txn>(
@@ -104,11 +112,12 @@ impl Partition {
     ) -> Result<Candidate, StoreError> {
         Ok(Candidate {
             delivery: self.delivery_row(step.txn, seq)?,
-            ..Candidate::fresh(seq, lane_of(lane)?)
+            ..Candidate::fresh(seq, decode_u32(lane)?)
         })
     }
 
-    /// The next messages that were never received, with their rows where bodies are wanted.
+    /// Returns up to `count` messages that have never been received, starting at the cursor. The
+    /// stored rows are included if the caller needs bodies.
     pub(super) fn scan_fresh<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -116,7 +125,7 @@ impl Partition {
     ) -> Result<Vec<(u64, Option<StoredMessage>)>, StoreError> {
         let mut fresh = Vec::with_capacity(count);
         let mut seq = self.row.cursor_seq;
-        // Messages that were sent a moment ago are known without a search.
+        // Recently sent messages are still in memory and can be read without a scan.
         while fresh.len() < count
             && seq < self.row.next_seq
             && let Some(Some(row)) = step.txn.glance(&self.keys.message(ORDINARY_LANE, seq))
@@ -131,8 +140,10 @@ impl Partition {
         let range = self.keys.messages_from(seq);
         let mut cursor = step.txn.scan(&range.start..&range.end)?;
         while fresh.len() < count && cursor.advance()? {
-            let (key, _) = cursor.row().ok_or_else(|| corrupt("message table"))?;
-            let seq = trailing_seq(key).ok_or_else(|| corrupt("message key"))?;
+            let (key, _) = cursor
+                .row()
+                .ok_or_else(|| corrupt("missing row in the message table"))?;
+            let seq = trailing_seq(key).ok_or_else(|| corrupt("malformed message key"))?;
             let row = step.wants_bodies.then(|| cursor.value_bytes()).flatten();
             let message = row.map(|row| StoredMessage::decode(seq, row));
             fresh.push((seq, message.transpose()?));
@@ -140,7 +151,7 @@ impl Partition {
         Ok(fresh)
     }
 
-    /// Makes a message visible outside the cursor's order.
+    /// Adds a message to the ready index, which makes it visible independently of the cursor.
     pub(super) fn insert_ready<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -152,7 +163,7 @@ impl Partition {
             .insert(step.txn, self.keys, &mut self.row.ready_floor, key, lane);
     }
 
-    /// Keeps a message that was sent with a delay until it is due.
+    /// Adds a message to the delay index, where it stays until it is due.
     pub(super) fn insert_delayed<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -174,6 +185,6 @@ impl Partition {
             (&mut self.scheduled_messages, floor)
         };
         index.insert(step.txn, self.keys, floor, (due_ms, seq), tenant);
-        self.row.last_delayed_seq = seq;
+        self.row.last_indexed_seq = seq;
     }
 }

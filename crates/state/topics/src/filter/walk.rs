@@ -1,35 +1,36 @@
-//! Finds the conditions of a policy that hold together in a message.
+//! Traverses a message to find the combinations of conditions that it satisfies.
 
 use super::filterable::{Attribute, Content};
 use super::tables::{Leaf, Scratch};
 use super::{Conditions, FilterPolicy};
 use crate::json::{self, Children, Node, Value};
 
-/// A set of [`Conditions`], with a bit for each of the 32.
+/// A set of [`Conditions`] values, with one bit for each of the 32 possible combinations.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct Choices(u32);
 
-/// A place in a message, as the paths of the conditions see it.
+/// A position in a message, described by how far it matches the path of each condition.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
-    /// The conditions whose paths lead here.
+struct PathPosition {
+    /// The conditions whose paths pass through this position.
     open: Conditions,
-    /// The number of bytes of these paths that have been followed.
+    /// Number of bytes of those paths that have been matched so far.
     offset: usize,
-    /// The open conditions whose paths end here.
+    /// The subset of `open` whose paths end at this position.
     ended: Conditions,
 }
 
 struct Walk<'a> {
     policy: &'a FilterPolicy,
-    /// The conditions whose paths lead to a value other than null.
+    /// The conditions whose paths lead to a non-null value.
     present: Conditions,
-    /// A stack of the members that remain to be visited, sorted within each object.
-    pending: Vec<(Place, Node<'a>)>,
+    /// A stack of object members that have not been visited yet, sorted within each object.
+    pending: Vec<(PathPosition, Node<'a>)>,
     scratch: Scratch,
 }
 
-/// Also returns the conditions for which the message has a value. Returns `None` if nothing can match.
+/// Returns the combinations of conditions that the message satisfies, and the conditions for which
+/// the message has a value. Returns `None` if the content cannot match any policy.
 pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices, Conditions)> {
     let mut walk = Walk {
         policy,
@@ -37,7 +38,7 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
         pending: Vec::new(),
         scratch: Scratch::default(),
     };
-    let root = Place {
+    let root = PathPosition {
         open: Conditions::MAX,
         offset: 0,
         ended: 0,
@@ -48,9 +49,13 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
         Content::Attributes(all) => all.iter().fold(Choices::NONE, |found, (name, value)| {
             found.and(match (walk.follow(root, name), value) {
                 (None, _) => Choices::NONE,
-                (Some(place), Attribute::String(text)) => walk.leaf(Leaf::String(text), place),
-                (Some(place), Attribute::Number(number)) => walk.leaf(Leaf::Number(*number), place),
-                (Some(place), Attribute::Array(array)) => walk.node(array.root(), place),
+                (Some(position), Attribute::String(text)) => {
+                    walk.leaf(Leaf::String(text), position)
+                }
+                (Some(position), Attribute::Number(number)) => {
+                    walk.leaf(Leaf::Number(*number), position)
+                }
+                (Some(position), Attribute::Array(array)) => walk.node(array.root(), position),
             })
         }),
     };
@@ -58,44 +63,46 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
 }
 
 impl<'a> Walk<'a> {
-    /// The recursion is limited by the depth of a document's index.
-    fn node(&mut self, node: Node<'a>, place: Place) -> Choices {
+    /// Evaluates a node recursively. The recursion is bounded, because a document's index has a
+    /// maximum depth.
+    fn node(&mut self, node: Node<'a>, position: PathPosition) -> Choices {
         match node.value() {
-            // Conditions have to hold in the same element.
+            // Conditions must be satisfied by the same array element, so the results for different
+            // elements are alternatives.
             Value::Array(elements) => {
-                elements.fold(Choices::NONE, |found, it| found.or(self.node(it, place)))
+                elements.fold(Choices::NONE, |found, it| found.or(self.node(it, position)))
             }
-            Value::Object(children) => self.object(children, place),
-            Value::Null => self.leaf(Leaf::Null, place),
-            Value::Boolean(value) => self.leaf(Leaf::Boolean(value), place),
-            Value::Number(text) => self.leaf(Leaf::Number(json::number(text)), place),
-            Value::String(text) => self.leaf(Leaf::String(&text), place),
+            Value::Object(children) => self.object(children, position),
+            Value::Null => self.leaf(Leaf::Null, position),
+            Value::Boolean(value) => self.leaf(Leaf::Boolean(value), position),
+            Value::Number(text) => self.leaf(Leaf::Number(json::number(text)), position),
+            Value::String(text) => self.leaf(Leaf::String(&text), position),
         }
     }
 
-    fn object(&mut self, children: Children<'a>, place: Place) -> Choices {
+    fn object(&mut self, children: Children<'a>, position: PathPosition) -> Choices {
         let start = self.pending.len();
         for (key, member) in children.members() {
-            let Some(place) = self.follow(place, &key) else {
+            let Some(position) = self.follow(position, &key) else {
                 continue;
             };
-            // Two keys lead to the same place only if they are equal, and then the last one counts.
-            match self.pending[start..].binary_search_by_key(&place, |(place, _)| *place) {
+            // Only duplicate keys map to the same position. The last occurrence wins.
+            match self.pending[start..].binary_search_by_key(&position, |(position, _)| *position) {
                 Ok(at) => self.pending[start + at].1 = member,
-                Err(at) => self.pending.insert(start + at, (place, member)),
+                Err(at) => self.pending.insert(start + at, (position, member)),
             }
         }
         let mut found = Choices::NONE;
         while self.pending.len() > start
-            && let Some((place, member)) = self.pending.pop()
+            && let Some((position, member)) = self.pending.pop()
         {
-            found = found.and(self.node(member, place));
+            found = found.and(self.node(member, position));
         }
         found
     }
 
-    fn leaf(&mut self, leaf: Leaf<'_>, place: Place) -> Choices {
-        let here = place.ended;
+    fn leaf(&mut self, leaf: Leaf<'_>, position: PathPosition) -> Choices {
+        let here = position.ended;
         if here == 0 {
             return Choices::NONE;
         }
@@ -105,13 +112,17 @@ impl<'a> Walk<'a> {
         Choices::only(self.policy.tables.matching(leaf, &mut self.scratch) & here)
     }
 
-    /// Returns the place of a member, or `None` if no path leads there.
-    fn follow(&self, place: Place, key: &str) -> Option<Place> {
-        let leads_on =
+    /// Returns the position of the object member `key`, or `None` if no condition's path includes
+    /// it.
+    fn follow(&self, position: PathPosition, key: &str) -> Option<PathPosition> {
+        let continues_with_key =
             |rest: &[u8]| rest.get(key.len()) == Some(&b'.') && rest.starts_with(key.as_bytes());
-        let (open, offset) = (self.select(place, leads_on), place.offset + key.len() + 1);
+        let (open, offset) = (
+            self.select(position, continues_with_key),
+            position.offset + key.len() + 1,
+        );
         let ended = 0;
-        let mut below = Some(Place {
+        let mut below = Some(PathPosition {
             open,
             offset,
             ended,
@@ -121,17 +132,17 @@ impl<'a> Walk<'a> {
         Some(below)
     }
 
-    /// Selects open conditions by the rest of their paths.
-    fn select(&self, place: Place, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
+    /// Returns the open conditions whose remaining path satisfies `is_chosen`.
+    fn select(&self, position: PathPosition, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
         let paths = self.policy.paths.iter().enumerate();
-        let open = paths.filter(|(at, _)| place.open & (1 << at) != 0);
-        let chosen = open.filter(|(_, path)| is_chosen(&path.as_bytes()[place.offset..]));
+        let open = paths.filter(|(at, _)| position.open & (1 << at) != 0);
+        let chosen = open.filter(|(_, path)| is_chosen(&path.as_bytes()[position.offset..]));
         chosen.fold(0, |all, (at, _)| all | 1 << at)
     }
 }
 
 impl Choices {
-    /// The only choice is that no condition holds.
+    /// The set that contains only the empty combination, in which no condition is satisfied.
     const NONE: Choices = Choices::only(0);
 
     const fn only(held: Conditions) -> Choices {
@@ -150,7 +161,7 @@ impl Choices {
         Choices(self.0 | other.0)
     }
 
-    /// Each of these together with each of the others.
+    /// Returns the union of each combination in `self` with each combination in `other`.
     fn and(self, other: Choices) -> Choices {
         let pairs = self
             .iter()

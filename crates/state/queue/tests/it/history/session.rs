@@ -1,4 +1,4 @@
-//! What is known of one session: the first answer to each number.
+//! The observed history of a session, which records the first outcome of each command.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,8 @@ use crate::model::PartitionKey;
 
 #[derive(Debug, Default)]
 pub(super) struct SessionHistory {
-    answers: BTreeMap<u64, proto::Outcome>,
-    /// Receives that were answered and not released.
+    outcomes: BTreeMap<u64, proto::Outcome>,
+    /// The receives that have completed and have not been released.
     pub(super) receives: BTreeMap<u64, (PartitionKey, proto::Received)>,
     acknowledged_below: u64,
     acknowledged: Vec<proto::NumberRange>,
@@ -30,26 +30,30 @@ impl SessionHistory {
                 .any(|range| (range.first..=range.last).contains(&number))
     }
 
-    /// Whether a command ran now and not before. If it ran before, it must have the answer it had.
-    pub(super) fn is_first_answer(
+    /// Returns `true` if this is the first outcome for the command number. Fails if a retry returns
+    /// a different outcome.
+    pub(super) fn is_first_outcome(
         &mut self,
         number: u64,
         outcome: &proto::Outcome,
     ) -> Result<bool, String> {
         if self.is_acknowledged(number) {
-            return Err("P4: ran although it was acknowledged".to_owned());
+            return Err("P4: an acknowledged command was executed".to_owned());
         }
-        match self.answers.get(&number) {
+        match self.outcomes.get(&number) {
             Some(first) if first == outcome => Ok(false),
-            Some(first) => Err(format!("P4: another answer than the first, {first:?}")),
+            Some(first) => Err(format!(
+                "P4: the outcome differs from the original outcome {first:?}"
+            )),
             None => {
-                self.answers.insert(number, outcome.clone());
+                self.outcomes.insert(number, outcome.clone());
                 Ok(true)
             }
         }
     }
 
-    /// A receive is undone; one still to come will find that it was.
+    /// Marks a receive as released. If the receive has not run yet, its expected outcome becomes
+    /// `Released`.
     pub(super) fn release(&mut self, number: u64) -> Option<(PartitionKey, proto::Received)> {
         if self.is_acknowledged(number) {
             return None;
@@ -58,8 +62,8 @@ impl SessionHistory {
             kind: Some(Kind::Released(proto::Done {})),
         };
         let received = self.receives.remove(&number);
-        if received.is_some() || !self.answers.contains_key(&number) {
-            self.answers.insert(number, released);
+        if received.is_some() || !self.outcomes.contains_key(&number) {
+            self.outcomes.insert(number, released);
         }
         received
     }

@@ -1,44 +1,44 @@
-//! Receiving from a FIFO queue.
+//! The reference model for receiving from a FIFO queue.
 
 use std::collections::BTreeMap;
 
 use squorum_proto::queue as proto;
 use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
-use super::Desk;
+use super::ReceiveContext;
 use super::partition::{Attempt, Partition, State};
 use crate::outcome::{received, received_of, rejected};
 
 impl Partition {
     pub(super) fn receive_fifo(
         &mut self,
-        desk: &mut Desk<'_>,
+        context: &mut ReceiveContext<'_>,
         receive: &proto::Receive,
     ) -> proto::Outcome {
-        let clock_ms = desk.clock_ms;
-        if desk.feature_level >= 5 && self.is_modified(clock_ms, receive) {
+        let clock_ms = context.clock_ms;
+        if context.feature_level >= 5 && self.is_modified(clock_ms, receive) {
             return rejected(proto::RejectionReason::AttemptNotRetryable);
         }
         if let Some(replayed) = self.replay(clock_ms, receive) {
             return received_of(replayed);
         }
-        let take_max = self.take_max(desk.rules.in_flight_max, receive);
+        let take_max = self.take_max(context.rules.in_flight_max, receive);
         if receive.replay_only || take_max == 0 {
             return received(Vec::new(), receive);
         }
         let timeout_ms = receive.visibility_timeout_ms;
         let mut deliveries = Vec::new();
         let mut served = Vec::new();
-        for seq in self.choose_or_bury(desk, take_max) {
+        for seq in self.choose_or_dead_letter(context, take_max) {
             let at = self.position_of(seq).unwrap();
-            deliveries.push(self.deliver(at, desk, timeout_ms));
+            deliveries.push(self.deliver(at, context, timeout_ms));
             served.push(self.messages[at].group_id.clone());
         }
         served.dedup();
         for group_id in served {
             self.rotated.remove(&group_id);
             if timeout_ms == 0 {
-                let place = self.last_place();
+                let place = self.back_order();
                 self.rotated.insert(group_id, place);
             }
         }
@@ -61,18 +61,25 @@ impl Partition {
         outcome
     }
 
-    /// What is chosen once nothing of it was received too often.
-    pub(super) fn choose_or_bury(&mut self, desk: &mut Desk<'_>, messages_max: usize) -> Vec<u64> {
+    /// Selects messages, repeating the selection until none of them needs to be dead-lettered.
+    pub(super) fn choose_or_dead_letter(
+        &mut self,
+        context: &mut ReceiveContext<'_>,
+        messages_max: usize,
+    ) -> Vec<u64> {
         loop {
             let chosen = self.choose(messages_max);
-            let buried: Vec<bool> = chosen.iter().map(|seq| self.bury(desk, *seq)).collect();
-            if !buried.contains(&true) {
+            let dead_lettered: Vec<bool> = chosen
+                .iter()
+                .map(|seq| self.dead_letter(context, *seq))
+                .collect();
+            if !dead_lettered.contains(&true) {
                 return chosen;
             }
         }
     }
 
-    /// The visible messages at the front of each group, group by group.
+    /// Returns the visible messages at the front of each group, one group at a time.
     fn choose(&self, messages_max: usize) -> Vec<u64> {
         let mut groups: BTreeMap<&str, Vec<(u64, State)>> = BTreeMap::new();
         for message in &self.messages {
@@ -104,7 +111,8 @@ impl Partition {
             .collect()
     }
 
-    /// Whether a message of the attempt is gone, or was changed other than by its timeout expiring.
+    /// Returns `true` if any message of the attempt was removed, or changed for a reason other than
+    /// its visibility timeout expiring.
     fn is_modified(&self, clock_ms: u64, receive: &proto::Receive) -> bool {
         let mut attempts = self.attempts.iter();
         let Some(attempt) = attempts.find(|attempt| attempt.hash == receive.attempt_hash) else {
@@ -121,7 +129,7 @@ impl Partition {
         })
     }
 
-    /// What the attempt id received before, if all of it is as that receive left it.
+    /// Returns the previous result of the attempt, if none of its messages has changed since.
     fn replay(&mut self, clock_ms: u64, receive: &proto::Receive) -> Option<proto::Received> {
         let found = self.attempts.iter().position(|attempt| {
             !receive.attempt_hash.is_empty() && attempt.hash == receive.attempt_hash
@@ -133,7 +141,7 @@ impl Partition {
                     && message.state == State::InFlight(attempt.deadline_ms)
             })
         });
-        // A timeout of zero would end the deliveries, not repeat them.
+        // A zero timeout would end the deliveries instead of renewing them.
         if !unchanged || receive.visibility_timeout_ms == 0 {
             return None;
         }
@@ -147,7 +155,7 @@ impl Partition {
         Some(self.attempts[found].received.clone())
     }
 
-    /// Groups whose head can be received now.
+    /// Returns the number of groups whose head can be received.
     pub(crate) fn available_groups(&self) -> u64 {
         let mut heads: BTreeMap<&str, State> = BTreeMap::new();
         for message in &self.messages {

@@ -1,10 +1,12 @@
-//! The naive reference: the semantics of a shard in plain vectors and maps, everything by walking
-//! through everything. No indexes, windows, cursors, floors or rows: as obviously right as possible
-//! and independent of how the state machine does it.
+//! A naive reference model of a shard.
 //!
-//! It predicts every outcome, the bodies that a receive wants, every status and the clock. What
-//! it leaves out is bookkeeping that nobody sees: budgets (its loops always finish) and the sweep
-//! of purged rows.
+//! The model uses plain vectors and maps with linear searches. It has no indexes, windows, cursors,
+//! floors or rows, which makes it easy to verify and keeps it independent of the real
+//! implementation.
+//!
+//! The model predicts every outcome, message body, partition status and clock value. It omits work
+//! budgets (its loops always run to completion) and garbage collection, since clients cannot
+//! observe either.
 
 mod fifo;
 mod moving;
@@ -23,35 +25,36 @@ use squorum_proto::queue::outcome::Kind;
 
 pub(crate) use self::partition::{Partition, State};
 use self::session::Session;
-use self::transfers::{Came, Outbox, envelope_of, id_change_of};
-use crate::outcome::{done, refused_version, rejected, results};
+use self::transfers::{Inbox, Outbox, envelope_of, id_change_of};
+use crate::outcome::{done, rejected, rejected_with_version, results};
 
-/// The furthest that one entry's stamp moves the clock.
+/// Maximum amount by which an ordinary entry can advance the clock.
 const CLOCK_STEP_MS_MAX: u64 = 60_000;
 
-/// The limits that are part of what commands do.
+/// The subset of the limits that affects the results of commands.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rules {
     pub(crate) session_window: usize,
     pub(crate) sessions_max: usize,
     pub(crate) session_ttl_ms: u64,
-    pub(crate) session_quiet_ms: u64,
+    pub(crate) session_idle_ms: u64,
     pub(crate) in_flight_max: u64,
     pub(crate) noisy_in_flight_min: u64,
     pub(crate) outbox_max: u64,
 }
 
-/// What the reference expects of one command.
+/// The result that the model predicts for a command.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Expected {
     pub(crate) session: u64,
     pub(crate) number: u64,
     pub(crate) outcome: proto::Outcome,
-    /// Send time and envelope of each message that is wanted: a receive's, or one that has no route.
+    /// The send time and envelope of each message in the response. These are the messages of a
+    /// receive, or the unroutable message of a move command.
     pub(crate) messages: Vec<(u64, bytes::Bytes)>,
 }
 
-/// A partition's queue and index.
+/// A queue ID and a partition index.
 pub(crate) type PartitionKey = (u64, u32);
 
 #[derive(Clone, Debug)]
@@ -64,7 +67,7 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Known by no `Configure`.
+    /// Returns a queue that has not been configured yet.
     fn unknown() -> Queue {
         Queue {
             version: 0,
@@ -80,8 +83,8 @@ impl Queue {
     }
 }
 
-/// What a receive works with, apart from its partition.
-struct Desk<'a> {
+/// The shard state that a receive needs in addition to its partition.
+struct ReceiveContext<'a> {
     clock_ms: u64,
     rules: Rules,
     feature_level: u32,
@@ -101,9 +104,9 @@ pub(crate) struct Model {
     pub(crate) queues: BTreeMap<u64, Queue>,
     pub(crate) partitions: BTreeMap<PartitionKey, Partition>,
     pub(crate) outbox: Outbox,
-    /// By source shard.
-    inbox: BTreeMap<u32, Came>,
-    /// Send time and envelope of what the last command found no route for.
+    /// The state of incoming transfers, keyed by source shard.
+    inbox: BTreeMap<u32, Inbox>,
+    /// The send time and envelope of the message that the last command could not route.
     unrouted: Option<(u64, bytes::Bytes)>,
 }
 
@@ -127,10 +130,10 @@ impl Model {
         self.clock_ms.unwrap_or(0)
     }
 
-    /// The number of the next transfer from a shard.
+    /// Returns the next expected transfer number from a shard.
     pub(crate) fn next_from(&self, source_shard: u32) -> u64 {
-        let came = self.inbox.get(&source_shard);
-        came.map_or(1, |came| came.next_number)
+        let inbox = self.inbox.get(&source_shard);
+        inbox.map_or(1, |inbox| inbox.next_number)
     }
 
     pub(crate) fn is_fifo(&self, queue: u64) -> bool {
@@ -138,12 +141,12 @@ impl Model {
         queue.is_some_and(|queue| queue.settings.fifo)
     }
 
-    /// When a partition's counts change by themselves.
+    /// Returns the next time at which a timeout changes the partition's counts.
     pub(crate) fn next_due_ms(&self, key: PartitionKey) -> Option<u64> {
         self.partitions[&key].next_due_ms(&self.queues[&key.0].settings)
     }
 
-    /// When something happens by itself from now on, soonest first.
+    /// Returns all future times at which a timeout expires, in ascending order.
     pub(crate) fn dues_ms(&self) -> Vec<u64> {
         let partitions = self.partitions.iter();
         let mut dues_ms: Vec<u64> = partitions
@@ -205,18 +208,19 @@ impl Model {
         }
     }
 
-    /// In a full house the session that was silent for longest makes room, if that is long.
+    /// Opens a session. At the session limit, evicts the least recently active session if it has
+    /// been idle long enough.
     fn open_session(&mut self, id: u64, clock_ms: u64) {
         let Rules {
             sessions_max,
-            session_quiet_ms,
+            session_idle_ms,
             ..
         } = self.rules;
         if self.sessions.len() == sessions_max {
             let mut by_age: Vec<_> = self.sessions.iter().collect();
             by_age.sort_by_key(|(id, session)| (session.last_seen_ms, **id));
             let (oldest, last_seen_ms) = (*by_age[0].0, by_age[0].1.last_seen_ms);
-            if clock_ms - last_seen_ms < session_quiet_ms {
+            if clock_ms - last_seen_ms < session_idle_ms {
                 return;
             }
             self.sessions.remove(&oldest);
@@ -224,8 +228,8 @@ impl Model {
         self.sessions.insert(id, Session::new(clock_ms));
     }
 
-    /// Exactly-once: what a command of a session answers, whether it runs now, ran before or is
-    /// refused.
+    /// Returns the outcome of a command under exactly-once semantics. The command is executed,
+    /// served from its stored outcome, or rejected.
     fn outcome_of(&mut self, session_id: u64, command: &proto::Command) -> proto::Outcome {
         let Some(session) = self.sessions.get(&session_id) else {
             return rejected(RejectionReason::Session);
@@ -276,8 +280,8 @@ impl Model {
             Operation::AcceptTransfers(accept) => self.accept_transfers(accept),
             Operation::TruncateOutbox(truncate) => self.truncate_outbox(truncate),
             Operation::MoveMessages(command) => self.move_messages(command),
-            Operation::Defer(_) => unreachable!("no generator defers"),
-            Operation::Publish(_) => unreachable!("no generator publishes"),
+            Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
+            Operation::Publish(_) => unreachable!("the generator never produces `Publish`"),
         }
     }
 
@@ -343,7 +347,8 @@ impl Model {
         done()
     }
 
-    /// The partition of a command at the present, or why the command is refused.
+    /// Returns the command's partition, advanced to the current time, or the outcome that rejects
+    /// the command.
     fn partition(
         &mut self,
         partition: &Option<proto::Partition>,
@@ -354,7 +359,7 @@ impl Model {
         let queue = match self.queues.get(&key.0) {
             Some(queue) if queue.dropped => return Err(rejected(RejectionReason::QueueDropped)),
             Some(queue) if queue.version > 0 => queue,
-            _ => return Err(refused_version(RejectionReason::VersionUnknown, 0)),
+            _ => return Err(rejected_with_version(RejectionReason::VersionUnknown, 0)),
         };
         if queue.version != version {
             let behind = queue.version < version;
@@ -363,7 +368,7 @@ impl Model {
             } else {
                 RejectionReason::VersionOld
             };
-            return Err(refused_version(rejection, queue.version));
+            return Err(rejected_with_version(rejection, queue.version));
         }
         let partition = self.partitions.entry(key).or_default();
         partition.advance(clock_ms, &queue.settings);
@@ -384,7 +389,7 @@ impl Model {
         let outcome = match self.partition(&receive.partition, receive.version) {
             Ok((partition, queue, outbox)) => {
                 let dead_letters = queue.settings.dead_letters.as_ref();
-                let mut desk = Desk {
+                let mut context = ReceiveContext {
                     clock_ms,
                     rules,
                     feature_level,
@@ -394,9 +399,9 @@ impl Model {
                     outbox,
                 };
                 if queue.settings.fifo {
-                    partition.receive_fifo(&mut desk, receive)
+                    partition.receive_fifo(&mut context, receive)
                 } else {
-                    partition.receive_standard(&mut desk, receive)
+                    partition.receive_standard(&mut context, receive)
                 }
             }
             Err(outcome) => outcome,
@@ -448,33 +453,37 @@ impl Model {
     }
 
     fn accept_transfers(&mut self, accept: &proto::AcceptTransfers) -> proto::Outcome {
-        let mut came = self.inbox.remove(&accept.source_shard).unwrap_or(Came {
+        let mut inbox = self.inbox.remove(&accept.source_shard).unwrap_or(Inbox {
             next_number: 1,
             gone: Vec::new(),
         });
-        let outcome = self.accept_from(&mut came, accept);
-        if came.next_number > 1 || matches!(outcome.kind, Some(Kind::Transferred(_))) {
-            self.inbox.insert(accept.source_shard, came);
+        let outcome = self.accept_from(&mut inbox, accept);
+        if inbox.next_number > 1 || matches!(outcome.kind, Some(Kind::Transferred(_))) {
+            self.inbox.insert(accept.source_shard, inbox);
         }
         outcome
     }
 
-    fn accept_from(&mut self, came: &mut Came, accept: &proto::AcceptTransfers) -> proto::Outcome {
+    fn accept_from(
+        &mut self,
+        inbox: &mut Inbox,
+        accept: &proto::AcceptTransfers,
+    ) -> proto::Outcome {
         let numbers = accept.transfers.iter().map(|transfer| transfer.number);
-        let first = numbers.clone().next().unwrap_or(came.next_number);
-        if first > came.next_number || !numbers.eq((first..).take(accept.transfers.len())) {
+        let first = numbers.clone().next().unwrap_or(inbox.next_number);
+        if first > inbox.next_number || !numbers.eq((first..).take(accept.transfers.len())) {
             return rejected(RejectionReason::Malformed);
         }
         let new = accept.transfers.iter();
-        let new: Vec<_> = new.filter(|one| one.number >= came.next_number).collect();
-        let is_decided = |transfer: &&proto::Transfer| {
+        let new: Vec<_> = new.filter(|one| one.number >= inbox.next_number).collect();
+        let is_queue_known = |transfer: &&proto::Transfer| {
             let queue = self.queues.get(&key_of(&transfer.target).0);
             queue.is_some_and(|queue| queue.dropped || queue.version > 0)
         };
-        if !new.iter().all(is_decided) {
+        if !new.iter().all(is_queue_known) {
             return rejected(RejectionReason::VersionUnknown);
         }
-        came.gone.retain(|number| *number >= accept.settled_below);
+        inbox.gone.retain(|number| *number >= accept.settled_below);
         let clock_ms = self.clock_ms();
         for transfer in new {
             let (key, message) = (key_of(&transfer.target), transfer.message.as_ref().unwrap());
@@ -487,16 +496,16 @@ impl Model {
                     let place = (transfer.target.as_ref().unwrap(), partition.next_seq());
                     envelope.extend(id_change_of(message, place, clock_ms));
                 }
-                partition.arrive(clock_ms, &queue.settings, message, envelope.into());
+                partition.accept_transfer(clock_ms, &queue.settings, message, envelope.into());
             } else {
-                came.gone.push(transfer.number);
+                inbox.gone.push(transfer.number);
             }
-            came.next_number += 1;
+            inbox.next_number += 1;
         }
         proto::Outcome {
             kind: Some(Kind::Transferred(proto::Transferred {
-                below: came.next_number,
-                gone: came.gone.clone(),
+                below: inbox.next_number,
+                gone: inbox.gone.clone(),
             })),
         }
     }
@@ -514,19 +523,20 @@ impl Model {
             if arrived && message.r#move.is_none() {
                 continue;
             }
-            let aim = queue.settings.dead_letters.as_ref();
-            let aim = aim.map(|dead_letters| dead_letters.target.unwrap().queue);
-            if !arrived && aim == transfer.target.map(|target| target.queue) {
+            let configured_target = queue.settings.dead_letters.as_ref();
+            let configured_target =
+                configured_target.map(|dead_letters| dead_letters.target.unwrap().queue);
+            if !arrived && configured_target == transfer.target.map(|target| target.queue) {
                 queue.dead_letters_gone = true;
             }
             let partition = self.partitions.entry(key).or_default();
             partition.advance(clock_ms, &queue.settings);
             if !arrived {
-                partition.come_back(clock_ms, &queue.settings, &message);
+                partition.restore_transfer(clock_ms, &queue.settings, &message);
             }
-            if let Some(sent_on) = message.r#move
+            if let Some(redrive) = message.r#move
                 && let Some(progress) = &mut partition.progress
-                && progress.task == sent_on.task
+                && progress.task == redrive.task
             {
                 progress.in_transfer -= 1;
                 progress.moved += u64::from(arrived);
@@ -546,7 +556,7 @@ impl Model {
         let partition = self.partitions.entry(key).or_default();
         partition.advance(clock_ms, &queue.settings);
         let dead_letters = queue.settings.dead_letters.as_ref();
-        let mut desk = Desk {
+        let mut context = ReceiveContext {
             feature_level: self.feature_level,
             clock_ms,
             rules,
@@ -555,7 +565,7 @@ impl Model {
             dead_letters: dead_letters.filter(|_| !queue.dead_letters_gone),
             outbox: &mut self.outbox,
         };
-        let unrouted = partition.send_on(&mut desk, queue.settings.fifo, command);
+        let unrouted = partition.move_out(&mut context, queue.settings.fifo, command);
         let unrouted = unrouted.and_then(|seq| partition.message(seq));
         self.unrouted = unrouted.map(|message| (message.sent_at_ms, message.envelope.clone()));
         proto::Outcome {
@@ -563,7 +573,7 @@ impl Model {
         }
     }
 
-    /// What a receive's answer carries: the messages of its outcome that are still there.
+    /// Returns the messages in a receive's outcome that still exist.
     fn bodies(
         &self,
         command: &proto::Command,
@@ -587,7 +597,7 @@ impl Model {
     }
 }
 
-/// The generator always names a partition.
+/// Returns the key of a partition. Generated commands always specify a partition.
 fn key_of(partition: &Option<proto::Partition>) -> PartitionKey {
     let partition = partition.as_ref().unwrap();
     (partition.queue, partition.index)

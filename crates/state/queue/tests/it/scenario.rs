@@ -1,4 +1,4 @@
-//! A standard queue of one partition, to which things happen in the order of a test.
+//! A fixture for scripted tests against a single-partition queue.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -13,51 +13,54 @@ pub(crate) const PARTITION: Option<proto::Partition> =
 
 pub(crate) const RETENTION_MS: u64 = 345_600_000;
 
-pub(crate) struct Story {
+pub(crate) struct Scenario {
     pub(crate) replica: Replica,
     pub(crate) now_ms: u64,
-    /// How far the wall clock is ahead of that.
+    /// The offset of the wall clock from `now_ms`.
     pub(crate) wall_ahead_ms: i64,
     number: u64,
     sent: u64,
 }
 
-impl Story {
-    /// With AWS's figures.
-    pub(crate) fn begin() -> Story {
-        Story::with(|_| (), proto::QueueSettings::default())
+impl Scenario {
+    /// Creates a standard queue with the same limits as AWS.
+    pub(crate) fn standard() -> Scenario {
+        Scenario::with(|_| (), proto::QueueSettings::default())
     }
 
-    pub(crate) fn with(change: impl FnOnce(&mut Limits), settings: proto::QueueSettings) -> Story {
+    pub(crate) fn with(
+        change: impl FnOnce(&mut Limits),
+        settings: proto::QueueSettings,
+    ) -> Scenario {
         let rules = Rules {
             session_window: 1_000,
             sessions_max: 2,
             session_ttl_ms: 3_600_000,
-            session_quiet_ms: 600_000,
+            session_idle_ms: 600_000,
             in_flight_max: 120_000,
             noisy_in_flight_min: 30,
             outbox_max: 100,
         };
         let mut limits = limits(rules, Caches::SMALL, 1_024);
         change(&mut limits);
-        let mut story = Story {
+        let mut scenario = Scenario {
             replica: Replica::new(limits),
             now_ms: 1_700_000_000_000,
             wall_ahead_ms: 0,
             number: 0,
             sent: 0,
         };
-        story.run(Operation::OpenSession(proto::OpenSession {}));
+        scenario.run(Operation::OpenSession(proto::OpenSession {}));
         let settings = Some(proto::QueueSettings {
             retention_ms: RETENTION_MS,
             ..settings
         });
-        story.run(Operation::Configure(proto::Configure {
+        scenario.run(Operation::Configure(proto::Configure {
             queue: 1,
             version: 1,
             settings,
         }));
-        story
+        scenario
     }
 
     pub(crate) fn run(&mut self, operation: Operation) -> CommandOutcome {
@@ -69,7 +72,8 @@ impl Story {
         self.run_all(vec![command]).pop().unwrap()
     }
 
-    /// Runs several commands in one entry, with numbers of their own, and nothing is acknowledged.
+    /// Runs several commands in a single entry. Each command gets a new number, and none of them is
+    /// acknowledged.
     pub(crate) fn run_together(&mut self, operations: Vec<Operation>) -> Vec<CommandOutcome> {
         let operations = operations.into_iter();
         let commands = operations.map(|operation| {
@@ -87,7 +91,7 @@ impl Story {
         self.run_in(1, commands)
     }
 
-    /// The same in a session of its own: whether the shard has room for it.
+    /// Tries to open another session and returns `true` if the shard accepts it.
     pub(crate) fn opens(&mut self, session: u64) -> bool {
         let open = proto::Command {
             number: 1,
@@ -115,10 +119,10 @@ impl Story {
     }
 
     pub(crate) fn send(&mut self, tenant: u32, count: u64) {
-        self.send_of(tenant, vec![tenant as u8].into(), count);
+        self.send_envelopes(tenant, vec![tenant as u8].into(), count);
     }
 
-    pub(crate) fn send_of(&mut self, tenant: u32, envelope: bytes::Bytes, count: u64) {
+    pub(crate) fn send_envelopes(&mut self, tenant: u32, envelope: bytes::Bytes, count: u64) {
         self.send_messages(count, |id| proto::NewMessage {
             envelope: envelope.clone(),
             id,
@@ -127,8 +131,8 @@ impl Story {
         });
     }
 
-    /// Messages of a tenant, or of a group where the queue is FIFO.
-    pub(crate) fn send_in(&mut self, tenant: u32, group: &str, count: u64) {
+    /// Sends messages to `group` in a FIFO queue, or for `tenant` in a standard queue.
+    pub(crate) fn send_to_group(&mut self, tenant: u32, group: &str, count: u64) {
         self.send_messages(count, |id| proto::NewMessage {
             envelope: vec![0].into(),
             deduplication_hash: id.clone(),
@@ -154,19 +158,19 @@ impl Story {
         assert!(matches!(sent, Some(Kind::Sent(_))), "{sent:?}");
     }
 
-    /// The tenants whose messages a receive of up to `count` gives, and their deliveries.
+    /// Receives up to `count` messages and returns their tenants and delivery references.
     pub(crate) fn receive(
         &mut self,
         count: u32,
         timeout_ms: u64,
     ) -> (Vec<u32>, Vec<proto::DeliveryReference>) {
-        let (envelopes, deliveries) = self.receive_whole(count, timeout_ms);
+        let (envelopes, deliveries) = self.receive_envelopes(count, timeout_ms);
         let tenants = envelopes.iter().map(|envelope| u32::from(envelope[0]));
         (tenants.collect(), deliveries)
     }
 
-    /// The same with the envelopes.
-    pub(crate) fn receive_whole(
+    /// Receives up to `count` messages and returns their envelopes and delivery references.
+    pub(crate) fn receive_envelopes(
         &mut self,
         count: u32,
         timeout_ms: u64,
