@@ -2,7 +2,7 @@
 
 use squorum_cluster::BootstrapError;
 use squorum_consensus::{InitializeError, StartError};
-use squorum_meta::MetaError;
+use squorum_meta::{MetaError, Outcome};
 use squorum_store::StoreError;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
@@ -43,4 +43,9 @@ pub(crate) fn failed_read(error: StoreError) -> ServiceError {
     ServiceError::Internal {
         reason: error.to_string(),
     }
+}
+
+/// Returns the error for an outcome that does not match the proposed metadata command.
+pub(crate) fn unexpected_outcome(outcome: &Outcome) -> ServiceError {
+    internal(&format!("meta answered {outcome:?}"))
 }

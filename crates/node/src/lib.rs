@@ -19,7 +19,10 @@
 
 mod administration;
 mod ballast;
+mod cluster_keys;
+mod disk_admission;
 mod disk_budget;
+mod encryption;
 mod error;
 mod health;
 mod metrics;
@@ -29,6 +32,7 @@ mod operations;
 mod options;
 mod proposals;
 mod quotas;
+mod records;
 mod replicas;
 mod routing;
 mod start;
@@ -51,6 +55,7 @@ pub use self::administration::{
     NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
 };
 pub use self::ballast::Ballast;
+pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;
 pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
@@ -59,10 +64,8 @@ pub use self::observe::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
-pub use self::operations::{
-    Gateway, KmsOptions, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview,
-    is_bootstrapped, speaks_only_tls,
-};
+pub use self::operations::{Gateway, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
+pub use self::records::{is_bootstrapped, speaks_only_tls};
 pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

@@ -87,10 +87,15 @@ impl<S: Store> Node<S> {
             return Health::not_ready("the disk is full, and the log waits for space".to_owned());
         }
         // On a full disk the state stays in memory, and consumers must still be routed here.
-        if let Some(error) = gateway.store.failure().filter(|it| !it.is_no_space()) {
+        if let Some(error) = gateway
+            .groups
+            .store
+            .failure()
+            .filter(|it| !it.is_no_space())
+        {
             return Health::not_ready(format!("the state cannot be written: {error}"));
         }
-        if *gateway.draining.borrow() {
+        if *gateway.dispatch.draining.borrow() {
             return Health::not_ready("the node is stopping".to_owned());
         }
         let membership = members.membership.get();
@@ -107,13 +112,13 @@ impl<S: Store> Node<S> {
                 .unwrap_or_else(|| "this node reaches no majority of the cluster".to_owned());
             return Health::not_ready(reason);
         }
-        if let Some(reason) = gateway.master_key_problem() {
+        if let Some(reason) = gateway.encryptor.master_key_problem() {
             return Health::not_ready(reason);
         }
-        if !is_led(&gateway.meta.group) {
+        if !is_led(&gateway.groups.meta.group) {
             return Health::not_ready("meta has no leader".to_owned());
         }
-        let mut shards = gateway.shards.iter();
+        let mut shards = gateway.groups.shards.iter();
         match shards.find(|shard| !is_led(&shard.group)) {
             Some(shard) => Health::not_ready(format!("{} has no leader", shard.group.id())),
             None => Health::READY,
@@ -123,7 +128,7 @@ impl<S: Store> Node<S> {
     /// How the cluster is, as this node sees it.
     pub fn status(&self) -> ClusterStatus {
         let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
-        let levels = feature_levels(known, &gateway.meta, &gateway.shards);
+        let levels = feature_levels(known, &gateway.groups.meta, &gateway.groups.shards);
         let mut status = self.inner.members.status(levels);
         // The commands that this finding recommends need a majority.
         if let Ok(access) = gateway.access_now()
@@ -175,8 +180,13 @@ impl<S: Store> Node<S> {
     /// serving. Call it before [`shutdown`](Self::shutdown).
     pub async fn hand_over(&self) {
         let gateway = &self.inner.gateway;
-        gateway.draining.send_replace(true);
-        hand_over_all(&gateway.meta, &gateway.shards, &gateway.view).await;
+        gateway.dispatch.draining.send_replace(true);
+        hand_over_all(
+            &gateway.groups.meta,
+            &gateway.groups.shards,
+            &gateway.cluster.view,
+        )
+        .await;
     }
 
     /// Ends everything that runs, in order. Nothing acknowledged is lost, whether or not this is
@@ -186,10 +196,17 @@ impl<S: Store> Node<S> {
         let _ = self.inner.stop.send(true);
         let mut tasks = self.inner.tasks.lock().await;
         while tasks.join_next().await.is_some() {}
-        for shard in self.inner.gateway.shards.iter() {
+        for shard in self.inner.gateway.groups.shards.iter() {
             shard.group.clone().shutdown().await;
         }
-        self.inner.gateway.meta.group.clone().shutdown().await;
+        self.inner
+            .gateway
+            .groups
+            .meta
+            .group
+            .clone()
+            .shutdown()
+            .await;
     }
 }
 

@@ -11,7 +11,7 @@ use squorum_peer::{Encryption, Incarnation};
 use squorum_queue::Limits;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
-use crate::operations::encryption::KmsOptions;
+use crate::encryption::KmsOptions;
 use crate::quotas::QuotaOptions;
 
 /// Settings of a node.

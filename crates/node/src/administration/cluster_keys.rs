@@ -29,7 +29,7 @@ impl<S: Store> Node<S> {
     pub fn cluster_keys(&self) -> Result<Vec<ClusterKeyInfo>, RecordError> {
         let (gateway, mut keys) = (self.gateway(), Vec::new());
         for purpose in KeyPurpose::ALL {
-            let ring = gateway.key_ring(purpose)?.value;
+            let ring = gateway.cluster_keys.key_ring(purpose)?.value;
             let valid = cluster_keys::valid_keys(&ring, gateway.now());
             keys.extend(valid.map(|key| ClusterKeyInfo {
                 purpose,
@@ -59,17 +59,17 @@ impl<S: Store> Node<S> {
         let plan = |step: Step| {
             let mut change = Change::default();
             for (purpose, key) in &keys {
-                let mut ring = gateway.key_ring(*purpose)?;
+                let mut ring = gateway.cluster_keys.key_ring(*purpose)?;
                 step(&mut ring.value, *purpose, key, revoke, gateway.now())?;
                 change = change.put(&purpose.record_key(), &ring);
             }
             Ok::<_, RotationError>((change, ()))
         };
         gateway.update(|| plan(stage)).await?;
-        gateway.await_propagation().await?;
+        gateway.records.await_propagation().await?;
         gateway.update(|| plan(activate)).await?;
         if revoke {
-            gateway.await_propagation().await?;
+            gateway.records.await_propagation().await?;
         }
         tracing::info!(?purposes, revoke, "rotated the cluster's keys");
         Ok(())

@@ -34,7 +34,7 @@ impl<S: Store> Node<S> {
         let reports: Vec<_> = alive.filter_map(|it| it.report.as_deref()).collect();
         let stage = match self.encryption() {
             Some(_) => Stage::Encrypting,
-            None if self.gateway().stores_records() => Stage::NoMasterKey,
+            None if self.gateway().records.stores_records() => Stage::NoMasterKey,
             None => Stage::AwaitsUpgrade,
         };
         findings.extend(kms_findings::findings(&reports, stage));
@@ -66,7 +66,11 @@ impl<S: Store> Node<S> {
     }
 
     fn unknown_key_findings(&self) -> impl Iterator<Item = Finding> {
-        let queues = self.gateway().queues_with_unknown_keys().into_iter();
+        let queues = self
+            .gateway()
+            .encryptor
+            .queues_with_unknown_keys()
+            .into_iter();
         queues.map(|queue| Finding {
             severity: Severity::Info,
             what: format!("the account's key seals the messages of {}", queue.arn()),

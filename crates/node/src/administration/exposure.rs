@@ -14,7 +14,8 @@ use squorum_topics::TopicArn;
 
 use super::cluster_keys::failed;
 use crate::node::Node;
-use crate::operations::{Gateway, read_error};
+use crate::operations::Gateway;
+use crate::records::read_error;
 
 /// Maximum length of each list in a report.
 const LISTED_MAX: usize = 1000;
@@ -75,7 +76,7 @@ struct Scan<'a, S> {
 impl<S: Store> Scan<'_, S> {
     fn cluster_keys(&mut self) -> Result<(), RecordError> {
         for purpose in KeyPurpose::ALL {
-            let ring = self.gateway.key_ring(purpose)?.value;
+            let ring = self.gateway.cluster_keys.key_ring(purpose)?.value;
             for key in cluster_keys::valid_keys(&ring, self.gateway.now()) {
                 let exposure = exposure::of_cluster_key(self.encryption.as_ref(), purpose, key);
                 let number = key.number;
@@ -119,7 +120,8 @@ impl<S: Store> Scan<'_, S> {
     fn digests(&mut self) -> Result<(), RecordError> {
         let mut after = None;
         loop {
-            let page = read::queues(&self.gateway.store, after, PAGE_ROWS).map_err(read_error)?;
+            let page =
+                read::queues(&self.gateway.groups.store, after, PAGE_ROWS).map_err(read_error)?;
             let Some(last) = page.last() else { break };
             after = Some(last.info.id);
             for queue in page.iter().map(|record| &record.info) {
@@ -154,13 +156,14 @@ fn for_each<S: Store, T: Message + Default>(
     let all = RecordKey::all_of(kind);
     let (mut start, end) = (all.as_bytes().to_vec(), all.end());
     loop {
-        let page = read::identities(&gateway.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
+        let page =
+            read::identities(&gateway.groups.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
         let Some(last) = page.last() else {
             return Ok(());
         };
         start = [&last.key[..], &[0]].concat();
         for row in page {
-            let value = gateway.encryptor.decrypt_row(&row.key, row.value)?;
+            let value = gateway.records.decrypt_row(&row.key, row.value)?;
             visit(T::decode(value).map_err(failed)?)?;
         }
     }

@@ -41,14 +41,14 @@ impl<S: Store> Node<S> {
         let encryption = encryption.map(|encryption| encryption.value);
         let current = encryption.as_ref().map(|it| it.master_key.as_str());
         // A node without the current key cannot tell whether its own is newer.
-        let pending = gateway.encryptor.master_keys().filter(|keys| {
+        let pending = gateway.records.master_keys().filter(|keys| {
             current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
         });
         Ok(KeyOverview {
             pending_master_key: pending.map(|keys| keys.newest().to_owned()),
             nodes: self.node_keys(encryption.as_ref()),
             account_keys: self.account_keys(),
-            secrets: gateway.secrets_by_key()?,
+            secrets: gateway.records.secrets_by_key()?,
             encryption: encryption.map(|it| (it.master_key, Timestamp(it.begun_at_ms))),
         })
     }
@@ -85,7 +85,7 @@ impl<S: Store> Node<S> {
         &self,
         account: &AccountId,
     ) -> Result<String, squorum_records::ChangeError> {
-        self.gateway().rotate_account_key(account).await
+        self.gateway().encryptor.rotate_account_key(account).await
     }
 
     pub(crate) fn encryption(&self) -> Option<EncryptionRecord> {

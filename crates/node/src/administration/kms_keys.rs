@@ -13,8 +13,8 @@ use squorum_types::ShardId;
 use tokio::time::Instant;
 
 use super::KeyOverview;
+use crate::encryption::kms_data_key_of;
 use crate::node::Node;
-use crate::operations::encryption::kms_data_key_of;
 
 const SCAN_TIME: Duration = Duration::from_secs(6);
 const KMS_TIME: Duration = Duration::from_secs(4);
@@ -77,7 +77,7 @@ impl<S: Store> Node<S> {
 
     async fn add_keys_of_messages(&self, keys: &mut BTreeMap<String, KmsKeyUse>) -> MessageScan {
         let gateway = self.gateway();
-        let (store, shards) = (gateway.store.clone(), gateway.shards.len());
+        let (store, shards) = (gateway.groups.store.clone(), gateway.groups.shards.len());
         let counted = tokio::task::spawn_blocking(move || count_data_keys(&store, shards));
         let Ok(Ok((counts, has_ended))) = counted.await else {
             return MessageScan::default();

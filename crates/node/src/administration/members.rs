@@ -157,10 +157,11 @@ impl<S: Store> Node<S> {
             feature_level: self
                 .inner
                 .gateway
+                .groups
                 .meta
                 .admitted_level(joining_node.feature_level),
         });
-        match self.inner.gateway.meta.propose(&admit).await? {
+        match self.inner.gateway.groups.meta.propose(&admit).await? {
             Outcome::AdmitNode(admitted) => Ok(admitted.map(|()| joining_node.node)?),
             other => Err(unexpected(&other).into()),
         }
@@ -170,6 +171,7 @@ impl<S: Store> Node<S> {
         match self
             .inner
             .gateway
+            .groups
             .meta
             .propose(&Command::RemoveNode(node))
             .await?

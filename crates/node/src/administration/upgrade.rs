@@ -26,14 +26,14 @@ impl<S: Store> Node<S> {
     /// Answers the level; the shards follow by themselves.
     pub async fn finish_upgrade(&self) -> Result<u32, UpgradeError> {
         let inner = &self.inner;
-        let reached = || *inner.gateway.meta.feature_level.borrow();
+        let reached = || *inner.gateway.groups.meta.feature_level.borrow();
         let wanted = inner.feature_level;
         // Who has just started may not have been heard, nor may have heard the others.
         let deadline = Instant::now() + 2 * SILENCE_MAX;
         while reached() < wanted {
             let Some(straggler) = straggler(&inner.members.observed(), wanted) else {
                 let raise = Command::RaiseFeatureLevel(FeatureLevel::at(wanted));
-                inner.gateway.meta.propose(&raise).await?;
+                inner.gateway.groups.meta.propose(&raise).await?;
                 break;
             };
             if Instant::now() >= deadline {

@@ -11,7 +11,6 @@ use super::observation::{
 };
 use crate::disk_budget::Budget;
 use crate::node::{Inner, Node};
-use crate::operations::Gateway;
 use crate::proposals::ShardHandle;
 
 impl<S: Store> Node<S> {
@@ -19,28 +18,32 @@ impl<S: Store> Node<S> {
     pub fn observe(&self) -> Observation {
         let inner = &self.inner;
         let gateway = &inner.gateway;
-        let meta = inner.group(&gateway.meta.group);
-        let shards = gateway.shards.iter().map(|shard| inner.group(&shard.group));
+        let meta = inner.group(&gateway.groups.meta.group);
+        let shards = gateway
+            .groups
+            .shards
+            .iter()
+            .map(|shard| inner.group(&shard.group));
         Observation {
             node: inner.members.own(),
             name: inner.members.reporter.name.clone(),
-            feature_level: *gateway.meta.feature_level.borrow(),
+            feature_level: *gateway.groups.meta.feature_level.borrow(),
             members: inner.count_members(),
             groups: [meta].into_iter().chain(shards).collect(),
             log: inner.log(),
             snapshots: inner.transport.snapshots(),
-            checkpoints: gateway.metrics.checkpoints.read(),
-            commands: gateway.metrics.commands(),
-            admission: gateway.metrics.admission(),
-            messages: gateway.message_totals(),
-            discards: *gateway.metrics.discards.lock(),
+            checkpoints: gateway.activity.metrics.checkpoints.read(),
+            commands: gateway.activity.metrics.commands(),
+            admission: gateway.activity.metrics.admission(),
+            messages: message_totals(&gateway.groups.shards),
+            discards: *gateway.activity.metrics.discards.lock(),
             encryption: self.observe_encryption(),
-            queues: gateway.queues_by_name(),
+            queues: inner.queues_by_name(),
         }
     }
 
     fn observe_encryption(&self) -> EncryptionObservation {
-        let report = self.gateway().encryption_report();
+        let report = self.gateway().encryptor.encryption_report();
         let unreadable = report.unreadable.into_iter();
         EncryptionObservation {
             is_pending: report.is_configured && self.encryption().is_none(),
@@ -71,7 +74,7 @@ impl<S: Store> Inner<S> {
             term: leadership.term,
             applied_index: group.applied_index().unwrap_or(0),
             last_log_index: group.last_log_index().unwrap_or(0),
-            leader_changes: self.gateway.metrics.leader_changes(group.id()),
+            leader_changes: self.gateway.activity.metrics.leader_changes(group.id()),
             replicas: replicas(group),
         }
     }
@@ -79,7 +82,7 @@ impl<S: Store> Inner<S> {
     fn log(&self) -> LogObservation {
         let health = self.log.health();
         let space = self.log.space();
-        let budget = space.map(|space| Budget::new(space, self.gateway.store.disk_needs()));
+        let budget = space.map(|space| Budget::new(space, self.gateway.groups.store.disk_needs()));
         LogObservation {
             space,
             usable_bytes: budget.map_or(0, |budget| budget.usable_bytes),
@@ -97,25 +100,23 @@ impl<S: Store> Inner<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
-    fn message_totals(&self) -> MessageTotals {
-        let led = self.shards.iter().filter(|shard| leads(shard));
-        let mut totals = MessageTotals::default();
-        for shard in led {
-            let readiness = shard.readiness.totals();
-            totals.in_transfer += *shard.transfers.borrow();
-            totals.visible += readiness.visible;
-            totals.in_flight += readiness.in_flight;
-            totals.delayed += readiness.delayed;
-            totals.partitions += readiness.partitions;
-            totals.noisy_tenants += readiness.noisy_tenants;
-            let age_ms = readiness
-                .oldest_sent_at
-                .map_or(0, |sent_at| shard.log_clock.now().ms_since(sent_at));
-            totals.oldest_age = totals.oldest_age.max(Duration::from_millis(age_ms));
-        }
-        totals
+fn message_totals(shards: &[ShardHandle]) -> MessageTotals {
+    let led = shards.iter().filter(|shard| leads(shard));
+    let mut totals = MessageTotals::default();
+    for shard in led {
+        let readiness = shard.readiness.totals();
+        totals.in_transfer += *shard.transfers.borrow();
+        totals.visible += readiness.visible;
+        totals.in_flight += readiness.in_flight;
+        totals.delayed += readiness.delayed;
+        totals.partitions += readiness.partitions;
+        totals.noisy_tenants += readiness.noisy_tenants;
+        let age_ms = readiness
+            .oldest_sent_at
+            .map_or(0, |sent_at| shard.log_clock.now().ms_since(sent_at));
+        totals.oldest_age = totals.oldest_age.max(Duration::from_millis(age_ms));
     }
+    totals
 }
 
 pub(super) fn leads(shard: &ShardHandle) -> bool {

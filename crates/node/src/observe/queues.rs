@@ -10,25 +10,26 @@ use squorum_types::service::Page;
 
 use super::collect::leads;
 use super::observation::{NamedQueue, QueuesByName};
-use crate::operations::{Gateway, QueueMessages};
+use crate::node::Inner;
+use crate::operations::QueueMessages;
 
 /// So many queues with the most messages have names, and so many with the oldest ones.
 const CONSPICUOUS: usize = 200;
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> Inner<S> {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
-        let counters = self.traffic.counters();
-        let led = self.queue_messages(leads);
+        let counters = self.gateway.activity.traffic.counters();
+        let led = self.gateway.queue_messages(leads);
         let mut named = BTreeMap::new();
         // All members choose by what the whole queue holds, so that its parts add up.
-        for queue in conspicuous(&self.queue_messages(|_| true)) {
-            if let Ok(Some(info)) = self.meta.live_queue(queue) {
+        for queue in conspicuous(&self.gateway.queue_messages(|_| true)) {
+            if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
                 named.insert(QueueKey::of(&info), queue);
             }
         }
         // Empty queues are reported, too, or their curves would end.
         for (key, _) in &counters.named {
-            if let Ok(Some(info)) = self.meta.find_locally(key) {
+            if let Ok(Some(info)) = self.gateway.groups.meta.find_locally(key) {
                 named.insert(key.clone(), info.id);
             }
         }
@@ -48,7 +49,11 @@ impl<S: Store> Gateway<S> {
             after: None,
             count_max: 1,
         };
-        let sources = self.meta.list_dead_letter_sources(queue, &first);
+        let sources = self
+            .gateway
+            .groups
+            .meta
+            .list_dead_letter_sources(queue, &first);
         sources.is_ok_and(|sources| !sources.queues.is_empty())
     }
 }

@@ -9,7 +9,7 @@ use squorum_store::Store;
 use squorum_types::service::{Effect, ServiceError};
 use squorum_types::{Caller, QueueId};
 
-use super::queues::unexpected;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 /// No queue has this id: a command about it does nothing, but counts as an attempt.
@@ -21,13 +21,13 @@ impl<S: Store> Gateway<S> {
         &self,
         caller: &Caller,
     ) -> Result<Option<Effect>, ServiceError> {
-        if !self.meta.may_have_others(caller)? {
+        if !self.groups.meta.may_have_others(caller)? {
             return Ok(None);
         }
         let nothing = Command::DeleteQueue(DeleteQueue { queue: NO_QUEUE });
-        let task = match self.meta.propose_for(caller, &nothing).await? {
+        let task = match self.groups.meta.propose_for(caller, &nothing).await? {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-                self.work.drive(queue, WorkKind::Drop).await?;
+                self.groups.work.drive(queue, WorkKind::Drop).await?;
                 None
             }
             Outcome::DeleteQueue(_) => return Ok(None),
@@ -37,7 +37,7 @@ impl<S: Store> Gateway<S> {
             | Outcome::Purge(PurgeOutcome::Purging { .. })
             | Outcome::Permission(PermissionOutcome::Changed)
             | Outcome::Tags(TagsOutcome::Changed) => None,
-            other => return Err(unexpected(&other)),
+            other => return Err(unexpected_outcome(&other)),
         };
         Ok(Some(Effect { task }))
     }

@@ -40,7 +40,7 @@ impl<S: Store> Gateway<S> {
             };
             match rejection {
                 RejectionReason::VersionUnknown => {
-                    match session.propose(self.meta.configure(&queue)?).await {
+                    match session.propose(self.groups.meta.configure(&queue)?).await {
                         // The next round meets the same refusal.
                         Ok(_) | Err(OperationError::Rejected(_)) => {}
                         Err(error) => return Err(error),
@@ -57,13 +57,13 @@ impl<S: Store> Gateway<S> {
 
     /// The queue in a later version than this one, which a shard has refused.
     async fn newer(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
-        let known = self.meta.queue(queue.id)?;
+        let known = self.groups.meta.queue(queue.id)?;
         let found = match known {
             Some(found) if found.version > queue.version => Some(found),
             // This replica is behind.
             _ => {
-                self.meta.confirm().await?;
-                self.meta.queue(queue.id)?
+                self.groups.meta.confirm().await?;
+                self.groups.meta.queue(queue.id)?
             }
         };
         found.ok_or(ServiceError::QueueDoesNotExist)
@@ -71,7 +71,8 @@ impl<S: Store> Gateway<S> {
 
     pub(crate) fn shard_of(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
         let shard = partition.shard(self.cluster.shard_count);
-        self.shards
+        self.groups
+            .shards
             .get(usize::from(shard.0))
             .ok_or_else(|| internal("shard is not known"))
     }

@@ -53,11 +53,11 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
         handles: impl Iterator<Item = &'a str>,
     ) -> Result<(ByPartition, Results), ServiceError> {
-        let keys = self.receipt_handle_keys()?;
+        let keys = self.cluster_keys.receipt_handle_keys()?;
         let mut by_partition = ByPartition::new();
         let mut results = Vec::new();
         for (position, text) in handles.enumerate() {
-            match keys.decode(text, || self.meta.wall()) {
+            match keys.decode(text, || self.groups.meta.wall()) {
                 Some(handle) if handle.partition.queue == queue.id => {
                     let ReceiptHandle {
                         partition,
@@ -86,7 +86,7 @@ impl<S: Store> Gateway<S> {
     /// Returns the error for a receipt handle that `issuer` issued instead of `queue`.
     fn foreign_handle(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
         // Ids increase, so a replica that knows `queue` has seen every earlier queue created.
-        if issuer < queue.id && matches!(self.meta.live_queue(issuer), Ok(None)) {
+        if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
             MessageError::ReceiptHandleOfDeletedQueue
         } else {
             MessageError::ReceiptHandleOfAnotherQueue

@@ -17,17 +17,18 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 impl<S: Store> Gateway<S> {
     /// Where this node's ports note whom they would refuse.
     pub fn local_denials(&self) -> &std::sync::Arc<ObservedDenials> {
-        &self.denials
+        &self.activity.denials
     }
 
     /// What all members have seen, the latest first, and who does not say.
     pub async fn denials(&self) -> (Vec<ObservedDenial>, Vec<NodeId>) {
-        let own = self.view.node();
+        let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;
-        let members: Vec<NodeId> = self.membership.get().active().collect();
+        let members: Vec<NodeId> = self.cluster.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
-        let asked = others.map(async |node| (node, self.leaders.denials(node, deadline).await));
-        let (mut denials, mut silent) = (self.denials.read(), Vec::new());
+        let asked =
+            others.map(async |node| (node, self.cluster.leaders.denials(node, deadline).await));
+        let (mut denials, mut silent) = (self.activity.denials.read(), Vec::new());
         for (node, told) in join_all(asked).await {
             match told {
                 Ok(told) => denials.extend(told.into_iter().map(of_message)),

@@ -1,52 +1,80 @@
+//! The state that all client operations share.
+
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_identities::ObservedDenials;
-use squorum_meta::Cluster;
+use squorum_meta::ClusterId;
 use squorum_types::Entropy;
 use tokio::sync::watch;
 
-use super::capacity::Capacity;
-use super::cluster_keys::ClusterKeyCache;
+use super::limits::Limits;
 use super::receive::ReadinessTrust;
-use super::send::DiskRoom;
+use crate::cluster_keys::ClusterKeys;
+use crate::disk_admission::DiskAdmission;
+use crate::encryption::Encryptor;
 use crate::metrics::NodeMetrics;
-use crate::operations::encryption::Encryptor;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle, WorkDriver};
 use crate::quotas::AccountQuotas;
+use crate::records::RecordStore;
 use crate::traffic::Traffic;
 
-/// What a node does for the clients that happen to talk to it, whoever leads: the
-/// [`QueueService`](squorum_types::service::QueueService) over meta and shards.
+/// Executes the requests of the clients that are connected to this node.
+///
+/// The gateway implements [`QueueService`](squorum_types::service::QueueService) on top of the
+/// metadata group and the shards. It can serve any request, regardless of which nodes are leaders.
 pub struct Gateway<S> {
-    pub(crate) cluster: Cluster,
+    pub(crate) cluster: ClusterContext,
+    pub(crate) groups: LocalGroups<S>,
+    pub(crate) records: Arc<RecordStore<S>>,
+    pub(crate) encryptor: Encryptor<S>,
+    pub(crate) cluster_keys: Arc<ClusterKeys<S>>,
+    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) quotas: Arc<AccountQuotas>,
+    pub(crate) limits: Limits,
+    pub(crate) dispatch: Dispatch,
+    pub(crate) activity: Activity,
+    pub(crate) entropy: Arc<dyn Entropy>,
+}
+
+/// The cluster's fixed parameters, its members, and the client that reaches them.
+pub(crate) struct ClusterContext {
+    pub(crate) id: ClusterId,
+    pub(crate) shard_count: u16,
+    /// Number of CPU cores of this node. The other nodes are assumed to have the same number.
+    pub(crate) cores: u16,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
+    /// The RPC client for requests that another node must serve, usually because it is the leader.
+    pub(crate) leaders: LeaderClient,
+}
+
+/// This node's replicas of the Raft groups, and the state store that they share.
+pub(crate) struct LocalGroups<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
-    /// For what only a leader on another node can do.
-    pub(crate) leaders: LeaderClient,
+    /// Propagates changes to a queue from the metadata group to the shards.
     pub(crate) work: WorkDriver<S>,
     pub(crate) store: S,
-    pub(crate) entropy: Arc<dyn Entropy>,
+}
+
+/// The state that determines which partition a request tries first and how a long poll waits.
+#[derive(Default)]
+pub(crate) struct Dispatch {
+    /// A counter that rotates requests among equally suitable partitions.
+    pub(super) rotation: AtomicU64,
+    pub(super) readiness_trust: ReadinessTrust,
+    /// Whether the node is about to shut down. Long polls then return instead of waiting.
+    pub(crate) draining: watch::Sender<bool>,
+}
+
+/// Statistics about the requests that this node has handled.
+pub(crate) struct Activity {
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) denials: Arc<ObservedDenials>,
-    pub(crate) encryptor: Encryptor,
-    pub(crate) cluster_keys: ClusterKeyCache,
-    pub(crate) disks: DiskRoom<S>,
-    pub(crate) readiness_trust: ReadinessTrust,
-    pub(crate) capacity: Capacity,
-    pub(crate) quotas: Arc<AccountQuotas>,
-    pub(crate) immediate_recreate_and_purge: bool,
-    /// Of this node, and of the others as far as it knows.
-    pub(crate) cores: u16,
-    /// Counts on, so that partitions take turns.
-    pub(crate) turn: AtomicU64,
-    /// True once the node is about to end: polls do not wait any more.
-    pub(crate) draining: watch::Sender<bool>,
 }
 
 impl<S> fmt::Debug for Gateway<S> {

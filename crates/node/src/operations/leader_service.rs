@@ -57,7 +57,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         if batch.after_transfers {
             gateway.transferred(shard).await;
         }
-        let shard = gateway.shards.get(usize::from(shard.0));
+        let shard = gateway.groups.shards.get(usize::from(shard.0));
         let shard = shard.ok_or(malformed("shard"))?;
         let leadership = shard.group.leadership();
         let answers = if leadership.leader == Some(shard.group.node()) {
@@ -108,7 +108,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         let command = command.map_err(|_| malformed("command"))?;
         let proposed = match self.starting_meta.get().and_then(Weak::upgrade) {
             Some(meta) => meta.propose_here(command).await,
-            None => self.gateway()?.meta.propose_here(command).await,
+            None => self.gateway()?.groups.meta.propose_here(command).await,
         };
         let result = match proposed {
             Ok(applied) => propose_meta_response::Result::LogIndex(applied.index),
@@ -133,7 +133,13 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     ) -> Result<Response<ConfirmMetaResponse>, Status> {
         let deadline = Instant::now() + TIMEOUT;
         let request = request.into_inner();
-        let result = match self.gateway()?.meta.confirm_here(request, deadline).await {
+        let result = match self
+            .gateway()?
+            .groups
+            .meta
+            .confirm_here(request, deadline)
+            .await
+        {
             Ok(index) => confirm_meta_response::Result::LogIndex(index),
             Err(leader) => confirm_meta_response::Result::NotLeader(not_leader_message(leader)),
         };
@@ -146,7 +152,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         _request: Request<ReadTrafficRequest>,
     ) -> Result<Response<ReadTrafficResponse>, Status> {
-        let queues = self.gateway()?.traffic.read().into_iter();
+        let queues = self.gateway()?.activity.traffic.read().into_iter();
         let queues = queues.map(|(queue, traffic)| traffic::message(queue, traffic));
         Ok(Response::new(ReadTrafficResponse {
             queues: queues.collect(),
@@ -157,7 +163,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         _request: Request<ReadRefusalsRequest>,
     ) -> Result<Response<ReadRefusalsResponse>, Status> {
-        let denials = self.gateway()?.denials.read().into_iter();
+        let denials = self.gateway()?.activity.denials.read().into_iter();
         Ok(Response::new(ReadRefusalsResponse {
             denials: denials.map(denials::message).collect(),
         }))

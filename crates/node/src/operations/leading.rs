@@ -40,13 +40,13 @@ impl<S: Store> Gateway<S> {
             if let Some(leader) = leader.filter(|leader| *leader != shard.group.node()) {
                 let answer = tokio::select! {
                     answer = there(leader) => answer,
-                    () = self.view.cut_off() => Err(SubmitError::OutcomeUnknown),
+                    () = self.cluster.view.cut_off() => Err(SubmitError::OutcomeUnknown),
                 };
                 if let Ok(answer) = answer {
                     return Ok(answer);
                 }
             }
-            if self.view.is_cut_off() || Instant::now() >= deadline {
+            if self.cluster.view.is_cut_off() || Instant::now() >= deadline {
                 return Err(unavailable("no leader has answered"));
             }
             tokio::time::sleep(RETRY_PAUSE).await;

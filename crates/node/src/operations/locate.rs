@@ -30,17 +30,17 @@ impl<S: Store> Gateway<S> {
             region,
             name,
         };
-        let queue = self.meta.find(&key).await?;
+        let queue = self.groups.meta.find(&key).await?;
         let places = routing::partitions(&queue).map(|partition| {
             let shard = partition.shard(self.cluster.shard_count);
-            let handle = self.shards.get(usize::from(shard.0));
+            let handle = self.groups.shards.get(usize::from(shard.0));
             PartitionPlace {
                 partition: partition.index,
                 shard,
                 leader: handle
                     .and_then(|handle| handle.group.leadership().leader)
                     // A replica that is cut off remembers who led.
-                    .filter(|leader| self.view.is_alive(*leader)),
+                    .filter(|leader| self.cluster.view.is_alive(*leader)),
             }
         });
         Ok(places.collect())

@@ -31,7 +31,7 @@ impl<S: Store> Gateway<S> {
             request_id: RequestId(MessageId::from_random(random).0),
         };
         let command = Command::StartMove(Box::new(command));
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::StartMove(StartMoveOutcome::Started(task)) => Ok(*task),
             Outcome::StartMove(StartMoveOutcome::AlreadyRunning) => {
                 Err(ServiceError::MoveIsRunning)
@@ -53,8 +53,8 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
     ) -> Result<Vec<MoveTask>, ServiceError> {
-        self.meta.confirm().await?;
-        self.meta.move_tasks(queue.id)
+        self.groups.meta.confirm().await?;
+        self.groups.meta.move_tasks(queue.id)
     }
 
     pub(crate) async fn cancel_move(
@@ -68,7 +68,7 @@ impl<S: Store> Gateway<S> {
             task_id,
         };
         let command = Command::CancelMove(cancel);
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::CancelMove(CancelMoveOutcome::Cancelling(task)) => Ok(*task),
             Outcome::CancelMove(CancelMoveOutcome::NotRunning) => {
                 Err(ServiceError::MoveIsNotRunning)

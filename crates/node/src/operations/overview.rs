@@ -81,7 +81,7 @@ impl<S: Store> Gateway<S> {
 
 impl<S: Store> Gateway<S> {
     async fn all_queues(&self) -> Result<Vec<Arc<QueueInfo>>, ServiceError> {
-        let store = self.store.clone();
+        let store = self.groups.store.clone();
         let read = tokio::task::spawn_blocking(move || read_queues(&store)).await;
         read.map_err(|error| internal(&error.to_string()))?
             .map_err(failed_read)
@@ -89,16 +89,16 @@ impl<S: Store> Gateway<S> {
 
     /// What clients did at all members, and who does not say.
     async fn all_traffic(&self) -> (BTreeMap<QueueId, QueueTraffic>, Vec<NodeId>) {
-        let own = self.view.node();
+        let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;
-        let members: Vec<NodeId> = self.membership.get().active().collect();
+        let members: Vec<NodeId> = self.cluster.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
         let (alive, mut silent): (Vec<_>, Vec<_>) =
-            others.partition(|node| self.view.is_alive(*node));
+            others.partition(|node| self.cluster.view.is_alive(*node));
         let asked = alive
             .into_iter()
-            .map(async |node| (node, self.leaders.traffic(node, deadline).await));
-        let mut traffic: BTreeMap<_, _> = self.traffic.read().into_iter().collect();
+            .map(async |node| (node, self.cluster.leaders.traffic(node, deadline).await));
+        let mut traffic: BTreeMap<_, _> = self.activity.traffic.read().into_iter().collect();
         for (node, told) in join_all(asked).await {
             match told {
                 Ok(told) => {
@@ -118,7 +118,7 @@ impl<S: Store> Gateway<S> {
         counts: impl Fn(&ShardHandle) -> bool,
     ) -> BTreeMap<QueueId, QueueMessages> {
         let mut queues: BTreeMap<QueueId, QueueMessages> = BTreeMap::new();
-        for shard in self.shards.iter().filter(|shard| counts(shard)) {
+        for shard in self.groups.shards.iter().filter(|shard| counts(shard)) {
             let now = shard.log_clock.now();
             for (queue, held) in shard.readiness.queues() {
                 queues.entry(queue).or_default().add(&held, now);

@@ -14,9 +14,9 @@ use tokio::time::{Instant, timeout_at};
 
 use super::leading::leads;
 use super::send::sequence_number;
+use crate::encryption::{OpenError, label_of};
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::operations::encryption::{OpenError, label_of};
 use crate::proposals::{HOLD, PeekQuestion};
 use crate::routing;
 
@@ -42,7 +42,7 @@ impl<S: Store> Gateway<S> {
             region,
             name,
         };
-        let meta = &self.meta;
+        let meta = &self.groups.meta;
         let found = meta.find(&key).await?;
         meta.confirm().await?;
         let current = meta.queue(found.id)?;
@@ -59,7 +59,7 @@ impl<S: Store> Gateway<S> {
         position: PeekPosition,
         count_max: usize,
     ) -> Result<PeekPage, ServiceError> {
-        if self.missing_master_key().is_some() {
+        if self.encryptor.missing_master_key().is_some() {
             return Err(unavailable("this node lacks the master key that is in use"));
         }
         let mut partitions = routing::partitions(queue).skip(position.partition.into());
@@ -115,7 +115,7 @@ impl<S: Store> Gateway<S> {
         let deadline = Instant::now() + HOLD;
         let here = || self.peek_here(question, deadline);
         let there = async |leader| {
-            let peeked = self.leaders.peek(leader, question, deadline).await;
+            let peeked = self.cluster.leaders.peek(leader, question, deadline).await;
             peeked.map(Some)
         };
         let asked = self.ask_leader(question.partition, deadline, here, there);
@@ -132,12 +132,12 @@ impl<S: Store> Gateway<S> {
         let partition = question.partition;
         let shard = self.shard_of(partition).map_err(|_| None)?;
         // What waits here holds nothing.
-        let Ok(room) = timeout_at(deadline, self.capacity.peeks.acquire()).await else {
+        let Ok(room) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
             return Ok(None);
         };
         let _room = room.map_err(|_| None)?;
         self.let_due_happen(shard, partition).await?;
-        let store = self.store.clone();
+        let store = self.groups.store.clone();
         let id = partition.shard(self.cluster.shard_count);
         let bounds = PeekBounds {
             messages: question.count_max.min(ROWS_MAX),
@@ -170,7 +170,10 @@ impl<S: Store> Gateway<S> {
         kms_deadline: Instant,
     ) -> Result<PeekedMessage, OpenError> {
         let fifo = queue.attributes.is_fifo();
-        let (envelope, sent_at) = self.open(queue, &row.message, kms_deadline).await?;
+        let (envelope, sent_at) = self
+            .encryptor
+            .open(queue, &row.message, kms_deadline)
+            .await?;
         Ok(PeekedMessage {
             id: envelope.id,
             position,

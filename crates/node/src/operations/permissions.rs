@@ -7,7 +7,7 @@ use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, Permission};
 
-use super::queues::unexpected;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {
@@ -47,9 +47,9 @@ impl<S: Store> Gateway<S> {
         command: &Command,
         label: String,
     ) -> Result<(), ServiceError> {
-        match self.meta.propose_for(caller, command).await? {
+        match self.groups.meta.propose_for(caller, command).await? {
             Outcome::Permission(PermissionOutcome::Changed) => {
-                self.work.drive(queue.id, WorkKind::Configure).await
+                self.groups.work.drive(queue.id, WorkKind::Configure).await
             }
             Outcome::Permission(PermissionOutcome::Rejected(rejection)) => {
                 Err(ServiceError::PermissionRejected { label, rejection })
@@ -57,7 +57,7 @@ impl<S: Store> Gateway<S> {
             Outcome::Permission(PermissionOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
             }
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 }

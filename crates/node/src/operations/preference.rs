@@ -77,7 +77,10 @@ impl<S: Store> Gateway<S> {
         if let Some(partition) = routing::partitions(queue).find(has_room) {
             return partition;
         }
-        let partitions = self.in_turn(queue, self.turn.fetch_add(1, Ordering::Relaxed));
+        let partitions = self.in_turn(
+            queue,
+            self.dispatch.rotation.fetch_add(1, Ordering::Relaxed),
+        );
         let nearest = partitions.min_by_key(|partition| self.distance(*partition));
         nearest.expect("a queue has at least one partition")
     }
@@ -85,7 +88,7 @@ impl<S: Store> Gateway<S> {
     /// All partitions in the order in which a poll asks them: near ones first, those with messages
     /// before those without, those of noisy tenants alone behind others, and in turn among equals.
     pub(super) fn partitions_for_receive(&self, queue: &QueueInfo) -> Vec<PartitionId> {
-        let turn = self.turn.fetch_add(1, Ordering::Relaxed);
+        let turn = self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
         let mut partitions: Vec<_> = self.in_turn(queue, turn / FAIR_TURN).collect();
         let fair = turn.is_multiple_of(FAIR_TURN);
         partitions.sort_by_cached_key(|partition| {

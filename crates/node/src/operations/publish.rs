@@ -14,8 +14,8 @@ use squorum_types::service::{SentMessage, ServiceError};
 use squorum_types::{Feature, PartitionId, tenant_of};
 use tokio::time::timeout;
 
-use super::encryption::MessageKey;
 use super::send::answered_id;
+use crate::encryption::MessageKey;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::proposals::{Terms, unexpected};
@@ -33,6 +33,7 @@ impl<S: Store> Gateway<S> {
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
         if self
+            .groups
             .shards
             .iter()
             .any(|shard| !Feature::Topics.is_enabled_at(*shard.feature_level.borrow()))
@@ -42,7 +43,9 @@ impl<S: Store> Gateway<S> {
             ));
         }
         let home = self.home(publish);
-        let key = self.deduplication_key(publish.deduplication_key)?;
+        let key = self
+            .cluster_keys
+            .deduplication_key(publish.deduplication_key)?;
         let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
         let (mut command, mut reservations) = (proto::Publish::default(), Vec::new());
         for publication in &publish.publications {
@@ -61,7 +64,7 @@ impl<S: Store> Gateway<S> {
             admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
             fresh: None,
         };
-        let home = &self.shards[home];
+        let home = &self.groups.shards[home];
         let applied = home
             .publish_session
             .propose_with(Operation::Publish(command), terms)
@@ -96,15 +99,15 @@ impl<S: Store> Gateway<S> {
             .any(|it| it.deduplication_hash.is_some())
         {
             // Part of the persisted format: never change.
-            return (topic_id % self.shards.len() as u128) as usize;
+            return (topic_id % self.groups.shards.len() as u128) as usize;
         }
-        let mut recipients = vec![0; self.shards.len()];
+        let mut recipients = vec![0; self.groups.shards.len()];
         for recipient in publications.iter().flat_map(|it| &it.recipients) {
             for partition in routing::partitions(&recipient.queue) {
                 recipients[usize::from(partition.shard(self.cluster.shard_count).0)] += 1;
             }
         }
-        (0..self.shards.len())
+        (0..self.groups.shards.len())
             .max_by_key(|shard| recipients[*shard])
             .unwrap_or_default()
     }
@@ -121,9 +124,9 @@ impl<S: Store> Gateway<S> {
         let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
             let account = &recipient.queue.account;
-            reservations.extend(self.quotas.reserve(&self.store, account, bytes)?);
+            reservations.extend(self.quotas.reserve(&self.groups.store, account, bytes)?);
             self.admit_to_disks(recipient.queue.id, bytes)?;
-            let key = self.message_key(&recipient.queue).await?;
+            let key = self.encryptor.message_key(&recipient.queue).await?;
             let recipient = self.address(publication, recipient, home)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
@@ -174,7 +177,7 @@ impl<S: Store> Gateway<S> {
             // from the topic's, so that a body crosses to few.
             let offset = |partition: &PartitionId| {
                 let shard = usize::from(partition.shard(shard_count).0);
-                let distance = (shard + self.shards.len() - home) % self.shards.len();
+                let distance = (shard + self.groups.shards.len() - home) % self.groups.shards.len();
                 (
                     distance % usize::from(queue.partition_count.max(1)),
                     distance,
@@ -183,7 +186,9 @@ impl<S: Store> Gateway<S> {
             let chosen = routing::partitions(queue).min_by_key(offset);
             chosen.expect("a queue has at least one partition")
         };
-        let key = self.deduplication_key(queue.deduplication_key)?;
+        let key = self
+            .cluster_keys
+            .deduplication_key(queue.deduplication_key)?;
         let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
         Ok(proto::Recipient {
             partition: Some(partition.into()),

@@ -111,7 +111,7 @@ impl<S: Store> Queues for Gateway<S> {
     }
 
     fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
-        Ok(self.meta.tags(queue.id)?.unwrap_or_default())
+        Ok(self.groups.meta.tags(queue.id)?.unwrap_or_default())
     }
 
     async fn add_permission(
@@ -144,7 +144,7 @@ impl<S: Store> Messages for Gateway<S> {
         let results = self.send(caller, queue, entries).await?;
         let taken = sizes.into_iter().zip(&results);
         let taken = taken.filter(|(_, result)| result.is_ok());
-        let traffic = &self.traffic;
+        let traffic = &self.activity.traffic;
         traffic.sent(queue, caller, taken.map(|(size, _)| size));
         Ok(results)
     }
@@ -157,7 +157,7 @@ impl<S: Store> Messages for Gateway<S> {
     ) -> Result<Delivery, ServiceError> {
         let delivery = self.receive(queue, request).await?;
         let count = delivery.messages.len();
-        self.traffic.received(queue, caller, count);
+        self.activity.traffic.received(queue, caller, count);
         Ok(delivery)
     }
 
@@ -169,7 +169,7 @@ impl<S: Store> Messages for Gateway<S> {
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
         let results = self.delete(queue, &handles).await?;
         let count = results.iter().filter(|result| result.is_ok()).count();
-        self.traffic.deleted(queue, caller, count);
+        self.activity.traffic.deleted(queue, caller, count);
         Ok(results)
     }
 

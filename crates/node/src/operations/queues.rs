@@ -21,7 +21,7 @@ use squorum_types::{
 };
 use tokio::time::Instant;
 
-use crate::error::internal;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 use crate::proposals::HOLD;
 use crate::routing;
@@ -44,12 +44,12 @@ impl<S: Store> Gateway<S> {
         let policy = attributes.redrive_policy.clone();
         let (account, region) = (caller.account.clone(), caller.region.clone());
         let shard_count = self.cluster.shard_count;
-        let node_count = self.membership.get().active().count();
+        let node_count = self.cluster.membership.get().active().count();
         let node_count = u16::try_from(node_count).unwrap_or(u16::MAX);
         let partition_count =
-            plan::partition_count(&attributes, shard_count, node_count, self.cores);
+            plan::partition_count(&attributes, shard_count, node_count, self.cluster.cores);
         let deduplication_key = match attributes.is_fifo() {
-            true => self.current_deduplication_key().await?,
+            true => self.cluster_keys.current_deduplication_key().await?,
             false => 0,
         };
         let command = Command::CreateQueue(Box::new(CreateQueueCommand {
@@ -63,12 +63,12 @@ impl<S: Store> Gateway<S> {
             partition_count,
             request_id: self.request_id(),
             tags,
-            allows_recent_deletion: self.immediate_recreate_and_purge,
+            allows_recent_deletion: self.limits.immediate_recreate_and_purge,
             deduplication_key,
         }));
-        let outcome = match self.meta.propose_for(caller, &command).await? {
+        let outcome = match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::CreateQueue(outcome) => outcome,
-            other => return Err(unexpected(&other)),
+            other => return Err(unexpected_outcome(&other)),
         };
         match outcome {
             CreateQueueOutcome::Created(record) | CreateQueueOutcome::Exists(record) => {
@@ -90,7 +90,8 @@ impl<S: Store> Gateway<S> {
         name: &QueueName,
     ) -> Result<Arc<QueueInfo>, ServiceError> {
         let (account, region, name) = (account.clone(), caller.region.clone(), name.clone());
-        self.meta
+        self.groups
+            .meta
             .find(&QueueKey {
                 account,
                 region,
@@ -104,8 +105,10 @@ impl<S: Store> Gateway<S> {
         caller: &Caller,
         request: &ListQueues,
     ) -> Result<QueueList, ServiceError> {
-        self.meta.confirm().await?;
-        self.meta.list(&caller.account, &caller.region, request)
+        self.groups.meta.confirm().await?;
+        self.groups
+            .meta
+            .list(&caller.account, &caller.region, request)
     }
 
     pub(crate) async fn list_dead_letter_sources(
@@ -113,9 +116,9 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
         page: &Page,
     ) -> Result<QueueList, ServiceError> {
-        self.meta.confirm().await?;
+        self.groups.meta.confirm().await?;
         let key = QueueKey::of(queue);
-        self.meta.list_dead_letter_sources(&key, page)
+        self.groups.meta.list_dead_letter_sources(&key, page)
     }
 
     pub(crate) async fn delete_queue(
@@ -124,13 +127,13 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
     ) -> Result<(), ServiceError> {
         let command = Command::DeleteQueue(DeleteQueue { queue: queue.id });
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             // Not this queue, if its name is that of one which another attempt has deleted.
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-                self.work.drive(queue, WorkKind::Drop).await
+                self.groups.work.drive(queue, WorkKind::Drop).await
             }
             Outcome::DeleteQueue(_) => Err(ServiceError::QueueDoesNotExist),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -150,9 +153,12 @@ impl<S: Store> Gateway<S> {
             rejects_conflicts: true,
         };
         let command = Command::SetAttributes(Box::new(set));
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::SetAttributes(SetAttributesOutcome::Set) => {
-                self.work.drive(queue.id, WorkKind::Configure).await?;
+                self.groups
+                    .work
+                    .drive(queue.id, WorkKind::Configure)
+                    .await?;
                 if affects_sources {
                     Box::pin(self.configure_sources(queue)).await?;
                 }
@@ -167,7 +173,7 @@ impl<S: Store> Gateway<S> {
             Outcome::SetAttributes(SetAttributesOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
             }
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -179,12 +185,13 @@ impl<S: Store> Gateway<S> {
             count_max: LIST_QUEUES_MAX,
         };
         let sources = self
+            .groups
             .meta
             .list_dead_letter_sources(&QueueKey::of(queue), &page)?;
         for sources in sources.queues.chunks(CONCURRENT_SOURCES_MAX) {
             let configured = sources
                 .iter()
-                .map(|source| self.work.drive(source.id, WorkKind::Configure));
+                .map(|source| self.groups.work.drive(source.id, WorkKind::Configure));
             try_join_all(configured).await?;
         }
         Ok(())
@@ -198,18 +205,18 @@ impl<S: Store> Gateway<S> {
         let purge = Purge {
             queue: queue.id,
             request_id: self.request_id(),
-            allows_recent_purge: self.immediate_recreate_and_purge,
+            allows_recent_purge: self.limits.immediate_recreate_and_purge,
         };
         let command = Command::Purge(purge);
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::Purge(PurgeOutcome::Purging { .. }) => {
-                self.work.drive(queue.id, WorkKind::Purge).await
+                self.groups.work.drive(queue.id, WorkKind::Purge).await
             }
             Outcome::Purge(PurgeOutcome::InProgress) => Err(ServiceError::PurgeInProgress {
                 queue: queue.name.clone(),
             }),
             Outcome::Purge(PurgeOutcome::NoSuchQueue) => Err(ServiceError::QueueDoesNotExist),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -218,8 +225,8 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &Arc<QueueInfo>,
     ) -> Result<QueueDescription, ServiceError> {
-        self.meta.confirm().await?;
-        let current = self.meta.queue(queue.id)?;
+        self.groups.meta.confirm().await?;
+        let current = self.groups.meta.queue(queue.id)?;
         let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
         let deadline = Instant::now() + HOLD;
         let counts = routing::partitions(&queue).map(|partition| self.count(partition, deadline));
@@ -242,7 +249,7 @@ impl<S: Store> Gateway<S> {
         deadline: Instant,
     ) -> Result<Counts, ServiceError> {
         let here = || self.count_here(partition);
-        let there = |leader| self.leaders.count(leader, partition, deadline);
+        let there = |leader| self.cluster.leaders.count(leader, partition, deadline);
         self.ask_leader(partition, deadline, here, there).await
     }
 
@@ -272,8 +279,4 @@ impl<S: Store> Gateway<S> {
 fn rejected(policy: Option<RedrivePolicy>, rejection: RedriveError) -> ServiceError {
     let text = policy.map(|policy| policy.text).unwrap_or_default();
     ServiceError::RedrivePolicyRejected { text, rejection }
-}
-
-pub(super) fn unexpected(outcome: &Outcome) -> ServiceError {
-    internal(&format!("meta answered {outcome:?}"))
 }

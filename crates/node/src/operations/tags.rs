@@ -6,7 +6,7 @@ use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, QueueTags};
 
-use super::queues::unexpected;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {
@@ -44,13 +44,13 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
         command: &Command,
     ) -> Result<(), ServiceError> {
-        match self.meta.propose_for(caller, command).await? {
+        match self.groups.meta.propose_for(caller, command).await? {
             Outcome::Tags(TagsOutcome::Changed) => Ok(()),
             Outcome::Tags(TagsOutcome::TooMany) => Err(ServiceError::TooManyTags {
                 queue: queue.name.clone(),
             }),
             Outcome::Tags(TagsOutcome::NoSuchQueue) => Err(ServiceError::QueueDoesNotExist),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -59,8 +59,8 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
     ) -> Result<QueueTags, ServiceError> {
-        self.meta.confirm().await?;
-        let tags = self.meta.tags(queue.id)?;
+        self.groups.meta.confirm().await?;
+        let tags = self.groups.meta.tags(queue.id)?;
         tags.ok_or(ServiceError::QueueDoesNotExist)
     }
 }

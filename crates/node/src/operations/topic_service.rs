@@ -12,17 +12,17 @@ use crate::operations::Gateway;
 
 impl<S: Store> Topics for Gateway<S> {
     async fn catch_up(&self) -> Result<(), ServiceError> {
-        self.meta.catch_up().await
+        self.groups.meta.catch_up().await
     }
 
     async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
-        let queue = self.meta.find_locally(&QueueKey::from(queue))?;
+        let queue = self.groups.meta.find_locally(&QueueKey::from(queue))?;
         queue.ok_or(ServiceError::QueueDoesNotExist)
     }
 
     async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
-        if self.service_key_of(queue).is_some() {
-            Box::pin(self.message_key(queue)).await?;
+        if self.encryptor.service_key_of(queue).is_some() {
+            Box::pin(self.encryptor.message_key(queue)).await?;
         }
         Ok(())
     }
@@ -37,7 +37,8 @@ impl<S: Store> Topics for Gateway<S> {
         for (new, _) in publications.filter(|(publication, sent)| publication.id == sent.id) {
             let size = new.notification.message.len();
             for recipient in &new.recipients {
-                self.traffic
+                self.activity
+                    .traffic
                     .sent(&recipient.queue, caller, [size].into_iter());
             }
         }

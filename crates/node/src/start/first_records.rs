@@ -16,8 +16,8 @@ use squorum_types::{Clock, Entropy, Feature};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations::encryption::{encrypt_row, is_secret};
 use crate::options::NodeOptions;
+use crate::records::{encrypt_row, is_secret};
 use crate::workers::service_key;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

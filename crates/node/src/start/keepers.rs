@@ -28,7 +28,7 @@ pub(super) struct Keepers<'a, S> {
 
 impl<S: Store> Keepers<'_, S> {
     pub(super) fn spawn(self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
-        let (meta, shards) = (&self.gateway.meta, &self.gateway.shards);
+        let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let balancer = Balancer {
             membership: self.members.membership.clone(),
             view: self.members.view.clone(),
@@ -36,7 +36,7 @@ impl<S: Store> Keepers<'_, S> {
             leaderships: NodeLeaderships {
                 meta: meta.group.clone(),
                 shards: Arc::clone(shards),
-                draining: self.gateway.draining.subscribe(),
+                draining: self.gateway.dispatch.draining.subscribe(),
             },
         };
         tasks.spawn(balancer.run(shutdown.clone()));
@@ -60,7 +60,7 @@ impl<S: Store> Keepers<'_, S> {
         tasks.spawn(levels.run(shutdown.clone()));
         let controller = Controller {
             meta: meta.clone(),
-            work: self.gateway.work.clone(),
+            work: self.gateway.groups.work.clone(),
         };
         tasks.spawn(controller.run(shutdown.clone()));
         self.look_after_identities(shutdown, tasks);
@@ -73,7 +73,7 @@ impl<S: Store> Keepers<'_, S> {
             meta: meta.clone(),
             shards: shards.to_vec(),
             metrics: Arc::clone(&self.parts.metrics),
-            gateway: self.started.clone(),
+            disks: Arc::clone(&self.gateway.disks),
         };
         tasks.spawn(checkpointer.run(shutdown.clone()));
         let watchdog = Watchdog {
@@ -81,14 +81,14 @@ impl<S: Store> Keepers<'_, S> {
             meta: meta.clone(),
             shards: Arc::clone(shards),
             view: self.members.view.clone(),
-            gateway: self.started.clone(),
+            disks: Arc::clone(&self.gateway.disks),
             on_fatal: self.on_fatal,
         };
         tasks.spawn(watchdog.run(shutdown.clone()));
     }
 
     fn move_messages(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
-        let (meta, shards) = (&self.gateway.meta, &self.gateway.shards);
+        let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let quotas = Arc::clone(&self.parts.quotas);
         let mover = Mover::new(meta.clone(), Arc::clone(shards), quotas);
         tasks.spawn(mover.run(shutdown.clone()));
@@ -98,14 +98,14 @@ impl<S: Store> Keepers<'_, S> {
                 store: self.parts.store.clone(),
                 shards: Arc::clone(shards),
                 meta: meta.clone(),
-                traffic: Arc::clone(&self.gateway.traffic),
+                traffic: Arc::clone(&self.gateway.activity.traffic),
             };
             tasks.spawn(outbox_relay.run(shutdown.clone()));
         }
     }
 
     fn look_after_identities(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
-        let meta = &self.gateway.meta;
+        let meta = &self.gateway.groups.meta;
         let confirmer = Confirmer { meta: meta.clone() };
         tasks.spawn(confirmer.run(shutdown.clone()));
         let key_uses = KeyUses {
@@ -119,7 +119,8 @@ impl<S: Store> Keepers<'_, S> {
         };
         tasks.spawn(sweeper.run(shutdown.clone()));
         let key_rewrapper = KeyRewrapper {
-            gateway: self.started.clone(),
+            records: Arc::clone(&self.gateway.records),
+            cluster_keys: Arc::clone(&self.gateway.cluster_keys),
             membership: self.members.membership.clone(),
             view: self.members.view.clone(),
         };
@@ -129,7 +130,7 @@ impl<S: Store> Keepers<'_, S> {
         if let Some(encryption) = &self.options.encryption {
             let encrypter = Encrypter {
                 encryption: encryption.clone(),
-                gateway: self.started.clone(),
+                records: Arc::clone(&self.gateway.records),
                 membership: self.members.membership.clone(),
                 view: self.members.view.clone(),
             };

@@ -2,13 +2,13 @@
 
 mod cluster;
 mod first_records;
+mod gateway;
 mod groups;
 mod keepers;
 mod reports;
 mod services;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 
 use squorum_cluster::{Incarnations, Introducer, Members, Reporter, Seeds, stopped};
 use squorum_consensus::{FatalHook, RaftTransport};
@@ -22,14 +22,14 @@ use tokio::task::JoinSet;
 
 use self::cluster::Joined;
 use self::first_records::FirstRecords;
+use self::gateway::new_gateway;
 use self::groups::{Groups, found_meta, is_bootstrap_node, note_started, start_groups};
 use self::keepers::Keepers;
 use crate::error::NodeError;
 use crate::node::{Inner, Node, NodeParts};
-use crate::operations::encryption::Encryptor;
-use crate::operations::{Capacity, DiskRoom, Gateway, Started, StartingMeta};
+use crate::operations::{Started, StartingMeta};
 use crate::options::NodeOptions;
-use crate::proposals::{LeaderClient, WorkDriver};
+use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
 use crate::replicas::GroupParts;
 use crate::workers::found_shards;
@@ -160,36 +160,7 @@ impl<S: Store> Starting<S> {
             view: parts.view.clone(),
             reporter: self.reporter,
         };
-        let (ring, service) = (options.master_keys.clone(), options.kms.clone());
-        let gateway = Arc::new(Gateway {
-            encryptor: Encryptor::new(ring, service, cluster.id),
-            cluster_keys: Default::default(),
-            cluster,
-            membership: members.membership.clone(),
-            view: members.view.clone(),
-            work: WorkDriver::new(groups.meta.clone(), Arc::clone(&groups.shards)),
-            leaders: groups.leaders.clone(),
-            store: parts.store.clone(),
-            entropy: self.entropy,
-            metrics: Arc::clone(&parts.metrics),
-            traffic: Arc::default(),
-            denials: Arc::default(),
-            disks: DiskRoom::new(
-                parts.store.clone(),
-                self.log.clone(),
-                Arc::clone(&groups.shards),
-                parts.view.clone(),
-            ),
-            capacity: Capacity::new(&options),
-            quotas: Arc::clone(&parts.quotas),
-            cores: options.cores,
-            immediate_recreate_and_purge: options.immediate_recreate_and_purge,
-            readiness_trust: Default::default(),
-            turn: AtomicU64::new(0),
-            draining: watch::Sender::new(false),
-            meta: groups.meta,
-            shards: groups.shards,
-        });
+        let gateway = Arc::new(new_gateway(&options, &parts, &self.log, groups, &cluster));
         let keepers = Keepers {
             parts: &parts,
             options: &options,

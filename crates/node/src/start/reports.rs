@@ -32,8 +32,8 @@ impl<S: Store> ReportSource for Reports<S> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
         };
-        let meta = report(&gateway.meta.group, None);
-        let shards = gateway.shards.iter();
+        let meta = report(&gateway.groups.meta.group, None);
+        let shards = gateway.groups.shards.iter();
         let shards = shards.map(|shard| report(&shard.group, Some(&shard.digests)));
         std::iter::once(meta).chain(shards).collect()
     }
@@ -42,10 +42,10 @@ impl<S: Store> ReportSource for Reports<S> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
         };
-        let meta = gateway.meta.group.acknowledged_by(member);
-        let shards = gateway.shards.iter();
+        let meta = gateway.groups.meta.group.acknowledged_by(member);
+        let shards = gateway.groups.shards.iter();
         let shards = shards.map(|shard| (shard.group.id(), shard.group.acknowledged_by(member)));
-        let all = std::iter::once((gateway.meta.group.id(), meta)).chain(shards);
+        let all = std::iter::once((gateway.groups.meta.group.id(), meta)).chain(shards);
         all.filter_map(|(group, entry)| Some((group, entry?)))
             .collect()
     }
@@ -64,18 +64,18 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn stored_feature_level(&self) -> u32 {
         let gateway = self.started.get();
-        gateway.map_or(0, |gateway| gateway.meta.stored_level.get())
+        gateway.map_or(0, |gateway| gateway.groups.meta.stored_level.get())
     }
 
     fn hears(&self) -> BTreeSet<NodeId> {
         let gateway = self.started.get();
         gateway
-            .map(|gateway| gateway.view.alive())
+            .map(|gateway| gateway.cluster.view.alive())
             .unwrap_or_default()
     }
 
     fn state_failure(&self) -> Option<String> {
-        let failure = self.started.get()?.store.failure()?;
+        let failure = self.started.get()?.groups.store.failure()?;
         // A full disk has findings of its own, and the store recovers from it.
         (!failure.is_no_space()).then(|| failure.to_string())
     }
@@ -92,7 +92,7 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn encryption(&self) -> EncryptionReport {
         match self.started.get() {
-            Some(gateway) => gateway.encryption_report(),
+            Some(gateway) => gateway.encryptor.encryption_report(),
             None => EncryptionReport {
                 is_configured: self.master_keys.is_some(),
                 ..EncryptionReport::default()
@@ -107,7 +107,11 @@ impl<S: Store> ReportSource for Reports<S> {
     fn encrypts(&self) -> bool {
         let encryption = self.encryption.as_ref().zip(self.started.get());
         encryption.is_some_and(|(encryption, gateway)| {
-            reaches_all(encryption, &gateway.membership, &gateway.view)
+            reaches_all(
+                encryption,
+                &gateway.cluster.membership,
+                &gateway.cluster.view,
+            )
         })
     }
 }

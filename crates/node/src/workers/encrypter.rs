@@ -1,3 +1,4 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, MembershipWatch, stopped};
@@ -8,7 +9,7 @@ use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations::Started;
+use crate::records::RecordStore;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long all members must have reached each other by TLS before plain connections end for good.
@@ -17,7 +18,7 @@ const CALM: Duration = Duration::from_secs(10);
 /// Ends plain connections between nodes once nobody needs them.
 pub(crate) struct Encrypter<S> {
     pub(crate) encryption: Encryption,
-    pub(crate) gateway: Started<S>,
+    pub(crate) records: Arc<RecordStore<S>>,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
@@ -41,11 +42,9 @@ impl<S: Store> Encrypter<S> {
     }
 
     async fn round(&self, calm_since: &mut Option<Instant>) -> Result<(), RecordError> {
-        let Some(gateway) = self.gateway.get() else {
-            return Ok(());
-        };
+        let records = &self.records;
         let record = RecordKey::peer_encryption();
-        if gateway.get::<PeerEncryption>(&record)?.is_some() {
+        if records.get::<PeerEncryption>(&record)?.is_some() {
             tracing::info!("nodes speak only TLS to each other from now on");
             self.encryption.require();
             return Ok(());
@@ -56,14 +55,14 @@ impl<S: Store> Encrypter<S> {
         }
         // Every node keeps the timer, so that an election or a lapsed lease does not restart it.
         let is_due = calm_since.get_or_insert_with(Instant::now).elapsed() >= CALM;
-        if !is_due || !gateway.meta.group.can_serve_locally() {
+        if !is_due || !records.meta.group.can_serve_locally() {
             return Ok(());
         }
         let begun = Record::new(PeerEncryption {
-            begun_at_ms: gateway.meta.wall().0,
+            begun_at_ms: records.meta.wall().0,
         });
         // Somebody else may have noted it.
-        let _ = gateway.commit(Change::default().put(&record, &begun)).await;
+        let _ = records.commit(Change::default().put(&record, &begun)).await;
         Ok(())
     }
 

@@ -1,3 +1,4 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, MembershipWatch, stopped};
@@ -11,8 +12,8 @@ use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::operations::Started;
-use crate::operations::encryption::encrypted_by;
+use crate::cluster_keys::ClusterKeys;
+use crate::records::{RecordStore, encrypted_by};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Rows that are read at a time.
@@ -27,7 +28,8 @@ const UNDECIDED: RecordError = RecordError::Unavailable {
 /// Has the cluster seal by the newest master key once all members have it, and seals by it what was readable or
 /// sealed by an older one.
 pub(crate) struct KeyRewrapper<S> {
-    pub(crate) gateway: Started<S>,
+    pub(crate) records: Arc<RecordStore<S>>,
+    pub(crate) cluster_keys: Arc<ClusterKeys<S>>,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
@@ -55,45 +57,41 @@ impl<S: Store> KeyRewrapper<S> {
     /// Updates `needed`, the master keys that records are encrypted with. Records are scanned only until
     /// all of them use the current key.
     fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), RecordError> {
-        let Some(gateway) = self.gateway.get() else {
-            return Ok(());
-        };
-        let Some(encryption) = gateway.get::<EncryptionRecord>(&RecordKey::encryption())? else {
+        let records = &self.records;
+        let Some(encryption) = records.get::<EncryptionRecord>(&RecordKey::encryption())? else {
             return Ok(());
         };
         let current = encryption.value.master_key;
         if *needed != [current.as_str()] {
-            let names = gateway.secrets_by_key()?.into_iter().map(|(name, _)| name);
+            let names = records.secrets_by_key()?.into_iter().map(|(name, _)| name);
             let older = names.filter(|name| !name.is_empty() && *name != current);
             *needed = older.chain([current.clone()]).collect();
-            gateway.encryptor.protect_master_keys(needed);
+            records.protect_master_keys(needed);
         }
         Ok(())
     }
 
     /// `done` is the master key by which everything is sealed, as far as this node has seen.
     async fn round(&self, done: &mut String) -> Result<(), RecordError> {
-        let Some(gateway) = self.gateway.get() else {
+        let records = &self.records;
+        let Some(keys) = records.master_keys() else {
             return Ok(());
         };
-        let Some(keys) = gateway.encryptor.master_keys() else {
-            return Ok(());
-        };
-        if !gateway.meta.group.can_serve_locally() {
+        if !records.meta.group.can_serve_locally() {
             done.clear();
             return Ok(());
         }
-        let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
+        let encryption = records.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let newest = keys.newest();
         let mut current = encryption.as_ref().map_or("", |it| &it.value.master_key);
         // A node without the current key cannot tell whether its own is newer, or just wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
         if has_current && current != newest && self.all_have(newest) {
-            let (now, level) = (gateway.now(), gateway.feature_level());
+            let (now, level) = (records.now(), records.feature_level());
             let changed = with_master_key(encryption.as_ref(), newest, now, level);
             let change = Change::default().put(&RecordKey::encryption(), &changed);
             current = newest;
-            match gateway.commit(change).await {
+            match records.commit(change).await {
                 Ok(()) => tracing::info!(
                     master_key = newest,
                     "messages and secrets are sealed from now on"
@@ -104,7 +102,7 @@ impl<S: Store> KeyRewrapper<S> {
                 }
             }
         }
-        if let Err(error) = gateway.current_deduplication_key().await {
+        if let Err(error) = self.cluster_keys.current_deduplication_key().await {
             tracing::debug!(%error, "cannot create the deduplication key yet");
         }
         if current.is_empty() || done == current {
@@ -129,13 +127,11 @@ impl<S: Store> KeyRewrapper<S> {
 
     /// Seals all records of a kind that something else has sealed, or nothing.
     async fn rewrap(&self, kind: RecordKind, master_key: &str) -> Result<(), RecordError> {
-        let Some(gateway) = self.gateway.get() else {
-            return Ok(());
-        };
+        let records = &self.records;
         let all = RecordKey::all_of(kind);
         let (mut start, end) = (all.as_bytes().clone(), all.end());
         loop {
-            let rows = read::identities(&gateway.store, &start..&end, ROWS_MAX);
+            let rows = read::identities(&records.store, &start..&end, ROWS_MAX);
             let rows = rows.map_err(|error| RecordError::Internal {
                 reason: error.to_string(),
             })?;
@@ -150,15 +146,13 @@ impl<S: Store> KeyRewrapper<S> {
             for rows in stale.chunks(IDENTITY_ROWS_MAX) {
                 let mut change = ChangeIdentities::default();
                 for row in rows {
-                    let readable = gateway.encryptor.decrypt_row(&row.key, row.value.clone())?;
-                    let (encryptor, entropy) = (&gateway.encryptor, &*gateway.entropy);
-                    let encrypted =
-                        encryptor.encrypt_row(master_key, entropy, &row.key, &readable)?;
+                    let readable = records.decrypt_row(&row.key, row.value.clone())?;
+                    let encrypted = records.encrypt_row(master_key, &row.key, &readable)?;
                     change.expected.push((row.key.clone(), row.revision));
                     change.puts.push((row.key.clone(), encrypted));
                 }
                 let command = Command::ChangeIdentities(Box::new(change));
-                match gateway.meta.propose(&command).await {
+                match records.meta.propose(&command).await {
                     Ok(Outcome::Identities(IdentitiesOutcome::Changed { .. })) => {}
                     // The next round begins anew.
                     Ok(_) => return Err(CHANGED),

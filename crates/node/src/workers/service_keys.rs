@@ -16,7 +16,7 @@ use squorum_types::{QueueId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations::encryption::KmsOptions;
+use crate::encryption::KmsOptions;
 use crate::operations::{Gateway, Started};
 use crate::routing;
 
@@ -99,7 +99,7 @@ async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, turn: usize) {
 }
 
 fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
-    let Ok(Some(queue)) = gateway.meta.live_queue(queue) else {
+    let Ok(Some(queue)) = gateway.groups.meta.live_queue(queue) else {
         return false;
     };
     routing::partitions(&queue).any(|partition| {
@@ -140,7 +140,7 @@ impl<S: Store> MasterKeys<'_, S> {
         let keys = &known.value.keys;
         let mut checked = Ok(());
         if let Some(newest) = keys.last() {
-            let is_failing = self.gateway.kms_failure().is_some();
+            let is_failing = self.gateway.encryptor.kms_failure().is_some();
             if !self.ring.has(&newest.id) {
                 let loaded = self.load_missing(keys).await;
                 loaded.map_err(|error| error.to_string())?;
@@ -152,7 +152,7 @@ impl<S: Store> MasterKeys<'_, S> {
         }
         // Rotation must also run after a failed check: it is what rescues a cluster whose old KMS key was
         // disabled too early.
-        if self.gateway.meta.group.can_serve_locally() {
+        if self.gateway.groups.meta.group.can_serve_locally() {
             self.rotate(known, schedule).await?;
         }
         checked
@@ -192,7 +192,7 @@ impl<S: Store> MasterKeys<'_, S> {
             .gateway
             .get::<EncryptionRecord>(&RecordKey::encryption())?;
         let current = encryption.map(|encryption| encryption.value.master_key);
-        let secrets = self.gateway.secrets_by_key()?;
+        let secrets = self.gateway.records.secrets_by_key()?;
         let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
         Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
     }
@@ -234,7 +234,10 @@ impl<S: Store> MasterKeys<'_, S> {
     }
 
     fn all_members_use(&self, key_id: &str) -> bool {
-        let (view, members) = (&self.gateway.view, self.gateway.membership.get());
+        let (view, members) = (
+            &self.gateway.cluster.view,
+            self.gateway.cluster.membership.get(),
+        );
         let mut others = members.active().filter(|node| *node != view.node());
         others.all(|node| {
             let report = view.report(node);
@@ -259,7 +262,7 @@ impl<S: Store> MasterKeys<'_, S> {
                 "the master key cannot be replaced more than {KEYS_MAX} times"
             ));
         }
-        let now = self.gateway.meta.wall();
+        let now = self.gateway.groups.meta.wall();
         keys.push(service_key(keys.len() + 1, self.service, generated, now));
         let change = Change::default().put(&RecordKey::service_keys(), &known);
         let changed = self.gateway.commit(change).await;

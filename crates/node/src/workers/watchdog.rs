@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::hand_over::hand_over_all;
-use crate::operations::Started;
+use crate::disk_admission::DiskAdmission;
 use crate::proposals::{MetaHandle, ShardHandle};
 
 /// A batch of the log that takes longer to write and sync makes the node give up its readiness and its
@@ -34,7 +34,7 @@ pub(crate) struct Watchdog<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
     pub(crate) view: ClusterView,
-    pub(crate) gateway: Started<S>,
+    pub(crate) disks: Arc<DiskAdmission<S>>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
@@ -57,11 +57,7 @@ impl<S: Store> Watchdog<S> {
                 self.give_way(&mut shutdown).await;
                 continue;
             }
-            if self
-                .gateway
-                .get()
-                .is_some_and(|it| it.disks.standby.is_on())
-            {
+            if self.disks.standby.is_on() {
                 self.give_way(&mut shutdown).await;
             }
             match sync_in_progress {

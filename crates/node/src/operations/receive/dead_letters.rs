@@ -26,7 +26,7 @@ impl<S: Store> Gateway<S> {
         };
         match handle.group.leadership().leader {
             Some(leader) if leader != handle.group.node() => {
-                let transferred = self.leaders.transferred(leader, shard);
+                let transferred = self.cluster.leaders.transferred(leader, shard);
                 let _ = tokio::time::timeout(ANSWER_TIMEOUT, transferred).await;
             }
             _ => self.transferred(shard).await,
@@ -37,11 +37,11 @@ impl<S: Store> Gateway<S> {
     pub(crate) async fn transferred(&self, shard: ShardId) {
         let deadline = Instant::now() + ARRIVAL_TIMEOUT;
         // A store that cannot be read ends the node by itself.
-        let Ok(waited) = read_outbox_targets(&self.store, shard) else {
+        let Ok(waited) = read_outbox_targets(&self.groups.store, shard) else {
             return;
         };
         while Instant::now() < deadline {
-            let Ok(waiting) = read_outbox_targets(&self.store, shard) else {
+            let Ok(waiting) = read_outbox_targets(&self.groups.store, shard) else {
                 return;
             };
             let has_arrived = waited.iter().all(|(target, numbers)| {

@@ -11,9 +11,9 @@ use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError}
 use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, ReceiptHandleKey, Timestamp};
 
 use super::Wanted;
+use crate::encryption::{OpenError, label_of};
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::encryption::{OpenError, label_of};
 use crate::operations::send::sequence_number;
 use crate::proposals::{CommandResult, unexpected};
 
@@ -45,7 +45,7 @@ impl<S: Store> Gateway<S> {
         let receive = receive.ok_or_else(|| internal("a receive has no number"))?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
-        let keys = match self.receipt_handle_keys() {
+        let keys = match self.cluster_keys.receipt_handle_keys() {
             Ok(keys) => keys,
             Err(error) => {
                 // Undoes the receive.
@@ -108,7 +108,7 @@ impl<S: Store> Gateway<S> {
                 seq,
                 delivery_number,
             };
-            match self.open(queue, &message, kms_deadline).await {
+            match self.encryptor.open(queue, &message, kms_deadline).await {
                 Ok((envelope, _)) if fifo && waiting_groups.contains(&envelope.group_id) => {
                     opened.unreadable.push(reference);
                 }

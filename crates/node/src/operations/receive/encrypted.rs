@@ -44,7 +44,7 @@ pub(super) fn is_about_a_key(error: &ServiceError) -> bool {
 impl<S: Store> Gateway<S> {
     /// Before the feature level allows deferring, an unreadable message fails and undoes the receive.
     pub(super) fn can_defer(&self) -> bool {
-        let mut shards = self.shards.iter();
+        let mut shards = self.groups.shards.iter();
         shards.all(|shard| Feature::DeferredMessages.is_enabled_at(*shard.feature_level.borrow()))
     }
 
@@ -106,8 +106,8 @@ impl<S: Store> Gateway<S> {
             Some(transient) => return Err(transient),
             None => {}
         }
-        if self.service_key_of(queue).is_some() {
-            self.message_key(queue).await?;
+        if self.encryptor.service_key_of(queue).is_some() {
+            self.encryptor.message_key(queue).await?;
         }
         Ok(())
     }

@@ -35,8 +35,9 @@ impl<S: Store> Gateway<S> {
         };
         // The partition that was asked has given what it had, and with a visibility timeout of zero
         // would give it again.
-        let keys = self.receipt_handle_keys().ok();
-        let first = keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.meta.wall()));
+        let keys = self.cluster_keys.receipt_handle_keys().ok();
+        let first =
+            keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.groups.meta.wall()));
         let Some(asked) = first.map(|handle| handle.partition) else {
             return;
         };

@@ -27,7 +27,7 @@ impl<S: Store> Gateway<S> {
             let readiness = &self.shard_of(partition)?.readiness;
             in_flight += readiness.status(partition).in_flight;
         }
-        let room = self.capacity.in_flight_max.saturating_sub(in_flight);
+        let room = self.limits.in_flight_max.saturating_sub(in_flight);
         match u32::try_from(room).unwrap_or(u32::MAX) {
             0 if wanted.short && !queue.attributes.is_fifo() => Err(ServiceError::OverLimit),
             0 => Ok(None),

@@ -53,12 +53,12 @@ impl<S: Store> Gateway<S> {
         queue: &Arc<QueueInfo>,
         request: ReceiveRequest,
     ) -> Result<Delivery, ServiceError> {
-        let room = Arc::clone(&self.capacity.receives);
+        let room = Arc::clone(&self.limits.receives);
         let _permit = room.try_acquire_owned().map_err(|_| {
-            self.metrics.receives_refused.increment();
+            self.activity.metrics.receives_refused.increment();
             ServiceError::Throttled
         })?;
-        if self.missing_master_key().is_some() {
+        if self.encryptor.missing_master_key().is_some() {
             let reason = "this node lacks the master key that is in use";
             return Err(ServiceError::KeyUnavailable { reason });
         }
@@ -160,7 +160,7 @@ impl<S: Store> Gateway<S> {
         if self.disks.standby.is_on() {
             return Box::pin(self.poll_leaders(queue, partitions, wanted, deadline)).await;
         }
-        let ask_at = self.readiness_trust.ask_at(Instant::now());
+        let ask_at = self.dispatch.readiness_trust.ask_at(Instant::now());
         if let Some(ask_at) = ask_at {
             let offering = self.offering(partitions);
             if let Some(delivery) = self.ask_all(queue, &offering, wanted, false).await? {
@@ -172,14 +172,14 @@ impl<S: Store> Gateway<S> {
         }
         if let Some(delivery) = self.ask_all(queue, partitions, wanted, false).await? {
             if ask_at.is_some() {
-                self.readiness_trust.missed(Instant::now());
+                self.dispatch.readiness_trust.missed(Instant::now());
             }
             return Ok(delivery);
         }
         if let Some(delivery) = self.wait(queue, partitions, wanted, deadline).await? {
             return Ok(delivery);
         }
-        if *self.draining.borrow() {
+        if *self.dispatch.draining.borrow() {
             return Ok(Delivery::empty());
         }
         // There may be messages that this replica has not heard of, most of all where nobody led when

@@ -34,13 +34,13 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
         deadline: Instant,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let mut draining = self.draining.subscribe();
+        let mut draining = self.dispatch.draining.subscribe();
         let mut pause = EMPTY_PAUSE_MIN;
         while Instant::now() < deadline {
             let mut waiting = Waiting::new(self, partitions)?;
             let claim = tokio::select! {
                 claim = tokio::time::timeout_at(deadline, waiting.claim()) => claim,
-                () = self.view.cut_off() => return Err(unavailable(CUT_OFF)),
+                () = self.cluster.view.cut_off() => return Err(unavailable(CUT_OFF)),
                 () = stopped(&mut draining) => break,
             };
             let Ok(claim) = claim else { break };
@@ -69,13 +69,13 @@ impl<S: Store> Gateway<S> {
         wanted: &Wanted,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
-        let _waiting = self.metrics.polls_waiting.enter();
+        let _waiting = self.activity.metrics.polls_waiting.enter();
         loop {
             if let Some(delivery) = self.ask_all(queue, partitions, wanted, true).await? {
                 return Ok(delivery);
             }
             self.check_majority()?;
-            if Instant::now() >= deadline || *self.draining.borrow() {
+            if Instant::now() >= deadline || *self.dispatch.draining.borrow() {
                 return Ok(Delivery::empty());
             }
             tokio::time::sleep_until(deadline.min(Instant::now() + LEADER_POLL_INTERVAL)).await;
@@ -84,7 +84,7 @@ impl<S: Store> Gateway<S> {
 
     /// A node that is cut off cannot say that there is nothing.
     pub(super) fn check_majority(&self) -> Result<(), ServiceError> {
-        match self.view.is_cut_off() {
+        match self.cluster.view.is_cut_off() {
             true => Err(unavailable(CUT_OFF)),
             false => Ok(()),
         }
@@ -114,7 +114,7 @@ impl<'a> Waiting<'a> {
         Ok(Waiting {
             claims,
             parked,
-            _counted: gateway.metrics.polls_waiting.enter(),
+            _counted: gateway.activity.metrics.polls_waiting.enter(),
         })
     }
 

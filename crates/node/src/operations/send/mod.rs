@@ -1,10 +1,6 @@
 //! SendMessage and SendMessageBatch.
 
 mod prepared;
-mod queue_sizes;
-mod room;
-mod scarcity;
-mod standby;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,11 +15,10 @@ use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, Se
 use squorum_types::{Caller, MessageId, PartitionId, QueueId};
 
 use self::prepared::Prepared;
-pub(crate) use self::room::DiskRoom;
 use super::call::message_error;
+use crate::encryption::MessageKey;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::encryption::MessageKey;
 use crate::proposals::{Admission, Terms, unexpected};
 
 /// AWS's sequence numbers have 20 digits; ours begin where AWS's do.
@@ -47,11 +42,13 @@ impl<S: Store> Gateway<S> {
         let mut queue = Arc::clone(queue);
         let bytes = entries.iter().map(|e| e.body.len() + e.attributes.len());
         let bytes = bytes.sum();
-        let _reservation = self.quotas.reserve(&self.store, &queue.account, bytes)?;
+        let _reservation = self
+            .quotas
+            .reserve(&self.groups.store, &queue.account, bytes)?;
         self.admit_to_disks(queue.id, bytes)?;
         let admission = self.admit_to_memory(entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
-        let key = self.message_key(&queue).await?;
+        let key = self.encryptor.message_key(&queue).await?;
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
         // A queue that was deleted and made again meanwhile takes the messages of its name.
         for round in 0.. {
@@ -61,8 +58,8 @@ impl<S: Store> Gateway<S> {
             match failed {
                 Some(ServiceError::QueueDoesNotExist) if round == 0 => {
                     // This replica may not know of it yet.
-                    Box::pin(self.meta.confirm()).await?;
-                    let found = self.meta.find(&QueueKey::of(&queue)).await?;
+                    Box::pin(self.groups.meta.confirm()).await?;
+                    let found = self.groups.meta.find(&QueueKey::of(&queue)).await?;
                     if found.id == queue.id
                         || found.attributes.is_fifo() != queue.attributes.is_fifo()
                     {
@@ -81,7 +78,7 @@ impl<S: Store> Gateway<S> {
 
     pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
         let has_room = self.disks.admit(queue, bytes as u64);
-        has_room.inspect_err(|_| self.metrics.sends_refused_by_disk.increment())
+        has_room.inspect_err(|_| self.activity.metrics.sends_refused_by_disk.increment())
     }
 
     pub(super) fn admit_to_memory(
@@ -90,11 +87,11 @@ impl<S: Store> Gateway<S> {
         bytes: usize,
     ) -> Result<Admission, ServiceError> {
         let kibibytes = u32::try_from(bytes / 1024 + messages).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.capacity.send_kibibytes);
+        let room = Arc::clone(&self.limits.send_kibibytes);
         room.try_acquire_many_owned(kibibytes)
             .map(Arc::new)
             .map_err(|_| {
-                self.metrics.sends_refused.increment();
+                self.activity.metrics.sends_refused.increment();
                 ServiceError::Throttled
             })
     }
@@ -108,7 +105,7 @@ impl<S: Store> Gateway<S> {
         key: Option<&MessageKey>,
         results: &mut Results,
     ) -> Vec<Prepared> {
-        let now = self.meta.wall();
+        let now = self.groups.meta.wall();
         let fifo = queue.attributes.is_fifo();
         let mut prepared = Vec::with_capacity(entries.len());
         for (position, entry) in entries.into_iter().enumerate() {
@@ -177,11 +174,13 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         prepared: &[&Prepared],
     ) -> Result<Results, ServiceError> {
-        let now = self.meta.wall();
+        let now = self.groups.meta.wall();
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
         let sends = &self.shard_of(partition)?.sends;
         let _pending = sends.enter(prepared.len(), bytes);
-        let key = self.deduplication_key(queue.deduplication_key)?;
+        let key = self
+            .cluster_keys
+            .deduplication_key(queue.deduplication_key)?;
         let make = |queue: &QueueInfo| {
             let taken = prepared.iter();
             let taken = taken.filter(|message| message.check(queue, now).is_ok());

@@ -7,7 +7,7 @@ use squorum_proto::queue as proto;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry};
 use squorum_types::{Caller, MessageEnvelope, MessageId, Timestamp, tenant_of};
 
-use crate::operations::encryption::MessageKey;
+use crate::encryption::MessageKey;
 use crate::routing::deduplication_hash;
 
 /// Whatever depends on the queue's attributes is made and checked when the message is sent: a shard may

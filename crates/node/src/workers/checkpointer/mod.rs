@@ -26,9 +26,9 @@ use tokio::time::Instant;
 
 use self::past::PastCheckpoints;
 pub(crate) use self::start::make_room;
+use crate::disk_admission::DiskAdmission;
 use crate::disk_budget::{Budget, Level};
 use crate::metrics::NodeMetrics;
-use crate::operations::Started;
 use crate::options::CheckpointOptions;
 use crate::proposals::{MetaHandle, ShardHandle};
 
@@ -46,7 +46,7 @@ pub(crate) struct Checkpointer<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Vec<ShardHandle>,
     pub(crate) metrics: Arc<NodeMetrics>,
-    pub(crate) gateway: Started<S>,
+    pub(crate) disks: Arc<DiskAdmission<S>>,
 }
 
 impl<S: Store> Checkpointer<S> {
@@ -162,11 +162,7 @@ impl<S: Store> Checkpointer<S> {
     fn budget(&self) -> Option<Budget> {
         let space = self.log.space()?;
         let mut budget = Budget::new(space, self.store.disk_needs());
-        if self
-            .gateway
-            .get()
-            .is_some_and(|it| it.disks.should_shrink())
-        {
+        if self.disks.should_shrink() {
             budget.level = budget.level.max(Level::Tight);
         }
         Some(budget)

@@ -140,7 +140,7 @@ impl<S: Store> DiskKeeper<S> {
         let directory = self.data_directory.clone();
         let own_bytes = spawn_blocking(move || allocated_bytes(&directory)).await;
         let used_bytes = own.space.total_bytes.saturating_sub(own.space.free_bytes);
-        let (view, members) = (&gateway.view, gateway.membership.get());
+        let (view, members) = (&gateway.cluster.view, gateway.cluster.membership.get());
         let others = members.active().filter(|node| *node != view.node());
         let alive = others.filter(|node| view.is_alive(*node));
         let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();

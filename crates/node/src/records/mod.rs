@@ -1,8 +1,14 @@
 //! The record store, implemented on the metadata group.
 
+mod identities;
+mod rows;
+
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_encryption::MasterKeyRing;
 use squorum_identities::AccessState;
 use squorum_meta::command::{ChangeIdentities, IdentitiesOutcome};
 use squorum_meta::{Command, Outcome, read};
@@ -13,10 +19,9 @@ use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, Feature, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
 
-use super::queues::unexpected;
-use crate::error::failed_read;
-use crate::operations::Gateway;
-use crate::operations::encryption::is_secret;
+pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
+use crate::error::{failed_read, unexpected_outcome};
+use crate::proposals::MetaHandle;
 
 /// The feature level from which on meta keeps identities.
 const LEVEL: u32 = 3;
@@ -26,18 +31,31 @@ const AGE_MAX: Duration = Duration::from_secs(1);
 const AGE_MAX_OPEN: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(20);
 
-pub(super) fn age_max(state: AccessState) -> Duration {
+fn age_max(state: AccessState) -> Duration {
     match state {
         AccessState::Open => AGE_MAX_OPEN,
         AccessState::Prepared | AccessState::Closed => AGE_MAX,
     }
 }
 
-impl<S: Store> Records for Gateway<S> {
+/// Reads records from the local replica of the metadata group, and writes them through its leader.
+///
+/// Records that contain secrets are encrypted on write and decrypted on read.
+pub(crate) struct RecordStore<S> {
+    pub(crate) meta: MetaHandle<S>,
+    pub(crate) store: S,
+    pub(crate) membership: MembershipWatch,
+    pub(crate) view: ClusterView,
+    pub(crate) entropy: Arc<dyn Entropy>,
+    /// This node's master keys, or `None` if encryption at rest is not configured.
+    pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
+}
+
+impl<S: Store> Records for RecordStore<S> {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         let row = read::identity(&self.store, key.as_bytes()).map_err(read_error)?;
         let open = |(revision, value)| {
-            let value = self.encryptor.decrypt_row(key.as_bytes(), value)?;
+            let value = self.decrypt_row(key.as_bytes(), value)?;
             Ok((revision, value))
         };
         row.map(open).transpose()
@@ -53,7 +71,7 @@ impl<S: Store> Records for Gateway<S> {
         let end = prefix.end();
         let rows = read::identities(&self.store, &start..&end, count_max).map_err(read_error)?;
         let opened = rows.into_iter().map(|row| {
-            let value = self.encryptor.decrypt_row(&row.key, row.value)?;
+            let value = self.decrypt_row(&row.key, row.value)?;
             Ok((row.revision, value))
         });
         opened.collect()
@@ -104,7 +122,7 @@ pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
     Ok(read::identity(store, record.as_bytes())?.is_some())
 }
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> RecordStore<S> {
     /// Returns false until the feature level lets the metadata group store records.
     pub(crate) fn stores_records(&self) -> bool {
         *self.meta.feature_level.borrow() >= LEVEL
@@ -117,7 +135,7 @@ impl<S: Store> Gateway<S> {
             Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
             Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Conflict),
             Outcome::Identities(IdentitiesOutcome::NotYet) => Err(ChangeError::NotYet),
-            other => Err(record_error(unexpected(&other)).into()),
+            other => Err(record_error(unexpected_outcome(&other)).into()),
         }
     }
 
@@ -148,11 +166,9 @@ impl<S: Store> Gateway<S> {
         let Some(encryption) = encryption else {
             return Ok(stored);
         };
-        let (encryptor, entropy) = (&self.encryptor, &*self.entropy);
         for (key, value) in &mut stored.puts {
             if is_secret(key) {
-                *value =
-                    encryptor.encrypt_row(&encryption.value.master_key, entropy, key, value)?;
+                *value = self.encrypt_row(&encryption.value.master_key, key, value)?;
             }
         }
         Ok(stored)
@@ -201,7 +217,7 @@ pub(crate) fn service_error(error: RecordError) -> ServiceError {
     }
 }
 
-pub(super) fn record_error(error: ServiceError) -> RecordError {
+fn record_error(error: ServiceError) -> RecordError {
     match error {
         ServiceError::Unavailable { reason } => RecordError::Unavailable { reason },
         other => RecordError::Internal {

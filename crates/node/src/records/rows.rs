@@ -1,14 +1,21 @@
 //! Records that hold secrets. One that is sealed begins with a byte that begins no message of Protocol Buffers; then
 //! come the length and the name of the master key, and what it has sealed. Persisted: never change.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use bytes::Bytes;
 use squorum_encryption::MasterKeys;
-use squorum_records::{RecordError, RecordKind};
+use squorum_meta::read;
+use squorum_records::{RecordError, RecordKey, RecordKind};
+use squorum_store::Store;
 use squorum_types::Entropy;
 
-use super::Encryptor;
+use super::{RecordStore, read_error};
 
 const ENCRYPTED: u8 = 0;
+/// Secrets that are in memory at once while they are counted.
+const PAGE_ROWS: usize = 256;
 
 /// Whether a record with this key is sealed once there is a master key.
 pub(crate) fn is_secret(key: &[u8]) -> bool {
@@ -50,17 +57,47 @@ pub(crate) fn encrypt_row(
         .into())
 }
 
-impl Encryptor {
+impl<S: Store> RecordStore<S> {
+    pub(crate) fn master_keys(&self) -> Option<Arc<MasterKeys>> {
+        self.master_key_ring.as_ref().map(|ring| ring.keys())
+    }
+
+    /// Keeps a reload of the key file from removing these master keys.
+    pub(crate) fn protect_master_keys(&self, names: &[String]) {
+        if let Some(ring) = &self.master_key_ring {
+            ring.set_needed(names.to_vec());
+        }
+    }
+
+    /// How many records with secrets each master key has sealed.
+    pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, RecordError> {
+        let mut counts = BTreeMap::<String, usize>::new();
+        for kind in RecordKind::SECRET {
+            let all = RecordKey::all_of(kind);
+            let (mut start, end) = (all.as_bytes().to_vec(), all.end());
+            loop {
+                let page = read::identities(&self.store, &start..&end, PAGE_ROWS);
+                let page = page.map_err(read_error)?;
+                let Some(last) = page.last() else { break };
+                start = [&last.key[..], &[0]].concat();
+                for row in page {
+                    let name = encrypted_by(&row.value).unwrap_or_default();
+                    *counts.entry(name.to_owned()).or_default() += 1;
+                }
+            }
+        }
+        Ok(counts.into_iter().collect())
+    }
+
     /// A record's value, sealed by a master key.
     pub(crate) fn encrypt_row(
         &self,
         master_key: &str,
-        entropy: &dyn Entropy,
         key: &[u8],
         value: &[u8],
     ) -> Result<Bytes, RecordError> {
         let keys = self.master_keys().ok_or(LACKS_KEY)?;
-        encrypt_row(&keys, master_key, entropy, key, value)
+        encrypt_row(&keys, master_key, &*self.entropy, key, value)
     }
 
     /// A record's value, readable.

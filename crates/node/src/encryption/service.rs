@@ -10,8 +10,8 @@ use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use squorum_types::{QueueId, Timestamp};
 use tokio::time::Instant;
 
+use super::Encryptor;
 use super::keys::{MessageKey, reuse_period};
-use crate::operations::Gateway;
 
 /// The key of SQS itself, which is the account's here.
 const OWN_ALIAS: &str = "alias/aws/sqs";
@@ -37,10 +37,10 @@ pub(super) struct QueueKeys {
     unknown: Mutex<BTreeMap<QueueId, String>>,
 }
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> Encryptor<S> {
     /// The service's key that a queue's messages are to be sealed by, if there is a service.
     pub(crate) fn service_key_of<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
-        self.encryptor.service.as_ref()?;
+        self.service.as_ref()?;
         let key_id = queue.attributes.kms_master_key_id.as_deref()?;
         (!key_id.is_empty() && key_id != OWN_ALIAS).then_some(key_id)
     }
@@ -55,7 +55,7 @@ impl<S: Store> Gateway<S> {
         key_id: &str,
         kms_since: Timestamp,
     ) -> Result<Option<Arc<MessageKey>>, KmsError> {
-        let (keys, age_max) = (&self.encryptor.queue_keys, reuse_period(queue));
+        let (keys, age_max) = (&self.queue_keys, reuse_period(queue));
         let key = if queue.created_at < kms_since {
             let ask = || async {
                 match self.generate(key_id).await {
@@ -84,24 +84,20 @@ impl<S: Store> Gateway<S> {
     /// Queues for which the account's key seals, because the service does not know theirs.
     pub(crate) fn queues_with_unknown_keys(&self) -> Vec<Arc<QueueInfo>> {
         let mut queues = Vec::new();
-        self.encryptor
-            .queue_keys
-            .unknown
-            .lock()
-            .retain(|id, key_id| {
-                let queue = self.meta.queue(*id).ok().flatten();
-                let queue = queue.filter(|queue| self.service_key_of(queue) == Some(key_id));
-                let is_unchanged = queue.is_some();
-                queues.extend(queue);
-                is_unchanged
-            });
+        self.queue_keys.unknown.lock().retain(|id, key_id| {
+            let queue = self.records.meta.queue(*id).ok().flatten();
+            let queue = queue.filter(|queue| self.service_key_of(queue) == Some(key_id));
+            let is_unchanged = queue.is_some();
+            queues.extend(queue);
+            is_unchanged
+        });
         queues
     }
 
     async fn generate(&self, key_id: &str) -> Result<Arc<MessageKey>, KmsError> {
-        let (name, generated) = self.encryptor.data_keys.generate(key_id).await?;
+        let (name, generated) = self.data_keys.generate(key_id).await?;
         let mut salt = [0; 16];
-        self.entropy.fill(&mut salt);
+        self.records.entropy.fill(&mut salt);
         Ok(Arc::new(MessageKey {
             name,
             key: generated.key.data_key(salt),

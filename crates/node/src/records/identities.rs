@@ -7,10 +7,9 @@ use squorum_proto::identity;
 use squorum_records::{RecordError, RecordKey, Records};
 use squorum_store::Store;
 
-use super::records::{age_max, record_error};
-use crate::operations::Gateway;
+use super::{RecordStore, age_max, record_error};
 
-impl<S: Store> Identities for Gateway<S> {
+impl<S: Store> Identities for RecordStore<S> {
     async fn access(&self) -> Result<Access, RecordError> {
         if !self.stores_records() {
             return Ok(Access {
@@ -40,9 +39,9 @@ impl<S: Store> Identities for Gateway<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> RecordStore<S> {
     /// Like `access`, but does not wait, so the result may be out of date.
-    pub fn access_now(&self) -> Result<Access, RecordError> {
+    pub(crate) fn access_now(&self) -> Result<Access, RecordError> {
         let cache = &self.meta.identities;
         let revision = cache.revision();
         let state = match cache.access() {

@@ -1,46 +1,26 @@
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
-use squorum_encryption::{AccountKey, DataKey, Key, MasterKeyRing, MasterKeys};
-use squorum_meta::{ClusterId, read};
+use squorum_encryption::{AccountKey, DataKey, Key};
 use squorum_proto::identity::{AccountKey as KeyRecord, EncryptionRecord, ServiceKeys};
-use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, RecordKind, Records};
+use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Timestamp};
 use tokio::time::Instant;
 
-use super::data_keys::DataKeys;
-use super::encrypted_by;
-use super::service::{KmsOptions, QueueKeys, service_failed};
-use super::state::KmsState;
-use crate::operations::{Gateway, read_error, service_error};
+use super::Encryptor;
+use super::service::service_failed;
+use crate::records::service_error;
 
 /// Keys in memory, at most.
 const CACHED_MAX: usize = 4096;
 /// Versions of an account's key, at most.
 const VERSIONS_MAX: usize = 1024;
-/// Secrets that are in memory at once while they are counted.
-const PAGE_ROWS: usize = 256;
-
-/// The keys of this node.
-#[derive(Debug)]
-pub(crate) struct Encryptor {
-    master: Option<Arc<MasterKeyRing>>,
-    pub(crate) service: Option<KmsOptions>,
-    // Held for a lookup or an insertion.
-    known: Mutex<Known>,
-    pub(super) queue_keys: QueueKeys,
-    pub(crate) data_keys: Arc<DataKeys>,
-    pub(crate) kms_state: Mutex<KmsState>,
-    /// The name of the cluster's master key, if it has one, as of a revision of meta's identities.
-    pub(super) current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
-}
 
 #[derive(Debug, Default)]
-struct Known {
+pub(super) struct Known {
     /// What seals for each account, as of a revision of meta's identities; `None`: nothing is sealed.
     encryption: HashMap<AccountId, (u64, Option<Arc<MessageKey>>)>,
     /// By their names.
@@ -62,42 +42,7 @@ impl MessageKey {
     }
 }
 
-impl Encryptor {
-    pub(crate) fn new(
-        master: Option<Arc<MasterKeyRing>>,
-        service: Option<KmsOptions>,
-        cluster: ClusterId,
-    ) -> Encryptor {
-        let kms = service.as_ref().map(|service| Arc::clone(&service.kms));
-        Encryptor {
-            master,
-            service,
-            known: Mutex::default(),
-            queue_keys: QueueKeys::default(),
-            data_keys: Arc::new(DataKeys::new(kms, cluster)),
-            kms_state: Mutex::default(),
-            current_master_key: Mutex::default(),
-        }
-    }
-
-    pub(crate) fn master_keys(&self) -> Option<Arc<MasterKeys>> {
-        self.master.as_ref().map(|ring| ring.keys())
-    }
-
-    /// Keeps a reload of the key file from removing these master keys.
-    pub(crate) fn protect_master_keys(&self, names: &[String]) {
-        if let Some(ring) = &self.master {
-            ring.set_needed(names.to_vec());
-        }
-    }
-
-    /// Where a service's keys are kept once they are open.
-    pub(crate) fn service_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
-        self.service.as_ref().zip(self.master.as_deref())
-    }
-}
-
-impl<S: Store> Gateway<S> {
+impl<S: Store> Encryptor<S> {
     /// What seals messages to a queue; `None` while nothing is sealed. Ready at once, but for the first message of an
     /// account or a reuse period.
     pub(crate) async fn message_key(
@@ -109,7 +54,7 @@ impl<S: Store> Gateway<S> {
         let Some(key_id) = self.service_key_of(queue).filter(|_| own.is_some()) else {
             return Ok(own);
         };
-        let kms_keys = self.get::<ServiceKeys>(&RecordKey::service_keys());
+        let kms_keys = self.records.get::<ServiceKeys>(&RecordKey::service_keys());
         let kms_keys = kms_keys.map_err(service_error)?;
         let first = kms_keys.and_then(|keys| keys.value.keys.into_iter().next());
         let since = Timestamp(first.map_or(u64::MAX, |key| key.created_at_ms));
@@ -122,8 +67,8 @@ impl<S: Store> Gateway<S> {
         account: &AccountId,
         age_max: Duration,
     ) -> Result<Option<Arc<MessageKey>>, RecordError> {
-        let revision = self.meta.identities.revision();
-        let known = self.encryptor.known.lock().encryption.get(account).cloned();
+        let revision = self.records.meta.identities.revision();
+        let known = self.known.lock().encryption.get(account).cloned();
         let old = match known {
             Some((of, None)) if of == revision => return Ok(None),
             Some((of, Some(key))) if of == revision && key.is_fresh(age_max) => {
@@ -132,7 +77,10 @@ impl<S: Store> Gateway<S> {
             Some((_, old)) => old,
             None => None,
         };
-        let key = match self.get::<EncryptionRecord>(&RecordKey::encryption())? {
+        let key = match self
+            .records
+            .get::<EncryptionRecord>(&RecordKey::encryption())?
+        {
             Some(_) => {
                 let record = self.newest_account_key(account).await?;
                 let name = format!("{account}/{}", record.number);
@@ -143,7 +91,7 @@ impl<S: Store> Gateway<S> {
             }
             None => None,
         };
-        let mut known = self.encryptor.known.lock();
+        let mut known = self.known.lock();
         if known.encryption.len() >= CACHED_MAX {
             known.encryption.clear();
         }
@@ -155,7 +103,7 @@ impl<S: Store> Gateway<S> {
 
     fn new_message_key(&self, name: String, record: &KeyRecord) -> Result<MessageKey, RecordError> {
         let mut salt = [0; 16];
-        self.entropy.fill(&mut salt);
+        self.records.entropy.fill(&mut salt);
         let key = AccountKey::new(key_of(record)?);
         Ok(MessageKey {
             name,
@@ -166,9 +114,9 @@ impl<S: Store> Gateway<S> {
 
     /// Creates the account's first key if it has none.
     async fn newest_account_key(&self, account: &AccountId) -> Result<KeyRecord, RecordError> {
-        let newest = self.update(|| {
+        let newest = self.records.update(|| {
             let all = RecordKey::account_keys(account);
-            let mut keys = self.list::<KeyRecord>(&all, None, VERSIONS_MAX)?;
+            let mut keys = self.records.list::<KeyRecord>(&all, None, VERSIONS_MAX)?;
             Ok(match keys.pop() {
                 Some(newest) => (Change::default(), newest.value),
                 None => self.new_account_key(account, 1),
@@ -184,12 +132,12 @@ impl<S: Store> Gateway<S> {
 
     fn new_account_key(&self, account: &AccountId, number: u32) -> (Change, KeyRecord) {
         let mut key = [0; 32];
-        self.entropy.fill(&mut key);
+        self.records.entropy.fill(&mut key);
         let record = Record::new(KeyRecord {
             account: account.as_str().to_owned(),
             number,
             key: key.to_vec().into(),
-            created_at_ms: self.meta.wall().0,
+            created_at_ms: self.records.meta.wall().0,
         });
         let key = RecordKey::account_key(account, number);
         (Change::default().put(&key, &record), record.value)
@@ -201,6 +149,7 @@ impl<S: Store> Gateway<S> {
         account: &AccountId,
     ) -> Result<String, ChangeError> {
         if self
+            .records
             .get::<EncryptionRecord>(&RecordKey::encryption())?
             .is_none()
         {
@@ -213,28 +162,10 @@ impl<S: Store> Gateway<S> {
                 reason: "the account has had too many keys",
             }));
         }
-        self.commit(self.new_account_key(account, number).0).await?;
+        self.records
+            .commit(self.new_account_key(account, number).0)
+            .await?;
         Ok(format!("{account}/{number}"))
-    }
-
-    /// How many records with secrets each master key has sealed.
-    pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, RecordError> {
-        let mut counts = BTreeMap::<String, usize>::new();
-        for kind in RecordKind::SECRET {
-            let all = RecordKey::all_of(kind);
-            let (mut start, end) = (all.as_bytes().to_vec(), all.end());
-            loop {
-                let page = read::identities(&self.store, &start..&end, PAGE_ROWS);
-                let page = page.map_err(read_error)?;
-                let Some(last) = page.last() else { break };
-                start = [&last.key[..], &[0]].concat();
-                for row in page {
-                    let name = encrypted_by(&row.value).unwrap_or_default();
-                    *counts.entry(name.to_owned()).or_default() += 1;
-                }
-            }
-        }
-        Ok(counts.into_iter().collect())
     }
 
     /// Returns the account key with this name, or `None` if the cluster has no such key.
@@ -246,20 +177,20 @@ impl<S: Store> Gateway<S> {
             return Ok(Some(key));
         }
         // Another node may have made the key a moment ago.
-        Box::pin(self.meta.confirm()).await?;
+        Box::pin(self.records.meta.confirm()).await?;
         self.account_opening_key(name).map_err(key_failed)
     }
 
     fn account_opening_key(&self, name: &str) -> Result<Option<Arc<AccountKey>>, RecordError> {
-        if let Some(known) = self.encryptor.known.lock().opening.get(name) {
+        if let Some(known) = self.known.lock().opening.get(name) {
             return Ok(Some(Arc::clone(known)));
         }
-        let record = record_of(name).map(|key| self.get::<KeyRecord>(&key));
+        let record = record_of(name).map(|key| self.records.get::<KeyRecord>(&key));
         let Some(record) = record.transpose()?.flatten() else {
             return Ok(None);
         };
         let key = Arc::new(AccountKey::new(key_of(&record.value)?));
-        let opening = &mut self.encryptor.known.lock().opening;
+        let opening = &mut self.known.lock().opening;
         if opening.len() >= CACHED_MAX {
             opening.clear();
         }

@@ -3,6 +3,10 @@
 //! Every member's disk gets what the leaders append, so the fullest one counts for all, and a gateway
 //! refuses sends before it proposes them.
 
+mod queue_sizes;
+mod scarcity;
+mod standby;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +20,9 @@ use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
 use tokio::time::Instant;
 
-use super::queue_sizes::queue_sizes;
-use super::scarcity::{MemberRoom, Scarcity};
-use super::standby::{Standby, future_room};
+use self::queue_sizes::queue_sizes;
+use self::scarcity::{MemberRoom, Scarcity};
+use self::standby::{Standby, future_room};
 use crate::disk_budget::Budget;
 use crate::proposals::ShardHandle;
 
@@ -30,7 +34,7 @@ const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
 const SCARCE_BYTES: u64 = 4 << 30;
 
 /// The members' disks, as a gateway sees them.
-pub(crate) struct DiskRoom<S> {
+pub(crate) struct DiskAdmission<S> {
     store: S,
     log: Log,
     shards: Arc<[ShardHandle]>,
@@ -60,14 +64,14 @@ fn is_due(last: &mut Option<Instant>, interval: Duration) -> bool {
     is_due
 }
 
-impl<S: Store> DiskRoom<S> {
+impl<S: Store> DiskAdmission<S> {
     pub(crate) fn new(
         store: S,
         log: Log,
         shards: Arc<[ShardHandle]>,
         view: ClusterView,
-    ) -> DiskRoom<S> {
-        DiskRoom {
+    ) -> DiskAdmission<S> {
+        DiskAdmission {
             store,
             log,
             shards,
@@ -78,7 +82,7 @@ impl<S: Store> DiskRoom<S> {
     }
 
     /// Whether the members' disks take so many bytes more for this queue.
-    pub(super) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
+    pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
         // Whoever finds that it is time looks; the others go on with what was found before.
         let looks = is_due(&mut self.last.lock().looked, LOOK_INTERVAL);
         if looks {

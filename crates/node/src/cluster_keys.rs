@@ -7,6 +7,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use squorum_encryption::DigestKey;
 use squorum_identities::cluster_keys::{self, KeyPurpose, current_deduplication_key};
+use squorum_meta::Cluster;
 use squorum_proto::identity::KeyRing;
 use squorum_records::{ChangeError, Record, RecordError};
 use squorum_store::Store;
@@ -14,10 +15,13 @@ use squorum_types::service::ServiceError;
 use squorum_types::{ReceiptHandle, ReceiptHandleKey, Timestamp};
 
 use crate::error::{internal, unavailable};
-use crate::operations::{Gateway, service_error};
+use crate::records::{RecordStore, service_error};
 
-#[derive(Debug, Default)]
-pub(crate) struct ClusterKeyCache {
+/// The keys that sign receipt handles and derive deduplication digests.
+pub(crate) struct ClusterKeys<S> {
+    records: Arc<RecordStore<S>>,
+    /// The receipt-handle key that was generated at bootstrap. It is used until a key ring exists.
+    original_receipt_handle_key: ReceiptHandleKey,
     /// With the revision of the record store at which they were read.
     receipt_handles: Mutex<Option<(u64, Arc<ReceiptHandleKeys>)>>,
     /// By number. These keys never change, and the size of their ring bounds the map.
@@ -25,8 +29,8 @@ pub(crate) struct ClusterKeyCache {
 }
 
 #[derive(Debug)]
-pub(super) struct ReceiptHandleKeys {
-    pub(super) current: ReceiptHandleKey,
+pub(crate) struct ReceiptHandleKeys {
+    pub(crate) current: ReceiptHandleKey,
     /// Retired and pending keys, with the times at which they stop verifying.
     others: Vec<(ReceiptHandleKey, Timestamp)>,
 }
@@ -44,7 +48,7 @@ impl ReceiptHandleKeys {
     }
 
     /// Returns `None` unless a valid key signed the handle. The clock is read only for old handles.
-    pub(super) fn decode(
+    pub(crate) fn decode(
         &self,
         text: &str,
         now: impl FnOnce() -> Timestamp,
@@ -57,20 +61,29 @@ impl ReceiptHandleKeys {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> ClusterKeys<S> {
+    pub(crate) fn new(records: Arc<RecordStore<S>>, cluster: &Cluster) -> ClusterKeys<S> {
+        ClusterKeys {
+            records,
+            original_receipt_handle_key: ReceiptHandleKey(cluster.receipt_handle_key.0),
+            receipt_handles: Mutex::default(),
+            deduplication: Mutex::default(),
+        }
+    }
+
     /// Like [`cluster_keys::load`], but includes the original receipt-handle key.
     pub(crate) fn key_ring(&self, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
-        let mut ring = cluster_keys::load(self, purpose)?;
+        let mut ring = cluster_keys::load(&*self.records, purpose)?;
         if purpose == KeyPurpose::ReceiptHandle && ring.value.keys.is_empty() {
-            let original = Bytes::copy_from_slice(&self.cluster.receipt_handle_key.0);
+            let original = Bytes::copy_from_slice(&self.original_receipt_handle_key.0);
             ring.value.keys = vec![cluster_keys::first_key(original, false)];
         }
         Ok(ring)
     }
 
-    pub(super) fn receipt_handle_keys(&self) -> Result<Arc<ReceiptHandleKeys>, ServiceError> {
-        let revision = self.meta.identities.revision();
-        let cache = &self.cluster_keys.receipt_handles;
+    pub(crate) fn receipt_handle_keys(&self) -> Result<Arc<ReceiptHandleKeys>, ServiceError> {
+        let revision = self.records.meta.identities.revision();
+        let cache = &self.receipt_handles;
         if let Some((read_at, keys)) = &*cache.lock()
             && *read_at == revision
         {
@@ -86,14 +99,14 @@ impl<S: Store> Gateway<S> {
     /// Returns the deduplication key with this number, or `None` for the number 0.
     ///
     /// A key precedes its queues and topics in the metadata log, so a replica that knows them has it.
-    pub(super) fn deduplication_key(
+    pub(crate) fn deduplication_key(
         &self,
         number: u32,
     ) -> Result<Option<Arc<DigestKey>>, ServiceError> {
         if number == 0 {
             return Ok(None);
         }
-        let cache = &self.cluster_keys.deduplication;
+        let cache = &self.deduplication;
         if let Some(key) = cache.lock().get(&number) {
             return Ok(Some(Arc::clone(key)));
         }
@@ -108,7 +121,7 @@ impl<S: Store> Gateway<S> {
 
     /// Returns the number of the deduplication key for a new FIFO queue.
     pub(crate) async fn current_deduplication_key(&self) -> Result<u32, ServiceError> {
-        let number = Box::pin(current_deduplication_key(self)).await;
+        let number = Box::pin(current_deduplication_key(&*self.records)).await;
         number.map_err(|error| match error {
             ChangeError::Store(error) => service_error(error),
             ChangeError::Conflict | ChangeError::NotYet => {

@@ -7,7 +7,7 @@ use squorum_proto::identity::EncryptionRecord;
 use squorum_records::{RecordKey, Records};
 use squorum_store::Store;
 
-use crate::operations::Gateway;
+use super::Encryptor;
 
 /// The results of this node's KMS calls for master keys.
 #[derive(Debug, Default)]
@@ -18,23 +18,24 @@ pub(crate) struct KmsState {
     pub(crate) failure: Option<String>,
 }
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> Encryptor<S> {
     /// Returns the name of the cluster's master key if this node does not have that key.
     pub(crate) fn missing_master_key(&self) -> Option<String> {
-        let revision = self.meta.identities.revision();
-        let cached = self.encryptor.current_master_key.lock().clone();
+        let revision = self.records.meta.identities.revision();
+        let cached = self.current_master_key.lock().clone();
         let current = match cached {
             Some((of, name)) if of == revision => name,
             _ => {
                 let encryption = self
+                    .records
                     .get::<EncryptionRecord>(&RecordKey::encryption())
                     .ok()?;
                 let name = encryption.map(|encryption| encryption.value.master_key.into());
-                *self.encryptor.current_master_key.lock() = Some((revision, name.clone()));
+                *self.current_master_key.lock() = Some((revision, name.clone()));
                 name
             }
         };
-        let (current, keys) = (current?, self.encryptor.master_keys());
+        let (current, keys) = (current?, self.records.master_keys());
         let has_it = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
         (!has_it).then(|| current.to_string())
     }
@@ -42,7 +43,7 @@ impl<S: Store> Gateway<S> {
     /// Explains why the node cannot serve if it lacks the master key.
     pub(crate) fn master_key_problem(&self) -> Option<String> {
         let name = self.missing_master_key()?;
-        let cause = match (&self.encryptor.service, self.encryptor.master_keys()) {
+        let cause = match (&self.service, self.records.master_keys()) {
             (Some(_), _) => self
                 .kms_failure()
                 .unwrap_or_else(|| "the KMS has not provided it".to_owned()),
@@ -53,18 +54,18 @@ impl<S: Store> Gateway<S> {
     }
 
     pub(crate) fn kms_failure(&self) -> Option<String> {
-        let service = self.encryptor.service.as_ref()?;
-        let failure = self.encryptor.kms_state.lock().failure.clone();
+        let service = self.service.as_ref()?;
+        let failure = self.kms_state.lock().failure.clone();
         failure.or_else(|| service.kms.outage())
     }
 
     pub(crate) fn encryption_report(&self) -> EncryptionReport {
-        let service = self.encryptor.service.as_ref();
+        let service = self.service.as_ref();
         EncryptionReport {
-            is_configured: self.encryptor.master_keys().is_some(),
+            is_configured: self.records.master_keys().is_some(),
             kms_key: service.map(|it| it.key_id.clone()).unwrap_or_default(),
             kms_failure: self.kms_failure().unwrap_or_default(),
-            unreadable: self.encryptor.data_keys.unreadable.report(),
+            unreadable: self.data_keys.unreadable.report(),
         }
     }
 }

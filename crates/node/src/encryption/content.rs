@@ -9,12 +9,12 @@ use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 use thiserror::Error;
 use tokio::time::Instant;
 
+use super::Encryptor;
 use super::MessageKey;
 use super::data_keys::is_kms_data_key;
 use super::keys::reuse_period;
+use super::labels::Labels;
 use super::service::service_failed;
-use crate::operations::Gateway;
-use crate::operations::labels::Labels;
 
 /// Stands for the digest of a sealed message, which is sealed with its body.
 const NO_DIGEST: [u8; 16] = [0; 16];
@@ -63,7 +63,7 @@ impl MessageKey {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> Encryptor<S> {
     /// Returns the message as it was sent, or as its topic delivers it, and its time of sending. Waits
     /// for the KMS until `kms_deadline` at most.
     pub(crate) async fn open(
@@ -75,7 +75,7 @@ impl<S: Store> Gateway<S> {
         let (mut envelope, labels) = decode(stored)?;
         let damaged = OpenError::Damaged(envelope.id);
         if is_kms_data_key(&envelope.key_id) {
-            let (keys, name) = (&self.encryptor.data_keys, &envelope.key_id);
+            let (keys, name) = (&self.data_keys, &envelope.key_id);
             let key = keys.get(name, reuse_period(queue), kms_deadline).await;
             let key = key.map_err(|error| {
                 let (id, _) = label_of(stored).unwrap_or((envelope.id, String::new()));

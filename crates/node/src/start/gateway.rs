@@ -1,0 +1,68 @@
+//! Assembles the gateway from its parts.
+
+use std::sync::Arc;
+
+use squorum_log::Log;
+use squorum_meta::Cluster;
+use squorum_store::Store;
+
+use super::groups::Groups;
+use crate::cluster_keys::ClusterKeys;
+use crate::disk_admission::DiskAdmission;
+use crate::encryption::Encryptor;
+use crate::operations::{Activity, ClusterContext, Dispatch, Gateway, Limits, LocalGroups};
+use crate::options::NodeOptions;
+use crate::proposals::WorkDriver;
+use crate::records::RecordStore;
+use crate::replicas::GroupParts;
+
+pub(super) fn new_gateway<S: Store>(
+    options: &NodeOptions,
+    parts: &GroupParts<S>,
+    log: &Log,
+    groups: Groups<S>,
+    cluster: &Cluster,
+) -> Gateway<S> {
+    let records = Arc::new(RecordStore {
+        meta: groups.meta.clone(),
+        store: parts.store.clone(),
+        membership: parts.membership.watch(),
+        view: parts.view.clone(),
+        entropy: Arc::clone(&parts.entropy),
+        master_key_ring: options.master_keys.clone(),
+    });
+    Gateway {
+        cluster: ClusterContext {
+            id: cluster.id,
+            shard_count: cluster.shard_count,
+            cores: options.cores,
+            membership: parts.membership.watch(),
+            view: parts.view.clone(),
+            leaders: groups.leaders,
+        },
+        encryptor: Encryptor::new(Arc::clone(&records), options.kms.clone(), cluster.id),
+        cluster_keys: Arc::new(ClusterKeys::new(Arc::clone(&records), cluster)),
+        records,
+        disks: Arc::new(DiskAdmission::new(
+            parts.store.clone(),
+            log.clone(),
+            Arc::clone(&groups.shards),
+            parts.view.clone(),
+        )),
+        groups: LocalGroups {
+            work: WorkDriver::new(groups.meta.clone(), Arc::clone(&groups.shards)),
+            meta: groups.meta,
+            shards: groups.shards,
+            store: parts.store.clone(),
+        },
+        quotas: Arc::clone(&parts.quotas),
+        limits: Limits::new(options),
+        dispatch: Dispatch::default(),
+        activity: Activity {
+            metrics: Arc::clone(&parts.metrics),
+            traffic: Arc::default(),
+            denials: Arc::default(),
+        },
+        entropy: Arc::clone(&parts.entropy),
+    }
+}
