@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::stream::BoxStream;
-use squorum_cluster::{ClusterHealth, ClusterStatus, Disk, Members};
+use squorum_cluster::{Disk, Members};
 use squorum_consensus::{Group, RaftTransport};
 use squorum_identities::AccessState;
 use squorum_log::Log;
@@ -15,10 +15,8 @@ use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::administration::access_finding;
 use crate::health::Health;
 use crate::operations::Gateway;
-use crate::proposals::feature_levels;
 use crate::workers::{SYNC_SLOW, hand_over_all};
 
 /// What a node is made of: its seams to the world.
@@ -123,25 +121,6 @@ impl<S: Store> Node<S> {
             Some(shard) => Health::not_ready(format!("{} has no leader", shard.group.id())),
             None => Health::READY,
         }
-    }
-
-    /// How the cluster is, as this node sees it.
-    pub fn status(&self) -> ClusterStatus {
-        let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
-        let levels = feature_levels(known, &gateway.groups.meta, &gateway.groups.shards);
-        let mut status = self.inner.members.status(levels);
-        // The commands that this finding recommends need a majority.
-        if let Ok(access) = gateway.access_now()
-            && status.health != ClusterHealth::NoQuorum
-        {
-            let finding = access_finding(access.state, &self.open_sides());
-            finding.into_iter().for_each(|finding| status.add(finding));
-        }
-        let findings = self.encryption_findings().into_iter();
-        for finding in findings.chain(self.disk_findings()) {
-            status.add(finding);
-        }
-        status
     }
 
     /// How callers are taken, as far as this node knows.

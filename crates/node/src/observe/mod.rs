@@ -6,6 +6,7 @@
 mod collect;
 mod observation;
 mod queues;
+mod status;
 
 pub use self::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,

@@ -1,10 +1,15 @@
-//! The quotas of accounts, as the front end and the admin port use them.
+//! Enforces the account quotas before a queue or topic is created.
 
+use squorum_meta::{QueueKey, read};
 use squorum_store::Store;
+use squorum_topics::records;
 use squorum_types::Caller;
 use squorum_types::service::{CreationPermit, NewResource, Quotas, ServiceError};
+use tokio::time::timeout;
 
+use crate::error::failed_read;
 use crate::operations::Gateway;
+use crate::proposals::HOLD;
 
 impl<S: Store> Quotas for Gateway<S> {
     async fn admit_creation(
@@ -12,7 +17,49 @@ impl<S: Store> Quotas for Gateway<S> {
         caller: &Caller,
         resource: NewResource<'_>,
     ) -> Result<CreationPermit, ServiceError> {
-        let (meta, store) = (&self.groups.meta, &self.groups.store);
-        Box::pin(self.quotas.admit_creation(meta, store, caller, resource)).await
+        Box::pin(self.creation_permit(caller, resource)).await
+    }
+}
+
+impl<S: Store> Gateway<S> {
+    async fn creation_permit(
+        &self,
+        caller: &Caller,
+        resource: NewResource<'_>,
+    ) -> Result<CreationPermit, ServiceError> {
+        let Some(rules) = self.quotas.creation_rules(caller, resource) else {
+            return Ok(CreationPermit::default());
+        };
+        self.groups.meta.catch_up().await?;
+        // Many applications create their queues every time they start. Check before taking the lock,
+        // so that those requests do not have to wait for it.
+        if self.exists(caller, resource)? {
+            return Ok(CreationPermit::default());
+        }
+        let guard = timeout(HOLD, self.quotas.lock_creations(&caller.account)).await;
+        let guard = guard.map_err(|_| ServiceError::Throttled)?;
+        if self.exists(caller, resource)? {
+            return Ok(CreationPermit::default());
+        }
+        let store = &self.groups.store;
+        self.quotas.check_creation(store, rules).await?;
+        Ok(CreationPermit::holding(guard))
+    }
+
+    fn exists(&self, caller: &Caller, resource: NewResource<'_>) -> Result<bool, ServiceError> {
+        match resource {
+            NewResource::Queue(name) => {
+                let key = QueueKey {
+                    account: caller.account.clone(),
+                    region: caller.region.clone(),
+                    name: name.clone(),
+                };
+                Ok(self.groups.meta.find_locally(&key)?.is_some())
+            }
+            NewResource::Topic { arn } => {
+                let row = read::identity(&self.groups.store, records::topic(arn).as_bytes());
+                Ok(row.map_err(failed_read)?.is_some())
+            }
+        }
     }
 }

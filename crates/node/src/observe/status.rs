@@ -1,0 +1,29 @@
+//! Builds the cluster status that `squorum status` displays.
+
+use squorum_cluster::{ClusterHealth, ClusterStatus};
+use squorum_store::Store;
+
+use crate::administration::access_finding;
+use crate::node::Node;
+use crate::proposals::feature_levels;
+
+impl<S: Store> Node<S> {
+    /// How the cluster is, as this node sees it.
+    pub fn status(&self) -> ClusterStatus {
+        let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
+        let levels = feature_levels(known, &gateway.groups.meta, &gateway.groups.shards);
+        let mut status = self.inner.members.status(levels);
+        // The commands that this finding recommends need a majority.
+        if let Ok(access) = gateway.access_now()
+            && status.health != ClusterHealth::NoQuorum
+        {
+            let finding = access_finding(access.state, &self.open_sides());
+            finding.into_iter().for_each(|finding| status.add(finding));
+        }
+        let findings = self.encryption_findings().into_iter();
+        for finding in findings.chain(self.disk_findings()) {
+            status.add(finding);
+        }
+        status
+    }
+}
