@@ -66,7 +66,7 @@ pub struct NodeOptions {
     /// Who keeps the master key, if not a file, and the keys that queues name.
     pub kms: Option<KmsOptions>,
     /// How connections between nodes are encrypted, which dial and accept by it; `None`: not at all.
-    pub encryption: Option<Encryption>,
+    pub peer_tls: Option<Encryption>,
 }
 
 /// Root access keys of a cluster that is to be founded. All seeds need the same.
@@ -128,7 +128,7 @@ impl NodeOptions {
             bootstrap_keys: None,
             master_keys: None,
             kms: None,
-            encryption: None,
+            peer_tls: None,
         }
     }
 

@@ -195,7 +195,7 @@ async fn start(
     let options = NodeOptions {
         master_keys: master_keys::open(&configuration)?,
         kms: master_keys::service(&configuration)?,
-        encryption: links.encryption,
+        peer_tls: links.encryption,
         data_directory: Some(configuration.data_dir.clone()),
         bootstrap_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),
         name: configuration.name,

@@ -127,9 +127,9 @@ impl<S: Store> Keepers<'_, S> {
         tasks.spawn(key_rewrapper.run(shutdown.clone()));
         let gateway = self.started.clone();
         tasks.spawn(ServiceKeys { gateway }.run(shutdown.clone()));
-        if let Some(encryption) = &self.options.encryption {
+        if let Some(peer_tls) = &self.options.peer_tls {
             let encrypter = Encrypter {
-                encryption: encryption.clone(),
+                encryption: peer_tls.clone(),
                 records: Arc::clone(&self.gateway.records),
                 membership: self.members.membership.clone(),
                 view: self.members.view.clone(),

@@ -178,7 +178,7 @@ impl<S: Store> Starting<S> {
             log: self.log,
             transport: parts.transport,
             feature_level: options.feature_level,
-            encryption: options.encryption,
+            encryption: options.peer_tls,
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),
         });

@@ -24,7 +24,7 @@ pub(super) struct Reports<S> {
     pub(super) introducer: Introducer,
     pub(super) starts: Incarnations,
     pub(super) master_keys: Option<Arc<MasterKeyRing>>,
-    pub(super) encryption: Option<Encryption>,
+    pub(super) peer_tls: Option<Encryption>,
 }
 
 impl<S: Store> ReportSource for Reports<S> {
@@ -105,13 +105,9 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn encrypts(&self) -> bool {
-        let encryption = self.encryption.as_ref().zip(self.started.get());
-        encryption.is_some_and(|(encryption, gateway)| {
-            reaches_all(
-                encryption,
-                &gateway.cluster.membership,
-                &gateway.cluster.view,
-            )
+        let peer_tls = self.peer_tls.as_ref().zip(self.started.get());
+        peer_tls.is_some_and(|(peer_tls, gateway)| {
+            reaches_all(peer_tls, &gateway.cluster.membership, &gateway.cluster.view)
         })
     }
 }

@@ -62,7 +62,7 @@ impl<S: Store> Starting<S> {
                 introducer: introducer.clone(),
                 starts: starts.clone(),
                 master_keys: options.master_keys.clone(),
-                encryption: options.encryption.clone(),
+                peer_tls: options.peer_tls.clone(),
             }),
         };
         let services = Services::new()
