@@ -38,7 +38,7 @@ def test_a_node_whose_state_cannot_be_written_is_not_ready(make_node):
         queue.send("x" * 200 * KIB)
         wait_until(lambda: node.admin_get("/health/ready")[0] == 503)
     reason = node.admin_get("/health/ready")[1]
-    assert re.search("the state cannot be written: .*Input/output error", reason), reason
+    assert re.search("could not write to the state store: .*Input/output error", reason), reason
     assert node.metric("squorum_ready") == 0
     (finding,) = (one for one in node.status()["findings"] if one["severity"] != "info")
     assert "cannot write its state" in finding["what"], finding

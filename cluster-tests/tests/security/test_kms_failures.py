@@ -137,7 +137,7 @@ def test_a_new_cluster_is_not_ready_until_it_can_encrypt(kms, make_node):
     kms.faults["*"] = "AccessDeniedException"
     Cluster(nodes).spawn()
     wait_for(lambda: "AccessDeniedException for master" in readiness(nodes[0]))
-    wait_for(lambda: "configured to encrypt" in readiness(nodes[2]))
+    wait_for(lambda: "cannot bootstrap the cluster with encryption at rest" in readiness(nodes[2]))
     assert not any(node.is_ready() for node in nodes)
     kms.faults.clear()
     nodes[0].wait_until_ready()

@@ -1,7 +1,8 @@
-//! Disk space that a node holds back for the day when another program fills its disk.
+//! Disk space that a node reserves in case another program fills its disk.
 //!
-//! The ballast is a directory of files that have blocks allocated but a length of zero, so copies and
-//! backups of the data directory do not grow. It holds no data and may be deleted at any time.
+//! The ballast is a directory of files that have allocated blocks but a length of zero, so it does
+//! not increase the size of copies and backups of the data directory. It contains no data and may
+//! be deleted at any time.
 
 use std::fs::{self, File};
 use std::io;
@@ -13,10 +14,13 @@ use rustix::io::retry_on_intr;
 
 const DIRECTORY: &str = "ballast";
 const FILES_MAX: usize = 1024;
-/// The unit of `st_blocks`.
+/// Size of the unit in which `st_blocks` is reported.
 const BLOCK_BYTES: u64 = 512;
 
-/// All methods block. Only the holder of the log's lock may change the ballast.
+/// The ballast files of a data directory.
+///
+/// All methods perform blocking I/O. Only the process that holds the lock on the write-ahead log
+/// may modify the ballast.
 #[derive(Clone, Debug)]
 pub struct Ballast {
     directory: PathBuf,
@@ -45,7 +49,8 @@ impl Ballast {
         Ok(())
     }
 
-    /// Frees at least `bytes`, or all that there is, and returns the number of bytes freed.
+    /// Frees at least `bytes`, or the whole ballast if it is smaller. Returns the number of bytes
+    /// freed.
     pub fn release(&self, bytes: u64) -> u64 {
         let mut released = 0;
         for entry in fs::read_dir(&self.directory)
@@ -57,7 +62,8 @@ impl Ballast {
                 break;
             }
             let (path, file_bytes) = (entry.path(), allocated_bytes(&entry.path()));
-            // XFS frees the blocks of a removed file only later, but those of a truncated one at once.
+            // Truncate the file first. XFS frees the blocks of a truncated file immediately, but
+            // frees those of an unlinked file in the background.
             let _ = File::create(&path);
             if fs::remove_file(&path).is_ok() {
                 released += file_bytes;
@@ -67,7 +73,8 @@ impl Ballast {
     }
 }
 
-/// Returns the space that a file or a directory tree occupies. Unreadable parts count as empty.
+/// Returns the disk space allocated to a file or directory tree. Entries that cannot be read are
+/// skipped.
 pub(crate) fn allocated_bytes(path: &Path) -> u64 {
     let Ok(metadata) = fs::symlink_metadata(path) else {
         return 0;

@@ -22,16 +22,17 @@ pub(crate) struct ClusterKeys<S> {
     records: Arc<RecordStore<S>>,
     /// The receipt-handle key that was generated at bootstrap. It is used until a key ring exists.
     original_receipt_handle_key: ReceiptHandleKey,
-    /// With the revision of the record store at which they were read.
+    /// The cached receipt-handle keys, and the record store revision at which they were read.
     receipt_handles: Mutex<Option<(u64, Arc<ReceiptHandleKeys>)>>,
-    /// By number. These keys never change, and the size of their ring bounds the map.
+    /// The cached deduplication keys, indexed by key number. Entries are never evicted because the
+    /// keys are immutable and their key ring has a bounded size.
     deduplication: Mutex<BTreeMap<u32, Arc<DigestKey>>>,
 }
 
 #[derive(Debug)]
 pub(crate) struct ReceiptHandleKeys {
     pub(crate) current: ReceiptHandleKey,
-    /// Retired and pending keys, with the times at which they stop verifying.
+    /// The retired and pending keys, each with its expiration time.
     others: Vec<(ReceiptHandleKey, Timestamp)>,
 }
 
@@ -47,7 +48,9 @@ impl ReceiptHandleKeys {
         })
     }
 
-    /// Returns `None` unless a valid key signed the handle. The clock is read only for old handles.
+    /// Decodes a receipt handle. Returns `None` if the handle was not signed by a valid key.
+    ///
+    /// `now` is called only if the current key does not match the signature.
     pub(crate) fn decode(
         &self,
         text: &str,
@@ -96,9 +99,10 @@ impl<S: Store> ClusterKeys<S> {
         Ok(keys)
     }
 
-    /// Returns the deduplication key with this number, or `None` for the number 0.
+    /// Returns the deduplication key with the given number, or `None` if the number is 0.
     ///
-    /// A key precedes its queues and topics in the metadata log, so a replica that knows them has it.
+    /// A key is written to the metadata log before any queue or topic that uses it. A replica that
+    /// contains the queue or topic therefore also contains the key.
     pub(crate) fn deduplication_key(
         &self,
         number: u32,

@@ -1,35 +1,38 @@
-//! How much of a disk may still go to messages.
+//! Calculates how much disk space is available for new messages.
 //!
-//! Sends fill the disk, so they are refused first. Receives, deletes, changes of visibility and purges
-//! go on, and they write, too: entries of the log, rows that a flush brings to the disk, and, before
-//! deleted rows give their space back, the files that are written in their place. Space for all of that
-//! is kept free:
+//! When a disk fills up, sends are rejected first. Receives, deletes, visibility changes and purges
+//! continue, but they need disk space too. They append log entries and produce rows that must be
+//! flushed, and deleted rows release their space only after a compaction has written new files. The
+//! following space is reserved for those writes:
 //!
-//! | for | bytes |
+//! | purpose | reserved space |
 //! |---|---|
-//! | a flush | the store's memtables, full |
-//! | rewriting files | what one compaction reads, at most all files |
-//! | the log | a sixteenth of the disk, from 4 to 64 MiB: it is purged at every checkpoint, which come early |
+//! | flush | the maximum size of the state store's memtables |
+//! | compaction | the input of one compaction, or the size of all files if that is smaller |
+//! | write-ahead log | 1/16 of the disk, between 4 and 64 MiB |
+//!
+//! The reserve for the log can be small because every checkpoint purges the log, and checkpoints
+//! run more often when space is low.
 
 use squorum_log::Space;
 use squorum_store::DiskNeeds;
 
 const MIB: u64 = 1 << 20;
 
-/// What is kept free on another member's disk, of which no more is known than its size: for a segment
-/// and the memtables.
+/// Space reserved for a log segment and the memtables on the disk of a member that reports only its
+/// free and total space.
 const OTHERS_BYTES: u64 = 192 * MIB;
 
-/// For every so many bytes that a queue holds, it must leave one byte of room.
+/// A queue requires one byte of headroom for every `QUEUE_SHARE` bytes that it stores.
 const QUEUE_SHARE: u64 = 32;
-/// One in so many bytes of a disk comes and goes by itself: the log grows until it is purged, and a flush
-/// brings to the disk at once what came over a while.
+/// Disk usage normally fluctuates by up to `1 / FLUCTUATION_SHARE` of the disk, because the log
+/// grows until it is purged and a flush writes accumulated data in one burst.
 const SWING_SHARE: u64 = 16;
 const SWING_BYTES_MAX: u64 = 64 * MIB;
-/// One in so many bytes of a disk is assumed to go to the file system and to the log's reserve.
+/// The file system and the log's reserve are assumed to occupy `1 / OVERHEAD_SHARE` of the disk.
 const OVERHEAD_SHARE: u64 = 10;
 
-/// Returns the room below which a queue that holds `held_bytes` takes no more messages.
+/// Returns the usable space that must remain for a queue of `held_bytes` to accept more messages.
 pub(crate) fn room_to_leave(held_bytes: u64, space: Space) -> u64 {
     let swing_bytes = SWING_BYTES_MAX.min(space.total_bytes / SWING_SHARE);
     held_bytes / QUEUE_SHARE + held_bytes.min(swing_bytes)
@@ -44,25 +47,28 @@ pub(crate) fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Level {
     Plenty,
-    /// The node gives up what it keeps for others or for speed.
+    /// Space is low. The node releases the space that it uses only for performance or for the
+    /// benefit of lagging followers.
     Tight,
-    /// Sends are refused.
+    /// No usable space is left, and sends are rejected.
     Full,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Budget {
     pub(crate) level: Level,
-    /// Bytes for messages that are still to come.
+    /// Space available for new messages.
     pub(crate) usable_bytes: u64,
-    /// Bytes that are kept free for everything but sends.
+    /// Space reserved for all writes other than sends.
     pub(crate) reserve_bytes: u64,
-    /// Bytes for files that are written in the place of others.
+    /// Space available for the output files of a compaction.
     pub(crate) rewrite_bytes: u64,
-    /// `rewrite_bytes` and the log's share, for when deleted rows would otherwise keep their space for
-    /// ever: the log has a reserve of its own and can wait.
+    /// The sum of `rewrite_bytes` and the space reserved for the log.
+    ///
+    /// A compaction may use this much if deleted rows could not be reclaimed otherwise. This is
+    /// safe because the log has a separate reserve and can wait for space.
     pub(crate) rewrite_bytes_max: u64,
-    /// The store has enough room to rewrite files by itself.
+    /// Whether there is enough space for the state store to run automatic compactions.
     pub(crate) store_may_rewrite: bool,
 }
 
@@ -84,12 +90,13 @@ impl Budget {
             reserve_bytes,
             rewrite_bytes,
             rewrite_bytes_max,
-            // Half of it is what most compactions need, and sends are refused long before.
+            // Most compactions need only half of the worst-case space, and sends are rejected long
+            // before the free space falls this low.
             store_may_rewrite: rewrite_bytes >= needs.rewrite_bytes / 2,
         }
     }
 
-    /// What messages may still take on another member's disk.
+    /// Estimates the usable space of a member that reports only its free and total space.
     pub(crate) fn room_of_other(free_bytes: u64, total_bytes: u64) -> u64 {
         free_bytes.saturating_sub(OTHERS_BYTES.min(total_bytes / 8))
     }
@@ -113,7 +120,7 @@ mod tests {
 
     #[test]
     fn sends_end_before_what_makes_room_does() {
-        // 8 for a flush, 40 for rewriting, 32 for the log.
+        // The reserve is 80 MiB: 8 for a flush, 40 for a compaction and 32 for the log.
         assert_eq!(budget(512, 512).level, Level::Plenty);
         assert_eq!(budget(159, 512).level, Level::Tight);
         assert_eq!(budget(159, 512).usable_bytes, 79 * MIB);

@@ -1,4 +1,4 @@
-//! Why a node cannot start.
+//! Startup errors, and constructors for the errors returned to clients.
 
 use squorum_cluster::BootstrapError;
 use squorum_consensus::{InitializeError, StartError};
@@ -20,11 +20,11 @@ pub enum NodeError {
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
     #[error(
-        "this node was taken out of its cluster and is never a member again: empty its data directory \
-         and start it to come back as a new node"
+        "this node was removed from the cluster and cannot rejoin with its old ID; to \
+         rejoin as a new node, empty its data directory and restart"
     )]
     Expelled,
-    #[error("meta refuses to be founded: {reason}")]
+    #[error("could not bootstrap the metadata group: {reason}")]
     MetaNotBootstrapped { reason: String },
 }
 
@@ -38,7 +38,9 @@ pub(crate) fn internal(reason: &str) -> ServiceError {
     }
 }
 
-/// A failed read. The store's failures end the node by themselves; the client is told of one.
+/// Converts a failed read from the state store into the error returned to the client.
+///
+/// The caller does not need to do anything else, because a state store failure stops the node.
 pub(crate) fn failed_read(error: StoreError) -> ServiceError {
     ServiceError::Internal {
         reason: error.to_string(),
@@ -47,5 +49,6 @@ pub(crate) fn failed_read(error: StoreError) -> ServiceError {
 
 /// Returns the error for an outcome that does not match the proposed metadata command.
 pub(crate) fn unexpected_outcome(outcome: &Outcome) -> ServiceError {
-    internal(&format!("meta answered {outcome:?}"))
+    tracing::debug!(?outcome, "unexpected outcome of a metadata command");
+    internal("the metadata group returned an unexpected outcome")
 }

@@ -1,21 +1,23 @@
-//! The runtime of a node.
+//! The runtime of a Squorum node.
 //!
-//! A [`Node`] hosts the groups, and is the gateway for clients that happen to talk to it:
+//! A [`Node`] hosts replicas of the Raft groups and acts as the [`Gateway`] for the clients that
+//! connect to it. Requests flow through the modules as follows:
 //!
 //! ```text
-//!  QueueService ──► operations: one file a call
-//!                     │ find the queue        │ operation                 ▲ claim
+//!  QueueService ──► operations
+//!                     │ queue lookup          │ command                   ▲ receive permit
 //!                     ▼                       ▼                           │
-//!              proposals::meta          proposals::session          replicas::board
+//!              proposals::meta          proposals::session          replicas::readiness
 //!                     │                       │ batches                   ▲
-//!                     ▼ work                  ▼                           │
-//!                  workers    leader ◄── proposals::route                 │ statuses
+//!                     ▼ work items            ▼                           │
+//!                  workers    leader ◄── proposals::route                 │ partition status
 //!                               │             ▼ if this node leads        │
 //!    other nodes' gateways ──►  └───►  proposals::proposer ──► group ──► replicas::shard_state
 //!                                                       entries   applied
 //! ```
 //!
-//! Decisions are made in `queue` and `meta`, which are pure; here bytes and time are moved.
+//! The queue and metadata logic is implemented by the deterministic state machines in
+//! `squorum_queue` and `squorum_meta`. This crate provides the I/O and timers around them.
 
 mod administration;
 mod ballast;

@@ -1,4 +1,4 @@
-//! What a node's hot paths count.
+//! Counters that are updated on a node's hot paths.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use squorum_types::GroupId;
 use squorum_types::measure::{Counter, DurationHistogram, Level};
 use tokio::sync::watch;
 
-/// Shared by everything in a node that counts.
+/// The counters and histograms that all components of a node share.
 #[derive(Debug, Default)]
 pub(crate) struct NodeMetrics {
     pub(crate) entries_proposed: Counter,
@@ -26,14 +26,15 @@ pub(crate) struct NodeMetrics {
     pub(crate) receives_refused: Counter,
     pub(crate) polls_waiting: Level,
     pub(crate) checkpoints: DurationHistogram,
-    /// Counted by the leader that proposed the entry, so that each message counts once in the cluster.
+    /// Numbers of discarded messages. Only the leader that proposed an entry counts its discards,
+    /// so each message is counted once across the cluster.
     pub(crate) discards: Mutex<Discards>,
-    // Touched when a group starts and when it is observed.
+    // This lock is only taken when a group starts and when metrics are collected.
     leader_changes: Mutex<BTreeMap<GroupId, Arc<Counter>>>,
 }
 
 impl NodeMetrics {
-    /// Counts the changes of a group's leader until the group ends.
+    /// Spawns a task that counts the leader changes of `group` until the group shuts down.
     pub(crate) fn watch_leader<O: Send + 'static>(&self, group: &Group<O>) {
         let counter = Arc::clone(self.leader_changes.lock().entry(group.id()).or_default());
         tokio::spawn(count_leader_changes(group.watch_leadership(), counter));
@@ -67,38 +68,41 @@ impl NodeMetrics {
     }
 }
 
-/// Operations on their way through the shards.
+/// Counters for the commands that are submitted to the shards.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CommandCounts {
-    /// Entries that this node proposed as a leader, for all gateways.
+    /// Number of entries that this node has proposed as a leader, on behalf of any gateway.
     pub entries_proposed: u64,
     pub commands_proposed: u64,
-    /// Commands that this node's replicas applied, whoever leads.
+    /// Number of commands that this node has applied, as either leader or follower.
     pub commands_applied: u64,
-    /// Batches that this node's gateway submitted again after an answer that nothing has happened ...
+    /// Number of batches that this gateway resubmitted because the target node was not the leader.
     pub batches_resubmitted_not_leader: u64,
-    /// ... and after no answer, or one that leaves it open.
+    /// Number of batches that this gateway resubmitted because their outcome was unknown, for
+    /// example after a timeout.
     pub batches_resubmitted_unknown: u64,
-    /// Batches that were not brought through within the time that a request is held.
+    /// Number of batches that were abandoned because they did not complete before the request
+    /// deadline.
     pub batches_given_up: u64,
-    /// Receives that were undone because their client had gone.
+    /// Number of receives that were undone because the client had disconnected.
     pub releases: u64,
-    /// Sessions that a shard had forgotten.
+    /// Number of sessions that were reopened because the shard no longer had a record of them.
     pub sessions_reopened: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct AdmissionObservation {
     pub sends_refused: u64,
-    /// Sends that were refused because a member's disk had no room.
+    /// Number of sends that were rejected because a member was low on disk space.
     pub sends_refused_by_disk: u64,
     pub receives_refused: u64,
-    /// Receives that wait for messages.
+    /// Number of long polls that are currently waiting for messages.
     pub polls_waiting: u64,
 }
 
-/// A group that loses its leader and finds the same one again has had no change; its first leader
-/// is one.
+/// Increments `changes` whenever a different node becomes the leader.
+///
+/// The first election is counted as a change. The re-election of the previous leader is not.
 async fn count_leader_changes(mut leadership: watch::Receiver<Leadership>, changes: Arc<Counter>) {
     let mut last = None;
     loop {
@@ -127,7 +131,8 @@ mod tests {
         for leader in [Some(1), None, Some(1), Some(2), None, Some(1)] {
             let leader = leader.map(NodeId);
             sender.send_modify(|leadership| leadership.leader = leader);
-            // The only other task: it takes in the value before this one goes on.
+            // Let the counting task, which is the only other task, observe this value before the
+            // next one is sent.
             tokio::task::yield_now().await;
         }
         drop(sender);

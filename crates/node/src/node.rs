@@ -1,4 +1,4 @@
-//! A node as its users see it.
+//! The public handle to a running node.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,31 +19,32 @@ use crate::health::Health;
 use crate::operations::Gateway;
 use crate::workers::{SYNC_SLOW, hand_over_all};
 
-/// What a node is made of: its seams to the world.
+/// The external dependencies of a node: storage, network, clock and randomness.
 pub struct NodeParts<S> {
     pub store: S,
     pub log: Log,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// How other nodes are reached.
+    /// Opens connections to other nodes.
     pub dialer: Arc<dyn Dialer>,
-    /// Connections of other nodes to this one; none come to a node that is alone.
+    /// Incoming connections from other nodes. The stream yields nothing for a standalone node.
     pub incoming: BoxStream<'static, std::io::Result<BoxedIo>>,
     pub disk: Arc<dyn Disk>,
-    /// Called with the reason when the node cannot go on; should end the process.
+    /// Called with a description of the error when the node cannot continue. The callback should
+    /// terminate the process.
     pub on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-/// How it came that a node is no member any more.
+/// The circumstances in which a node was removed from its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expulsion {
-    /// The node was a member, and was taken out while it ran.
+    /// The node was removed while it was running.
     Left,
-    /// It was taken out while it was away.
+    /// The node was removed while it was offline.
     Ghost,
 }
 
-/// A running node. Cheap to clone.
+/// A handle to a running node. Cloning the handle is cheap.
 pub struct Node<S> {
     pub(crate) inner: Arc<Inner<S>>,
 }
@@ -53,7 +54,7 @@ pub(crate) struct Inner<S> {
     pub(crate) gateway: Arc<Gateway<S>>,
     pub(crate) log: Log,
     pub(crate) transport: Arc<RaftTransport>,
-    /// The highest feature level that this program has.
+    /// The highest feature level that this binary supports.
     pub(crate) feature_level: u32,
     pub(crate) encryption: Option<Encryption>,
     pub(crate) stop: watch::Sender<bool>,
@@ -61,12 +62,12 @@ pub(crate) struct Inner<S> {
 }
 
 impl<S: Store> Node<S> {
-    /// What the node does for clients.
+    /// Returns the gateway, which executes client requests.
     pub fn gateway(&self) -> &Arc<Gateway<S>> {
         &self.inner.gateway
     }
 
-    /// Whether the node can serve reads and writes now.
+    /// Returns whether the node is ready to serve reads and writes and, if it is not, the reason.
     pub fn health(&self) -> Health {
         let Inner {
             members,
@@ -79,22 +80,25 @@ impl<S: Store> Node<S> {
             return Health::not_ready(error.to_string());
         }
         if log.sync_in_progress.is_some_and(|time| time > SYNC_SLOW) {
-            return Health::not_ready("the disk does not answer".to_owned());
+            return Health::not_ready("the disk is not responding".to_owned());
         }
         if log.no_room_for.is_some_and(|time| time > SYNC_SLOW) {
-            return Health::not_ready("the disk is full, and the log waits for space".to_owned());
+            return Health::not_ready(
+                "the disk is full and the write-ahead log is waiting for space".to_owned(),
+            );
         }
-        // On a full disk the state stays in memory, and consumers must still be routed here.
+        // A full disk does not make the node unready. Unflushed state stays in memory, and load
+        // balancers must keep sending consumers to this node.
         if let Some(error) = gateway
             .groups
             .store
             .failure()
             .filter(|it| !it.is_no_space())
         {
-            return Health::not_ready(format!("the state cannot be written: {error}"));
+            return Health::not_ready(format!("could not write to the state store: {error}"));
         }
         if *gateway.dispatch.draining.borrow() {
-            return Health::not_ready("the node is stopping".to_owned());
+            return Health::not_ready("the node is shutting down".to_owned());
         }
         let membership = members.membership.get();
         let own = membership.member(members.own());
@@ -107,14 +111,14 @@ impl<S: Store> Node<S> {
         if members.view.is_cut_off() {
             let rejection = members.starts.admissions.rejection();
             let reason = rejection
-                .unwrap_or_else(|| "this node reaches no majority of the cluster".to_owned());
+                .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
             return Health::not_ready(reason);
         }
         if let Some(reason) = gateway.encryptor.master_key_problem() {
             return Health::not_ready(reason);
         }
         if !is_led(&gateway.groups.meta.group) {
-            return Health::not_ready("meta has no leader".to_owned());
+            return Health::not_ready("the metadata group has no leader".to_owned());
         }
         let mut shards = gateway.groups.shards.iter();
         match shards.find(|shard| !is_led(&shard.group)) {
@@ -123,15 +127,16 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// How callers are taken, as far as this node knows.
+    /// Returns the cluster's authentication state according to the local replica.
     pub fn access(&self) -> AccessState {
         let access = self.inner.gateway.access_now();
-        // Without the key that opens the record: there is one, so somebody has made access keys.
+        // The read fails if this node lacks the key that decrypts the record. The record exists in
+        // that case, which means that access keys have been created.
         access.map_or(AccessState::Closed, |access| access.state)
     }
 
-    /// Returns when this node is no member of its cluster any more, as another member says. Nothing of
-    /// it counts from then on.
+    /// Waits until another member reports that this node has been removed from the cluster. The
+    /// cluster ignores the node from then on.
     pub async fn expelled(&self) -> Expulsion {
         self.inner.members.view.expelled().await;
         if self.inner.members.view.has_heard_any() {
@@ -141,8 +146,8 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Returns when this node has taken the place of a member that is lost: it votes in every group,
-    /// and `lost` in none.
+    /// Waits until this node has replaced the member `lost`. The replacement is complete when this
+    /// node is a voter in every group and `lost` is no longer a voter in any.
     pub async fn replaced(&self, lost: NodeId) {
         let mut membership = self.inner.members.membership.clone();
         let node = self.inner.members.own();
@@ -155,8 +160,10 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Ends waiting polls and gives every leadership to another member, while the node goes on
-    /// serving. Call it before [`shutdown`](Self::shutdown).
+    /// Completes all waiting long polls and transfers leadership of every group to another member.
+    /// The node continues to serve requests.
+    ///
+    /// Call this before [`shutdown`](Self::shutdown).
     pub async fn hand_over(&self) {
         let gateway = &self.inner.gateway;
         gateway.dispatch.draining.send_replace(true);
@@ -168,10 +175,12 @@ impl<S: Store> Node<S> {
         .await;
     }
 
-    /// Ends everything that runs, in order. Nothing acknowledged is lost, whether or not this is
-    /// called.
+    /// Stops the background tasks, then the shards, and finally the metadata group.
+    ///
+    /// Acknowledged writes are durable even if this method is never called.
     pub async fn shutdown(&self) {
-        // Fails only without receivers, when nothing runs any more.
+        // Sending fails only if there are no receivers, in which case all tasks have already
+        // stopped.
         let _ = self.inner.stop.send(true);
         let mut tasks = self.inner.tasks.lock().await;
         while tasks.join_next().await.is_some() {}
@@ -189,7 +198,8 @@ impl<S: Store> Node<S> {
     }
 }
 
-/// Whether somebody leads the group, and serves if it is this node.
+/// Returns `true` if the group has a leader. If the leader is this node, it must also be ready to
+/// serve.
 fn is_led<O: Send + 'static>(group: &Group<O>) -> bool {
     let leadership = group.leadership();
     let leader = leadership.leader;

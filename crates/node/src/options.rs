@@ -14,84 +14,96 @@ use squorum_types::{FEATURE_LEVEL, NodeId};
 use crate::encryption::KmsOptions;
 use crate::quotas::QuotaOptions;
 
-/// Settings of a node.
+/// The configuration of a node.
 #[derive(Clone, Debug)]
 pub struct NodeOptions {
     pub node: NodeId,
-    /// What people call it; empty: nothing.
+    /// The human-readable name of the node, or an empty string if it has none.
     pub name: String,
-    /// Directory on the store's file system for files under construction.
+    /// The directory for temporary files. It must be on the same file system as the state store.
     pub scratch: PathBuf,
-    /// The directory that holds the log and the state. Without one there is neither ballast nor standby.
+    /// The directory that contains the write-ahead log and the state store. If this is `None`, the
+    /// ballast file and standby are disabled.
     pub data_directory: Option<PathBuf>,
-    /// The nodes that found a cluster together, as they advertise themselves, this one among them.
-    /// Without any, the node founds a cluster of one.
+    /// The advertised addresses of the nodes that bootstrap the cluster together, including this
+    /// node. If the list is empty, the node bootstraps a single-node cluster.
     pub seeds: Vec<String>,
-    /// Where the other nodes reach this one: `host:port`.
+    /// The address at which other nodes can reach this node, in the form `host:port`.
     pub advertise: String,
     /// Maximum number of connections from other nodes.
     pub peer_connections_max: usize,
-    /// The member that this node was before it lost what it had promised to keep: its place is
-    /// asked for.
+    /// The ID that this node had before it lost acknowledged data. The node requests to replace
+    /// that member.
     pub replaces: Option<NodeId>,
-    /// Which start of the node this is, as its data directory counts them. By this the others tell the node
-    /// from a copy of it. Absent: it cannot be counted.
+    /// The incarnation of this process, derived from a counter in the data directory. Other members
+    /// use it to distinguish the node from a clone. It is `None` if no counter is available.
     pub start: Option<Incarnation>,
-    /// Number of shards of a cluster that this node founds. A cluster keeps its number.
+    /// Number of shards to create if this node bootstraps a cluster. The number cannot be changed
+    /// afterwards.
     pub shard_count: u16,
-    /// What this node's program knows, as it tells the others: simulations have older ones among them.
+    /// The highest feature level that this node advertises. Simulations lower it to model older
+    /// versions.
     pub feature_level: u32,
-    /// Cores of each node: by them new queues are cut into partitions.
+    /// Number of CPU cores per node, which is used to choose the partition count of new queues.
     pub cores: u16,
-    /// All nodes of a cluster must have the same.
+    /// The Raft timing parameters. They must be the same on every node in the cluster.
     pub timings: Timings,
     pub apply_on: ApplyOn,
     pub limits: Limits,
     pub quotas: QuotaOptions,
     pub checkpoint: CheckpointOptions,
-    /// Speed limit of the snapshots that this node sends, all groups together.
+    /// Maximum rate at which this node sends snapshots, across all groups.
     pub snapshot_bytes_per_second: u64,
-    /// Bytes of messages on their way to the log, over all shards. Sends beyond are refused.
+    /// Maximum total size of pending sends, across all shards. Further sends are rejected.
     pub send_bytes_max: usize,
-    /// Receives on their way or waiting, over all shards. More are refused.
+    /// Maximum number of concurrent receives across all shards, including waiting long polls.
+    /// Further receives are rejected.
     pub receives_max: usize,
-    /// Whether a deleted queue's name can be used again, and a queue be purged again, at once
-    /// instead of after 60 s, as far as clients ask this node for it.
+    /// Whether to skip the 60-second wait before a deleted queue's name can be reused or a queue
+    /// can be purged again. This only affects the requests that this node handles.
     pub immediate_recreate_and_purge: bool,
-    /// Who may use a cluster that this node founds, from its first request on; `None`: anybody.
+    /// The root access keys to install if this node bootstraps a cluster, so that authentication is
+    /// enabled from the first request. If this is `None`, the cluster starts with authentication
+    /// disabled.
     pub bootstrap_keys: Option<BootstrapKeys>,
-    /// By these everything is sealed that is stored; `None`: nothing is, and what others have sealed cannot be
-    /// opened here.
+    /// The master keys for encryption at rest. If this is `None`, the node does not encrypt data
+    /// and cannot decrypt data that other nodes have encrypted.
     pub master_keys: Option<Arc<MasterKeyRing>>,
-    /// Who keeps the master key, if not a file, and the keys that queues name.
+    /// The KMS that wraps the master key, as an alternative to a key file. It also provides the
+    /// keys that queues select with `KmsMasterKeyId`.
     pub kms: Option<KmsOptions>,
-    /// How connections between nodes are encrypted, which dial and accept by it; `None`: not at all.
+    /// The TLS configuration for incoming and outgoing connections between nodes. If this is
+    /// `None`, the connections are not encrypted.
     pub peer_tls: Option<Encryption>,
 }
 
-/// Root access keys of a cluster that is to be founded. All seeds need the same.
+/// The root access keys of a new cluster. All seeds must be configured with the same keys.
 #[derive(Clone, Debug)]
 pub struct BootstrapKeys {
     pub change: ChangeIdentities,
-    /// SHA-256 of the keys: what seeds compare.
+    /// The SHA-256 digest of the keys. Seeds compare digests to verify that their keys match.
     pub digest: [u8; 32],
 }
 
-/// When the state is flushed and the log purged.
+/// Settings for checkpoints, which flush the state store and purge the write-ahead log.
 #[derive(Clone, Copy, Debug)]
 pub struct CheckpointOptions {
-    /// After so many bytes of log ...
+    /// Number of bytes written to the log that triggers a checkpoint.
     pub log_bytes: u64,
-    /// ... or so much time, if anything was written.
+    /// Maximum time between checkpoints. No checkpoint is taken if nothing has been written.
     pub interval: Duration,
-    /// Log of all groups together that stays behind a checkpoint, for members that were away for a
-    /// while. One that was away for longer is sent a snapshot.
+    /// Amount of log to retain after a checkpoint, across all groups.
+    ///
+    /// A member that was briefly offline catches up from the retained log. A member that is further
+    /// behind receives a snapshot.
     pub log_bytes_kept: u64,
 }
 
 impl CheckpointOptions {
-    /// Each group's share of what is kept. How many there are was settled when the cluster was founded,
-    /// whatever this node would found.
+    /// Returns the amount of log that each group retains.
+    ///
+    /// The number of groups comes from the cluster record, because it was fixed at bootstrap and
+    /// may differ from this node's configuration.
     pub(crate) fn log_bytes_kept_by_group(&self, record: &ClusterRecord) -> u64 {
         self.log_bytes_kept / record.groups().count() as u64
     }
@@ -132,7 +144,7 @@ impl NodeOptions {
         }
     }
 
-    /// Empty: a cluster that this node founds has no keys.
+    /// Returns the digest of the bootstrap keys, or an empty value if none are configured.
     pub(crate) fn root_keys_digest(&self) -> Bytes {
         let keys = self.bootstrap_keys.as_ref();
         keys.map_or_else(Bytes::new, |keys| Bytes::copy_from_slice(&keys.digest))

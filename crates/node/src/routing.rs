@@ -1,4 +1,4 @@
-//! Which partition an operation goes to, and what a shard must know of its queue.
+//! Maps queues to partitions, and builds the queue settings and digests that shards store.
 
 use bytes::Bytes;
 use squorum_encryption::DigestKey;
@@ -15,8 +15,8 @@ pub(crate) fn partitions(queue: &QueueInfo) -> impl Iterator<Item = PartitionId>
     })
 }
 
-/// Returns the digest that identifies duplicates in a FIFO queue; empty for a standard queue. `key` is
-/// the queue's deduplication key, if it has one.
+/// Returns the digest that identifies duplicates in a FIFO queue, or an empty value for a standard
+/// queue. `key` is the queue's deduplication key, if it has one.
 pub(crate) fn deduplication_hash(
     queue: &QueueInfo,
     key: Option<&DigestKey>,
@@ -34,7 +34,7 @@ pub(crate) fn deduplication_hash(
     )
 }
 
-/// Returns a digest as it is stored for the queue or topic with the id `owner`.
+/// Returns the stored form of a deduplication hash. `owner` is the ID of the queue or topic.
 pub(crate) fn stored_digest(
     key: Option<&DigestKey>,
     owner: u128,
@@ -43,7 +43,8 @@ pub(crate) fn stored_digest(
     Bytes::copy_from_slice(&key.map_or(hash.0, |key| key.apply(owner, hash.0)))
 }
 
-/// Tells a shard of a queue's current settings. `target` is its dead-letter queue, if that is there.
+/// Builds the operation that sends a queue's current settings to a shard. `target` is the queue's
+/// dead-letter queue, if it exists.
 pub(crate) fn configure(
     queue: &QueueInfo,
     target: Option<&QueueInfo>,
@@ -72,7 +73,7 @@ fn dead_letters(queue: &QueueInfo, target: &QueueInfo, shard_count: u16) -> Opti
     })
 }
 
-/// What a shard must know of a queue that it sends messages to.
+/// Returns the information that a shard needs to transfer messages to `queue`.
 pub(crate) fn transfer_target(queue: &QueueInfo, shard_count: u16) -> TransferTarget {
     TransferTarget {
         queue: queue.id.0,

@@ -1,7 +1,7 @@
-//! Whether the members' disks have room for what is sent.
+//! Disk admission control: rejects sends before any member runs out of disk space.
 //!
-//! Every member's disk gets what the leaders append, so the fullest one counts for all, and a gateway
-//! refuses sends before it proposes them.
+//! Every member stores every message, so the fullest disk limits the whole cluster. The gateway
+//! checks each send against that disk before proposing it.
 
 mod queue_sizes;
 mod scarcity;
@@ -26,33 +26,36 @@ use self::standby::{Standby, future_room};
 use crate::disk_budget::Budget;
 use crate::proposals::ShardHandle;
 
-/// How long the result of a look at the disks is used.
+/// Time for which the result of a disk space check is cached.
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
-/// Queues are measured more rarely: that reads the store's indexes.
+/// Minimum interval between measurements of queue sizes. Measuring reads the state store's indexes,
+/// so it is done less often than the disk space check.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
-/// With more room than that nothing is counted, unless the queues are larger still.
+/// Usable space above which sends are not rationed, unless a queue is large enough to require more
+/// headroom than is available.
 const SCARCE_BYTES: u64 = 4 << 30;
 
-/// The members' disks, as a gateway sees them.
+/// Admits or rejects sends based on the free disk space of the members.
 pub(crate) struct DiskAdmission<S> {
     store: S,
     log: Log,
     shards: Arc<[ShardHandle]>,
     view: ClusterView,
     pub(crate) standby: Standby,
-    // Held for a few instructions.
+    // This lock is only held briefly, and never during I/O.
     last: Mutex<Last>,
 }
 
-/// What the last look found.
+/// The cached results of the most recent disk space check.
 #[derive(Debug, Default)]
 struct Last {
     looked: Option<Instant>,
-    /// What messages may still take of this node's disk, and when that was worked out: it reads the disk.
+    /// The usable space on this node's disk, and the time when it was computed. The value is cached
+    /// because computing it requires disk access.
     own: Option<(Instant, u64)>,
     measured: Option<Instant>,
     queue_bytes: Arc<BTreeMap<QueueId, u64>>,
-    /// `None` while there is room for whatever may come.
+    /// The current restrictions on sends, or `None` if there is enough space to admit all of them.
     scarcity: Option<Arc<Scarcity>>,
 }
 
@@ -81,9 +84,10 @@ impl<S: Store> DiskAdmission<S> {
         }
     }
 
-    /// Whether the members' disks take so many bytes more for this queue.
+    /// Admits `bytes` of new messages for `queue`, or returns [`ServiceError::DiskFull`].
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
-        // Whoever finds that it is time looks; the others go on with what was found before.
+        // Only the first caller after the interval expires checks the disks. Concurrent callers use
+        // the previous result.
         let looks = is_due(&mut self.last.lock().looked, LOOK_INTERVAL);
         if looks {
             let scarcity = self.look_at_disks().map(Arc::new);
@@ -93,16 +97,18 @@ impl<S: Store> DiskAdmission<S> {
         scarcity.map_or(Ok(()), |scarcity| scarcity.admit(queue, bytes))
     }
 
-    /// Returns the reason if even one byte for an empty queue would be rejected.
+    /// Returns the reason why all sends are currently rejected, or `None` if an empty queue would
+    /// still accept one byte.
     pub(crate) fn rejection_of_all_sends(&self) -> Option<String> {
-        // No queue has this id.
+        // This ID is never assigned, so it behaves like an empty queue.
         match self.admit(QueueId(u64::MAX), 1) {
             Err(ServiceError::DiskFull { reason }) => Some(reason),
             _ => None,
         }
     }
 
-    /// What messages may still take of this node's disk, as other members are told several times a second.
+    /// Returns the space available for new messages on this node's disk. The value is reported to
+    /// the other members several times per second.
     pub(crate) fn own_bytes(&self) -> Option<u64> {
         let last = self.last.lock().own;
         if let Some((_, usable_bytes)) = last.filter(|(at, _)| at.elapsed() < LOOK_INTERVAL) {
@@ -113,8 +119,12 @@ impl<S: Store> DiskAdmission<S> {
         Some(usable_bytes)
     }
 
-    /// Returns true if deleted messages in this node's state may keep a member in standby from having
-    /// room, so that they should be compacted away although this disk has space.
+    /// Returns `true` if this node should compact its state store for the benefit of a member in
+    /// standby.
+    ///
+    /// That member has to store a copy of the state in order to catch up. Deleted messages that
+    /// have not been compacted can make the state too large for it, even though the local disk has
+    /// enough space.
     pub(crate) fn should_shrink(&self) -> bool {
         let alive = self.view.watch_alive().borrow().clone();
         let others = alive
@@ -140,7 +150,8 @@ impl<S: Store> DiskAdmission<S> {
         let gateways = self.view.watch_alive().borrow().len();
         let space = self.log.space().unwrap_or(fullest.space);
         let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
-        // No queue holds more than the disk does.
+        // No queue can be larger than the used part of the disk. If there is enough headroom for a
+        // queue of that size, the queues do not need to be measured.
         let measures = fullest.is_too_little_for(used_bytes);
         if !measures && fullest.usable_bytes >= SCARCE_BYTES {
             return None;
@@ -153,8 +164,10 @@ impl<S: Store> DiskAdmission<S> {
         Some(Scarcity::new(fullest, gateways, queue_bytes))
     }
 
-    /// Returns the disks of this node and of the live members, as far as their sizes are known. A member
-    /// that is down holds up no sends: it catches up when it is back.
+    /// Returns the disks of this node and of the live members, omitting any disk whose size is
+    /// unknown.
+    ///
+    /// A member that is down does not block sends. It catches up after it restarts.
     fn members(&self) -> Vec<(MemberRoom, Option<SpaceReport>)> {
         let own = self.log.space().map(|space| {
             let room = MemberRoom {
@@ -168,9 +181,11 @@ impl<S: Store> DiskAdmission<S> {
         let others = alive.iter().filter(|node| **node != self.view.node());
         let others = others.filter_map(|node| {
             let report = self.view.report(*node)?;
-            // Older versions pass on the size 0 that some file systems report.
+            // Some file systems report a size of 0, and older versions forward that value
+            // unchanged.
             let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
-            // The first release does not say it.
+            // Nodes that run the first release do not report their usable space, so it has to be
+            // estimated.
             let usable_bytes = report.usable_bytes;
             let room = MemberRoom {
                 node: *node,

@@ -1,4 +1,5 @@
-//! What the larger queues hold on this node's disk, which has a copy of every shard.
+//! Estimates the disk usage of the largest queues from the local state store, which contains a
+//! replica of every shard.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,8 @@ use squorum_types::{QueueId, ShardId};
 
 use crate::proposals::ShardHandle;
 
-/// Partitions of a shard that are looked at: those with the most messages.
+/// Maximum number of partitions to measure in each shard. The partitions with the most messages are
+/// chosen.
 const PARTITIONS_MAX: usize = 256;
 
 pub(crate) fn queue_sizes<S: Store>(store: &S, shards: &[ShardHandle]) -> BTreeMap<QueueId, u64> {

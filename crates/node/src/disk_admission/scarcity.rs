@@ -1,9 +1,13 @@
-//! Who may still send while the members' disks have little room.
+//! Rations sends while disk space is low.
 //!
-//! 1. Between two looks at the disks all gateways together let in no more than a part of the room that
-//!    the fullest one had: what is on its way when it is full finds its place.
-//! 2. The more a queue holds, the more room it must leave. So the largest ones are refused first, and one
-//!    whose consumers keep up goes on to the last.
+//! Two rules apply:
+//!
+//! 1. Between two disk space checks, the gateways together admit only a fraction of the usable
+//!    space on the fullest disk. This leaves enough space for the messages that are still being
+//!    written when the disk is found to be full.
+//! 2. The larger a queue is, the more headroom it requires. Sends to the largest queues are
+//!    therefore rejected first, while a queue without a backlog accepts messages until no usable
+//!    space is left.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,11 +19,11 @@ use squorum_types::{NodeId, QueueId};
 
 use crate::disk_budget::room_to_leave;
 
-/// Looks at the disks until what was let in shows there, with each message in the log and in a file of
-/// the state.
+/// Number of disk space checks that it can take for an admitted message to be fully reflected in
+/// the free space. Each message is written twice, to the log and to the state store.
 const LOOKS: u64 = 4;
 
-/// A member's disk.
+/// The free and usable space on a member's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct MemberRoom {
     pub(crate) node: NodeId,
@@ -28,7 +32,7 @@ pub(crate) struct MemberRoom {
 }
 
 impl MemberRoom {
-    /// Whether a queue that holds so much takes no more messages.
+    /// Returns `true` if this disk lacks the headroom that a queue of `held_bytes` requires.
     pub(super) fn is_too_little_for(&self, held_bytes: u64) -> bool {
         self.usable_bytes < room_to_leave(held_bytes, self.space)
     }
@@ -37,14 +41,15 @@ impl MemberRoom {
 #[derive(Debug)]
 pub(crate) struct Scarcity {
     fullest: MemberRoom,
-    /// Bytes that the larger queues hold.
+    /// The estimated sizes of the largest queues, in bytes.
     queue_bytes: Arc<BTreeMap<QueueId, u64>>,
-    /// What this gateway may let in until the next look.
+    /// Number of bytes that this gateway may still admit before the next disk space check.
     left_bytes: AtomicU64,
 }
 
 impl Scarcity {
-    /// `gateways`: those that may let messages in at the same time.
+    /// Creates an allowance. `gateways` is the number of gateways that may be admitting messages
+    /// concurrently.
     pub(crate) fn new(
         fullest: MemberRoom,
         gateways: usize,
@@ -77,7 +82,7 @@ impl Scarcity {
         let queue = held_bytes.map(|bytes| format!(", and this queue holds {} MiB", bytes >> 20));
         ServiceError::DiskFull {
             reason: format!(
-                "the disk of node {node} is nearly full, {free} MiB of {total} MiB are free{}",
+                "the disk of node {node} is nearly full: {free} MiB of {total} MiB are free{}",
                 queue.unwrap_or_default()
             ),
         }
@@ -109,19 +114,20 @@ mod tests {
 
     #[test]
     fn the_largest_queue_is_refused_first() {
-        // A thirty-second of 320 MiB, and a sixteenth of the disk.
+        // The largest queue requires 42 MiB of headroom: 1/32 of its 320 MiB, plus 1/16 of the
+        // disk.
         let plenty = scarcity(42 * MIB);
         for queue in [1, 2, 3, 4].map(QueueId) {
             assert_eq!(plenty.admit(queue, 1_000), Ok(()));
         }
         let less = scarcity(41 * MIB);
         let Err(ServiceError::DiskFull { reason }) = less.admit(QueueId(1), 1_000) else {
-            panic!("the largest queue goes on");
+            panic!("a send to the largest queue should be rejected");
         };
         assert_eq!(
             reason,
-            "the disk of node 0000000000000007 is nearly full, 90 MiB of 512 MiB are free, and this \
-             queue holds 320 MiB"
+            "the disk of node 0000000000000007 is nearly full: 90 MiB of 512 MiB are free, \
+             and this queue holds 320 MiB"
         );
         assert_eq!(less.admit(QueueId(2), 1_000), Ok(()));
     }

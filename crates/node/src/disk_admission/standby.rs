@@ -1,14 +1,15 @@
-//! Disk admission while a member is in standby.
+//! Disk admission control while a member is in standby.
 //!
-//! Such a member does not store new messages now, but it must have room for them later. It therefore
-//! counts with the room that it would have without the other files on its disk.
+//! A member in standby does not store new messages, but it will need space for them when it catches
+//! up. Its usable space is therefore calculated as if the unrelated files that filled its disk had
+//! been removed.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use squorum_proto::cluster::SpaceReport;
 
-/// This node's own state, as the disk keeper last found it.
+/// This node's standby state, as last determined by the worker that monitors the disk.
 #[derive(Debug, Default)]
 pub(crate) struct Standby {
     is_on: AtomicBool,
@@ -30,8 +31,8 @@ impl Standby {
     }
 }
 
-/// Returns the room that `member` will have after catching up with `all` live members, or `None` if it
-/// is not in standby.
+/// Returns the usable space that `member` will have after it catches up, or `None` if it is not in
+/// standby. `all` contains the reports of all live members.
 pub(super) fn future_room(member: &SpaceReport, all: &[SpaceReport]) -> Option<u64> {
     let replicating = all.iter().filter(|report| !report.is_standby);
     let state_bytes = replicating.map(|report| report.state_bytes).max();

@@ -16,25 +16,27 @@ use super::keys::reuse_period;
 use super::labels::Labels;
 use super::service::service_failed;
 
-/// Stands for the digest of a sealed message, which is sealed with its body.
+/// Placeholder for the MD5 digest of an encrypted message. The real digest is encrypted together
+/// with the body.
 const NO_DIGEST: [u8; 16] = [0; 16];
 
-/// Why a message cannot be shown.
+/// An error returned when a stored message cannot be decoded or decrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum OpenError {
-    /// Another try, or another node, may open it.
+    /// The key is unavailable. A later attempt, or another node, may be able to decrypt the
+    /// message.
     #[error(transparent)]
     Closed(#[from] ServiceError),
-    /// Nobody opens it any more.
-    #[error("message {0} was changed on disk or on its way: it does not open")]
+    /// The message is corrupt and cannot be recovered.
+    #[error("could not decrypt message {0}: it was corrupted on disk or in transit")]
     Damaged(MessageId),
-    /// The same, where not even its id can be read.
-    #[error("the message at position {0} was changed on disk or on its way: it cannot be read")]
+    /// The message is so corrupt that its ID cannot be decoded.
+    #[error("could not decode the message at position {0}: it was corrupted on disk or in transit")]
     Unreadable(u64),
 }
 
 impl MessageKey {
-    /// The same message with everything sealed that its sender wrote, but for the group.
+    /// Encrypts every field of `envelope` that the sender supplied, except the message group ID.
     pub(crate) fn encrypt(&self, envelope: MessageEnvelope) -> MessageEnvelope {
         let content = EncryptedContent {
             body: envelope.body,
@@ -46,7 +48,7 @@ impl MessageKey {
         let mut room = self.key.room(content.encoded_len());
         content
             .encode(&mut room)
-            .expect("a vector grows as need be");
+            .expect("encoding into a Vec cannot fail");
         let encrypted = self.key.encrypt(&context(&self.name, envelope.id), room);
         MessageEnvelope {
             id: envelope.id,
@@ -64,8 +66,10 @@ impl MessageKey {
 }
 
 impl<S: Store> Encryptor<S> {
-    /// Returns the message as it was sent, or as its topic delivers it, and its time of sending. Waits
-    /// for the KMS until `kms_deadline` at most.
+    /// Decodes and decrypts a stored message, and returns it with its send time.
+    ///
+    /// A message that was published to a topic is returned in the form that its subscription
+    /// delivers. If a key has to be fetched from the KMS, this waits no longer than `kms_deadline`.
     pub(crate) async fn open(
         &self,
         queue: &QueueInfo,
@@ -93,7 +97,8 @@ impl<S: Store> Encryptor<S> {
     }
 }
 
-/// Returns the id that consumers see and the message group. Neither is encrypted.
+/// Returns the client-visible message ID and the message group ID. No key is needed, because
+/// neither field is encrypted.
 pub(crate) fn label_of(stored: &StoredMessage) -> Option<(MessageId, String)> {
     let (envelope, labels) = decode(stored).ok()?;
     Some((labels.message_id(envelope.id)?, envelope.group_id))
@@ -110,7 +115,8 @@ fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), OpenError
     let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
     let envelope = envelope.ok_or(OpenError::Unreadable(stored.seq))?;
-    // A ciphertext that has lost the name of its key is no body.
+    // An encrypted message whose key name was lost to corruption must not be delivered as if its
+    // ciphertext were the body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
         true => Err(OpenError::Damaged(envelope.id)),
         false => Ok((envelope, labels)),
@@ -135,7 +141,8 @@ fn decrypt(envelope: MessageEnvelope, key: &AccountKey) -> Result<MessageEnvelop
     })
 }
 
-/// What a ciphertext belongs to. Part of the persisted format.
+/// Returns the associated data that binds a ciphertext to its key name and message ID. This is part
+/// of the on-disk format.
 fn context(key: &str, id: MessageId) -> Vec<u8> {
     [key.as_bytes(), &[0], &id.0].concat()
 }

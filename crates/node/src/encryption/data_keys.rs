@@ -14,9 +14,10 @@ use tokio::time::{Instant, timeout_at};
 
 use super::unreadable::Unreadable;
 
-/// Envelopes name a KMS data key by this prefix and the wrapped key in base64.
+/// Prefix of the name of a KMS data key. The rest of the name is the wrapped key in base64.
 const PREFIX: &str = "kms:";
-/// A failure is reused for this long, so that a backlog under one bad key does not flood the KMS.
+/// Time for which a KMS error is cached. This prevents a backlog of messages with an unusable key
+/// from flooding the KMS with requests.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
 const FAILURES_MAX: usize = 4096;
 
@@ -59,7 +60,7 @@ impl DataKeys {
         }
     }
 
-    /// Generates a data key, and returns it with the name that envelopes use for it.
+    /// Generates a data key. Returns the name to store in envelopes, and the key itself.
     pub(super) async fn generate(&self, key_id: &str) -> Result<(String, UnwrappedKey), KmsError> {
         let cluster = self.cluster.to_string();
         let generated = self.kms()?.generate(key_id, &cluster).await?;
@@ -69,8 +70,10 @@ impl DataKeys {
         Ok((name, key))
     }
 
-    /// Returns a data key, from the cache if it is younger than `age_max`. A KMS call that outlasts
-    /// `deadline` continues in the background and fills the cache for the next caller.
+    /// Returns a data key, using the cached copy if it is younger than `age_max`.
+    ///
+    /// If the KMS has not responded by `deadline`, the request continues in the background and its
+    /// result is cached for the next caller.
     pub(crate) async fn get(
         self: &Arc<Self>,
         name: &str,
@@ -87,11 +90,12 @@ impl DataKeys {
         let call = tokio::spawn(async move { keys.decrypt(&owned_name, age_max).await });
         match timeout_at(deadline, call).await {
             Ok(Ok(result)) => result,
-            // As in any outage, an expired key is better than none.
+            // Treat a timeout like any other KMS outage, and fall back to an expired key if one is
+            // cached.
             _ => self
                 .cache
                 .cached(name, Duration::MAX)
-                .ok_or_else(|| KmsError::Unavailable("it has not responded yet".to_owned())),
+                .ok_or_else(|| KmsError::Unavailable("the request timed out".to_owned())),
         }
     }
 
@@ -124,6 +128,8 @@ impl DataKeys {
 
     fn kms(&self) -> Result<&Kms, KmsError> {
         let kms = self.kms.as_deref();
-        kms.ok_or_else(|| KmsError::Unavailable("this node has no --kms-endpoint".to_owned()))
+        kms.ok_or_else(|| {
+            KmsError::Unavailable("--kms-endpoint is not set on this node".to_owned())
+        })
     }
 }

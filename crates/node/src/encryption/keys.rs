@@ -14,23 +14,24 @@ use super::Encryptor;
 use super::service::service_failed;
 use crate::records::service_error;
 
-/// Keys in memory, at most.
+/// Maximum number of entries in each key cache.
 const CACHED_MAX: usize = 4096;
-/// Versions of an account's key, at most.
+/// Maximum number of versions of an account key.
 const VERSIONS_MAX: usize = 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct Known {
-    /// What seals for each account, as of a revision of meta's identities; `None`: nothing is sealed.
+    /// The current message key of each account, and the record store revision at which it was
+    /// looked up. The key is `None` if encryption at rest is disabled.
     encryption: HashMap<AccountId, (u64, Option<Arc<MessageKey>>)>,
-    /// By their names.
+    /// The account keys used for decryption, indexed by name.
     opening: HashMap<String, Arc<AccountKey>>,
 }
 
-/// Seals the messages of an account for a while.
+/// A short-lived data key that encrypts new messages.
 #[derive(Debug)]
 pub(crate) struct MessageKey {
-    /// Of the account's key that it is made from, as envelopes have it.
+    /// The name of the key from which this key was derived. It is stored in each envelope.
     pub(super) name: String,
     pub(super) key: DataKey,
     pub(super) made_at: Instant,
@@ -43,8 +44,11 @@ impl MessageKey {
 }
 
 impl<S: Store> Encryptor<S> {
-    /// What seals messages to a queue; `None` while nothing is sealed. Ready at once, but for the first message of an
-    /// account or a reuse period.
+    /// Returns the key that encrypts new messages for `queue`, or `None` if encryption at rest is
+    /// disabled.
+    ///
+    /// The key is normally cached. Only the first message of an account, or of a data key reuse
+    /// period, has to wait.
     pub(crate) async fn message_key(
         &self,
         queue: &QueueInfo,
@@ -112,7 +116,7 @@ impl<S: Store> Encryptor<S> {
         })
     }
 
-    /// Creates the account's first key if it has none.
+    /// Returns the newest key of an account, creating the first one if necessary.
     async fn newest_account_key(&self, account: &AccountId) -> Result<KeyRecord, RecordError> {
         let newest = self.records.update(|| {
             let all = RecordKey::account_keys(account);
@@ -125,7 +129,7 @@ impl<S: Store> Encryptor<S> {
         newest.await.map_err(|error| match error {
             ChangeError::Store(error) => error,
             ChangeError::Conflict | ChangeError::NotYet => RecordError::Unavailable {
-                reason: "the account has no key to seal messages with yet",
+                reason: "the account's encryption key has not been created yet",
             },
         })
     }
@@ -143,7 +147,8 @@ impl<S: Store> Encryptor<S> {
         (Change::default().put(&key, &record), record.value)
     }
 
-    /// Has messages sealed by a new key from now on. Answers its name.
+    /// Creates a new version of an account key and returns its name. Subsequent messages are
+    /// encrypted with the new version.
     pub(crate) async fn rotate_account_key(
         &self,
         account: &AccountId,
@@ -159,7 +164,7 @@ impl<S: Store> Encryptor<S> {
         let number = newest.number + 1;
         if number as usize > VERSIONS_MAX {
             return Err(ChangeError::from(RecordError::Unavailable {
-                reason: "the account has had too many keys",
+                reason: "the account key has reached the maximum number of versions",
             }));
         }
         self.records
@@ -176,7 +181,7 @@ impl<S: Store> Encryptor<S> {
         if let Some(key) = self.account_opening_key(name).map_err(key_failed)? {
             return Ok(Some(key));
         }
-        // Another node may have made the key a moment ago.
+        // Another node may have just created the key, so catch up with the leader and try again.
         Box::pin(self.records.meta.confirm()).await?;
         self.account_opening_key(name).map_err(key_failed)
     }
@@ -203,7 +208,7 @@ pub(super) fn reuse_period(queue: &QueueInfo) -> Duration {
     Duration::from_secs(queue.attributes.kms_data_key_reuse_period_seconds.into())
 }
 
-/// The record that the name of an account's key leads to.
+/// Returns the record key under which the named account key is stored.
 fn record_of(name: &str) -> Option<RecordKey> {
     let (account, number) = name.split_once('/')?;
     let account = AccountId::parse(account)?;
@@ -219,6 +224,6 @@ fn key_failed(error: RecordError) -> ServiceError {
 
 fn key_of(record: &KeyRecord) -> Result<Key, RecordError> {
     Key::from_slice(&record.key).ok_or_else(|| RecordError::Internal {
-        reason: "the key of an account has not 32 bytes".to_owned(),
+        reason: "the stored account key is not 32 bytes long".to_owned(),
     })
 }

@@ -1,4 +1,4 @@
-//! Fields that shards append to a stored envelope, outside its ciphertext.
+//! Unencrypted fields that shards append to a stored envelope.
 
 use squorum_proto::queue::id_change::Kind;
 use squorum_proto::queue::{self as proto, Addressee, IdChange};
@@ -19,7 +19,8 @@ impl Labels {
         }
     }
 
-    /// Returns the id that [`apply`](Self::apply) gives the message, without needing its key.
+    /// Returns the ID that the message will have after [`apply`](Self::apply). The message does not
+    /// have to be decrypted first.
     pub(super) fn message_id(&self, stored: MessageId) -> Option<MessageId> {
         let mut newest_first = self.id_changes.iter().rev();
         let moved = newest_first.find_map(|change| match &change.kind {
@@ -36,8 +37,10 @@ impl Labels {
         }
     }
 
-    /// Returns the time that consumers see as `SentTimestamp`. A FIFO dead letter is stored with the time
-    /// of its arrival, from which its retention counts, but shows the original time.
+    /// Returns the `SentTimestamp` to report to consumers.
+    ///
+    /// A message in a FIFO dead-letter queue is stored with its arrival time, which starts its
+    /// retention period. Consumers still see the time when it was originally sent.
     pub(super) fn sent_at(&self, stored: Timestamp) -> Timestamp {
         let newest_first = self.id_changes.iter().rev();
         let since_last_move =
@@ -46,14 +49,15 @@ impl Labels {
         first.map_or(stored, |change| Timestamp(change.sent_at_ms))
     }
 
-    /// Turns a decrypted envelope into the message that consumers see. Returns `None` if the stored
-    /// data is corrupt.
+    /// Converts a decrypted envelope into the message that is delivered to consumers. Returns
+    /// `None` if the stored data is corrupt.
     pub(super) fn apply(
         self,
         mut envelope: MessageEnvelope,
         is_fifo_queue: bool,
     ) -> Option<MessageEnvelope> {
-        // The signature of a notification covers its original id, so it is rendered first.
+        // Render the notification before changing the ID, because its signature covers the original
+        // ID.
         if let Some(addressee) = &self.addressee {
             envelope = notification::delivered(envelope, addressee, is_fifo_queue)?;
         }

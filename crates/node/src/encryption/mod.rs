@@ -1,17 +1,19 @@
-//! Encryption at rest: the gateway seals what clients send and what is secret of users before anything is
-//! proposed, so that logs, state, snapshots and what nodes say to each other hold ciphertext.
+//! Encryption at rest for messages.
+//!
+//! The gateway encrypts each message before proposing it and decrypts it on delivery. Logs, state
+//! stores, snapshots and traffic between nodes therefore contain only ciphertext. The state
+//! machines never inspect encrypted fields, so entries can be applied without any key. Secrets in
+//! the metadata group are encrypted by the [record store](crate::records).
 //!
 //! ```text
-//! keys       the keys of accounts, and the data keys made from them
-//! content    what of a message is sealed
-//! rows       records of meta that hold secrets
-//! service    the KMS keys that queues name
-//! data_keys  unwraps the data keys of stored messages
-//! unreadable the messages whose data keys are unavailable
-//! state      whether this node can encrypt and decrypt
+//! keys        account keys and the data keys derived from them
+//! content     encryption and decryption of message fields
+//! labels      unencrypted fields that shards append to a message
+//! queue_keys  KMS keys that queues select with KmsMasterKeyId
+//! data_keys   unwrapping of the KMS data keys of stored messages
+//! unreadable  tracking of messages whose data keys are unavailable
+//! state       whether this node has the keys that it needs
 //! ```
-//!
-//! `apply` looks into nothing that is sealed, and needs no key.
 
 mod content;
 mod data_keys;
@@ -40,12 +42,13 @@ use crate::records::RecordStore;
 pub(crate) struct Encryptor<S> {
     records: Arc<RecordStore<S>>,
     pub(crate) service: Option<KmsOptions>,
-    // Held for a lookup or an insertion.
+    // This lock is only held for a single lookup or insertion.
     known: Mutex<Known>,
     queue_keys: QueueKeys,
     pub(crate) data_keys: Arc<DataKeys>,
     pub(crate) kms_state: Mutex<KmsState>,
-    /// The name of the cluster's master key, if it has one, as of a revision of meta's identities.
+    /// The cached name of the cluster's master key, if there is one, and the record store revision
+    /// at which it was read.
     current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
 }
 
@@ -67,7 +70,8 @@ impl<S> Encryptor<S> {
         }
     }
 
-    /// Where a service's keys are kept once they are open.
+    /// Returns the KMS settings and the key ring that holds the unwrapped master keys, or `None` if
+    /// no KMS is configured.
     pub(crate) fn service_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
         let ring = self.records.master_key_ring.as_deref();
         self.service.as_ref().zip(ring)

@@ -1,4 +1,4 @@
-//! Keys that an external service keeps: the master key, and those that queues name by `KmsMasterKeyId`.
+//! KMS settings, and the data keys of queues that select a KMS key with `KmsMasterKeyId`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,42 +13,44 @@ use tokio::time::Instant;
 use super::Encryptor;
 use super::keys::{MessageKey, reuse_period};
 
-/// The key of SQS itself, which is the account's here.
+/// The alias of the AWS managed key for SQS. Squorum uses the account key in its place.
 const OWN_ALIAS: &str = "alias/aws/sqs";
-/// Queues that `squorum status` names for an unknown key, at most.
+/// Maximum number of queues with an unknown KMS key that `squorum status` lists.
 const UNKNOWN_MAX: usize = 16;
 
-/// An external service, and its key that seals the master key.
+/// A KMS client, and the ID of the KMS key that wraps the cluster's master key.
 #[derive(Clone, Debug)]
 pub struct KmsOptions {
     pub kms: Arc<Kms>,
     pub key_id: String,
 }
 
-/// What this node has of the keys that queues name.
+/// Cached data keys for queues that set `KmsMasterKeyId`.
 #[derive(Debug, Default)]
 pub(super) struct QueueKeys {
-    /// By key id.
+    /// Data keys, indexed by KMS key ID.
     encryption: KeyCache<Arc<MessageKey>>,
-    /// The same for queues that are older than the master key; `None`: the service does not know the id.
+    /// Data keys for queues that were created before the cluster started using a KMS. A value of
+    /// `None` means that the KMS key does not exist.
     inherited: KeyCache<Option<Arc<MessageKey>>>,
-    /// Queues whose key id the service does not know, with that id.
-    // Held for a lookup or an insertion.
+    /// The queues whose KMS key does not exist, each with the key ID that it specifies.
+    // This lock is only held for a single lookup or insertion.
     unknown: Mutex<BTreeMap<QueueId, String>>,
 }
 
 impl<S: Store> Encryptor<S> {
-    /// The service's key that a queue's messages are to be sealed by, if there is a service.
+    /// Returns the ID of the KMS key that `queue` selects. Returns `None` if the queue uses the
+    /// account key or no KMS is configured.
     pub(crate) fn service_key_of<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
         self.service.as_ref()?;
         let key_id = queue.attributes.kms_master_key_id.as_deref()?;
         (!key_id.is_empty() && key_id != OWN_ALIAS).then_some(key_id)
     }
 
-    /// A data key of the service for a queue's messages.
+    /// Returns a KMS data key for encrypting new messages in `queue`.
     ///
-    /// The key id of a queue that predates the cluster's use of a KMS was never checked. If the KMS does not
-    /// know it, this returns `None`, and the account's key is used.
+    /// If the queue was created before `kms_since`, its key ID was never validated. When such a key
+    /// does not exist in the KMS, this returns `None` and the caller falls back to the account key.
     pub(super) async fn kms_message_key(
         &self,
         queue: &QueueInfo,
@@ -81,7 +83,7 @@ impl<S: Store> Encryptor<S> {
         Ok(key)
     }
 
-    /// Queues for which the account's key seals, because the service does not know theirs.
+    /// Returns the queues that fall back to the account key because their KMS key does not exist.
     pub(crate) fn queues_with_unknown_keys(&self) -> Vec<Arc<QueueInfo>> {
         let mut queues = Vec::new();
         self.queue_keys.unknown.lock().retain(|id, key_id| {
@@ -106,7 +108,10 @@ impl<S: Store> Encryptor<S> {
     }
 }
 
-/// The details of an outage are for operators, who find them in the log and in `squorum status`.
+/// Converts a KMS error into the error returned to the client.
+///
+/// The details of an outage are omitted. Operators can find them in the log and in
+/// `squorum status`.
 pub(super) fn service_failed(error: KmsError) -> ServiceError {
     match error {
         KmsError::Rejected(rejection) => ServiceError::KeyDenied {

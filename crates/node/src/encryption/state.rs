@@ -1,4 +1,5 @@
-//! Tells whether this node can encrypt and decrypt, for readiness, status and metrics.
+//! Reports whether this node can encrypt and decrypt. The result is used for readiness checks,
+//! status findings and metrics.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +10,12 @@ use squorum_store::Store;
 
 use super::Encryptor;
 
-/// The results of this node's KMS calls for master keys.
+/// The results of this node's KMS requests for master keys.
 #[derive(Debug, Default)]
 pub(crate) struct KmsState {
-    /// The ARN of the KMS key that wraps each master key, by the master key's id.
+    /// The ARN of the KMS key that wraps each master key, indexed by master key ID.
     pub(crate) arns: BTreeMap<String, String>,
-    /// The error of the last attempt to unwrap, check or create a master key.
+    /// The error from the most recent attempt to unwrap, verify or create a master key.
     pub(crate) failure: Option<String>,
 }
 
@@ -40,15 +41,16 @@ impl<S: Store> Encryptor<S> {
         (!has_it).then(|| current.to_string())
     }
 
-    /// Explains why the node cannot serve if it lacks the master key.
+    /// Returns the reason why this node is not ready if it lacks the master key, or `None`
+    /// otherwise.
     pub(crate) fn master_key_problem(&self) -> Option<String> {
         let name = self.missing_master_key()?;
         let cause = match (&self.service, self.records.master_keys()) {
             (Some(_), _) => self
                 .kms_failure()
-                .unwrap_or_else(|| "the KMS has not provided it".to_owned()),
-            (None, Some(_)) => "its --master-key-file does not contain that key".to_owned(),
-            (None, None) => "it has neither --master-key-file nor --kms-endpoint".to_owned(),
+                .unwrap_or_else(|| "the key has not been fetched from the KMS yet".to_owned()),
+            (None, Some(_)) => "the key is not in --master-key-file".to_owned(),
+            (None, None) => "neither --master-key-file nor --kms-endpoint is set".to_owned(),
         };
         Some(format!("this node lacks the master key {name}: {cause}"))
     }

@@ -1,7 +1,8 @@
-//! The messages that this node has recently failed to decrypt, for status findings and metrics.
+//! Tracks the messages that this node has recently failed to decrypt, for status findings and
+//! metrics.
 //!
-//! An entry is removed when its key works again, when its queue is empty, or when no receive or peek has
-//! met the key for [`LIFETIME`].
+//! An entry is removed when its key becomes available, when its queue is empty, or when no receive
+//! or peek has needed the key for [`LIFETIME`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,7 +16,7 @@ use tokio::time::Instant;
 const LIFETIME: Duration = Duration::from_secs(15 * 60);
 const QUEUES_MAX: usize = 32;
 const KEYS_PER_QUEUE_MAX: usize = 1_000;
-/// The count of a queue stops at this number.
+/// Maximum number of unreadable messages that are counted for one queue.
 const MESSAGES_PER_QUEUE_MAX: usize = 10_000;
 const NAMED_MESSAGES_MAX: usize = 3;
 
@@ -48,7 +49,7 @@ impl Unreadable {
             return;
         }
         let entry = queues.entry(queue.id).or_insert_with(|| {
-            tracing::warn!(queue = %queue.name, %message, reason, "a message cannot be decrypted and stays in its queue");
+            tracing::warn!(queue = %queue.name, message_id = %message, reason, "could not decrypt a message; it remains in its queue");
             InQueue {
                 arn: queue.arn().to_string(),
                 reason: String::new(),

@@ -1,4 +1,4 @@
-//! Makes an observation of what the node's parts know.
+//! Collects an [`Observation`] from the components of a node.
 
 use std::time::Duration;
 
@@ -14,7 +14,9 @@ use crate::node::{Inner, Node};
 use crate::proposals::ShardHandle;
 
 impl<S: Store> Node<S> {
-    /// The node as it is now. Looks at every partition that holds messages and is led here.
+    /// Returns a snapshot of this node's metrics.
+    ///
+    /// The cost is proportional to the number of non-empty partitions, because each one is visited.
     pub fn observe(&self) -> Observation {
         let inner = &self.inner;
         let gateway = &inner.gateway;
@@ -123,7 +125,8 @@ pub(super) fn leads(shard: &ShardHandle) -> bool {
     shard.group.leadership().leader == Some(shard.group.node())
 }
 
-/// How far the other replicas of a group are behind, if this node leads it.
+/// Returns the replication lag of the group's other replicas. The list is empty unless this node is
+/// the leader.
 fn replicas<O: Send + 'static>(group: &Group<O>) -> Vec<ReplicaLag> {
     let last_log_index = group.last_log_index().unwrap_or(0);
     let others = group.replication().into_iter();

@@ -1,7 +1,7 @@
-//! What a node shows of itself to its operators.
+//! Metrics and cluster status for operators.
 //!
-//! Hot paths add to [`Figures`]; whoever wants to see them asks for an [`Observation`], which is
-//! made at that moment and costs the node nothing before.
+//! Hot paths only update the counters in [`NodeMetrics`](crate::metrics::NodeMetrics). An
+//! [`Observation`] is assembled on demand, so it costs nothing until it is requested.
 
 mod collect;
 mod observation;

@@ -1,4 +1,4 @@
-//! A node at one moment, in plain values. How it is shown is for others to say.
+//! A snapshot of a node's metrics as plain values. Formatting is left to the caller.
 
 use std::time::Duration;
 
@@ -13,20 +13,20 @@ use crate::metrics::{AdmissionObservation, CommandCounts};
 use crate::operations::QueueMessages;
 use crate::traffic::QueueCounters;
 
-/// All that a node tells of itself. Counters begin with the process.
+/// A snapshot of all metrics of a node. Counters start at zero when the process starts.
 #[derive(Clone, Debug)]
 pub struct Observation {
     pub node: NodeId,
-    /// What people call it; empty: nothing.
+    /// The human-readable name of the node, or an empty string if it has none.
     pub name: String,
-    /// Feature level of the cluster.
+    /// The current feature level of the cluster.
     pub feature_level: u32,
     pub members: MemberCounts,
-    /// Meta first, then the shards in order.
+    /// The metadata group, followed by the shards in order.
     pub groups: Vec<GroupObservation>,
     pub log: LogObservation,
     pub snapshots: SnapshotCounts,
-    /// How long each took.
+    /// A histogram of checkpoint durations.
     pub checkpoints: DurationCounts,
     pub commands: CommandCounts,
     pub admission: AdmissionObservation,
@@ -38,42 +38,44 @@ pub struct Observation {
 
 #[derive(Clone, Debug, Default)]
 pub struct EncryptionObservation {
-    /// The node has keys, but the cluster does not encrypt yet.
+    /// Whether this node is configured for encryption at rest but the cluster has not enabled it
+    /// yet.
     pub is_pending: bool,
     pub is_kms_failing: bool,
-    /// The ARNs of queues, each with its number of messages that this node cannot decrypt.
+    /// The number of messages that this node cannot decrypt, for each affected queue ARN.
     pub unreadable: Vec<(String, u64)>,
 }
 
-/// What deserves a name of its own, so that an observation is bounded however many queues there are.
+/// Per-queue metrics. Only a limited number of queues are reported individually, so the size of an
+/// observation does not depend on the number of queues.
 #[derive(Clone, Debug, Default)]
 pub struct QueuesByName {
-    /// What clients did through this node.
+    /// Message counters for the requests that this node has handled.
     pub counters: QueueCounters,
-    /// Queues with counters of their own, those with the most messages and those with the oldest ones; in
-    /// order.
+    /// The queues that are reported individually, sorted by key. These are the queues that have
+    /// their own counters, the largest queues, and the queues with the oldest messages.
     pub queues: Vec<NamedQueue>,
 }
 
 #[derive(Clone, Debug)]
 pub struct NamedQueue {
     pub key: QueueKey,
-    /// In partitions that this node leads.
+    /// The messages in those partitions of the queue that this node leads.
     pub messages: QueueMessages,
-    /// Other queues send it their dead letters.
+    /// Whether this queue is the dead-letter queue of another queue.
     pub takes_dead_letters: bool,
 }
 
-/// How many nodes the cluster has and this one hears.
+/// The number of active members, and the number that this node considers alive.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct MemberCounts {
     pub all: usize,
     pub alive: usize,
-    /// This node has heard no majority for too long to serve.
+    /// Whether this node has been unable to reach a majority for so long that it rejects requests.
     pub cut_off: bool,
 }
 
-/// A group as this node's replica sees it.
+/// The state of a Raft group according to the local replica.
 #[derive(Clone, Debug)]
 pub struct GroupObservation {
     pub name: String,
@@ -82,13 +84,13 @@ pub struct GroupObservation {
     pub term: u64,
     pub applied_index: u64,
     pub last_log_index: u64,
-    /// Times that this node heard of another leader than before.
+    /// Number of leader changes that this node has observed.
     pub leader_changes: u64,
-    /// Of the other replicas, if this node leads.
+    /// The lag of each of the other replicas. The list is empty unless this node is the leader.
     pub replicas: Vec<ReplicaLag>,
 }
 
-/// What a replica has yet to be sent, or to acknowledge.
+/// The number of log entries that a replica has not acknowledged yet.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaLag {
     pub node: NodeId,
@@ -97,13 +99,15 @@ pub struct ReplicaLag {
 
 #[derive(Clone, Debug, Default)]
 pub struct LogObservation {
-    /// Room in the file system that it lies in, if that says so.
+    /// The free and total space of the file system that contains the log, if the file system
+    /// reports them.
     pub space: Option<Space>,
-    /// What messages may still take of it.
+    /// Disk space available for new messages.
     pub usable_bytes: u64,
-    /// Other files have filled the disk, and the node has stopped replicating shards.
+    /// Whether the node has stopped replicating shards because unrelated files have filled the
+    /// disk.
     pub is_standby: bool,
-    /// Held by segments that are not freed yet.
+    /// Disk space used by the log segments that have not been freed yet.
     pub disk_bytes: u64,
     pub segments: u64,
     pub written_bytes: u64,
@@ -111,25 +115,28 @@ pub struct LogObservation {
     pub syncs: u64,
     pub queued_bytes: u64,
     pub tail_bytes: u64,
-    /// For how long the write and sync in progress have been running.
+    /// Elapsed time of the write and sync that are currently in progress.
     pub sync_in_progress: Duration,
-    /// How long each batch took to write and sync.
+    /// A histogram of the time taken to write and sync each batch.
     pub sync_times: DurationCounts,
 }
 
-/// Of the partitions that this node leads, so that the sum over all nodes is the cluster's.
+/// Message counts for the partitions that this node leads. Summing them over all nodes gives the
+/// totals for the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageTotals {
     pub visible: u64,
     pub in_flight: u64,
     pub delayed: u64,
-    /// Messages on their way to other shards; until they arrive they are in no queue.
+    /// Number of messages that are being transferred to other shards. They are not counted in any
+    /// queue until they arrive.
     pub in_transfer: u64,
-    /// Partitions with messages.
+    /// Number of partitions that contain messages.
     pub partitions: u64,
-    /// Age of the oldest message that is not deleted, as far as it is known. After a start, a partition
-    /// is known once an entry has touched it.
+    /// Age of the oldest message that has not been deleted. After a restart, a partition is
+    /// included only once a log entry has been applied to it.
     pub oldest_age: Duration,
-    /// Tenants of standard queues that wait behind others for being noisy, once for each partition.
+    /// Number of noisy tenants in standard queues, whose messages are delivered after those of
+    /// other tenants. A tenant is counted once per partition.
     pub noisy_tenants: u64,
 }

@@ -1,4 +1,4 @@
-//! Queues that deserve names of their own in an observation.
+//! Selects the queues that are reported individually in metrics.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,8 @@ use super::observation::{NamedQueue, QueuesByName};
 use crate::node::Inner;
 use crate::operations::QueueMessages;
 
-/// So many queues with the most messages have names, and so many with the oldest ones.
+/// Number of queues selected by message count. The same number is selected by the age of their
+/// oldest message.
 const CONSPICUOUS: usize = 200;
 
 impl<S: Store> Inner<S> {
@@ -21,13 +22,15 @@ impl<S: Store> Inner<S> {
         let counters = self.gateway.activity.traffic.counters();
         let led = self.gateway.queue_messages(leads);
         let mut named = BTreeMap::new();
-        // All members choose by what the whole queue holds, so that its parts add up.
+        // Rank queues by all of their partitions, not just the ones that this node leads. Every
+        // member then selects the same queues, so their per-node values can be summed.
         for queue in conspicuous(&self.gateway.queue_messages(|_| true)) {
             if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
                 named.insert(QueueKey::of(&info), queue);
             }
         }
-        // Empty queues are reported, too, or their curves would end.
+        // Report queues that have their own counters even when they are empty. Otherwise their time
+        // series would have gaps.
         for (key, _) in &counters.named {
             if let Ok(Some(info)) = self.gateway.groups.meta.find_locally(key) {
                 named.insert(key.clone(), info.id);

@@ -8,12 +8,13 @@ use crate::node::Node;
 use crate::proposals::feature_levels;
 
 impl<S: Store> Node<S> {
-    /// How the cluster is, as this node sees it.
+    /// Returns the status of the cluster from this node's point of view.
     pub fn status(&self) -> ClusterStatus {
         let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
         let levels = feature_levels(known, &gateway.groups.meta, &gateway.groups.shards);
         let mut status = self.inner.members.status(levels);
-        // The commands that this finding recommends need a majority.
+        // Omit the authentication finding if there is no quorum, because the commands that it
+        // recommends would fail.
         if let Ok(access) = gateway.access_now()
             && status.health != ClusterHealth::NoQuorum
         {

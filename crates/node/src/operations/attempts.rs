@@ -1,4 +1,5 @@
-//! Attempts whose queue is not there: an earlier attempt of the same call may have deleted it.
+//! Handles a retried request whose queue no longer exists, possibly because an earlier attempt of
+//! the same request deleted it.
 
 use squorum_meta::command::{
     CancelMoveOutcome, DeleteQueue, DeleteQueueOutcome, PermissionOutcome, PurgeOutcome,
@@ -12,11 +13,13 @@ use squorum_types::{Caller, QueueId};
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-/// No queue has this id: a command about it does nothing, but counts as an attempt.
+/// An ID that is never assigned to a queue. A command that refers to it has no effect, but is still
+/// recorded as an attempt.
 const NO_QUEUE: QueueId = QueueId(0);
 
 impl<S: Store> Gateway<S> {
-    /// What others of the caller's attempts have done.
+    /// Returns the effect of another attempt of the caller's request, or `None` if no other attempt
+    /// has had an effect.
     pub(crate) async fn effect_of_attempts(
         &self,
         caller: &Caller,

@@ -1,4 +1,4 @@
-//! One operation on one partition, with what it takes to bring it through.
+//! Executes one operation on one partition, and retries it after recoverable rejections.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,16 +14,19 @@ use crate::error::internal;
 use crate::operations::Gateway;
 use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms, unexpected};
 
-/// Refusals that one call may see: each has a cure, and cures need few rounds.
+/// Maximum number of attempts for one operation. Each recoverable rejection is normally resolved
+/// within a few attempts.
 const ROUNDS_MAX: usize = 16;
 const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
 
 impl<S: Store> Gateway<S> {
-    /// Has the shard apply the operation that `make` makes for the queue. A shard that lacks the queue
-    /// is told of it; one that has a newer version makes this node read that. Then `make` is called
-    /// again, so whatever depends on attributes has to come from the queue that `make` is given.
+    /// Proposes the operation that `build` returns, and waits for the shard to apply it.
     ///
-    /// Also answers the queue in the version that the shard has.
+    /// If the shard does not have this version of the queue yet, the gateway sends it the queue's
+    /// settings. If the shard has a newer version, the gateway loads that version. In both cases
+    /// `build` is called again, so it must read all queue attributes from its argument.
+    ///
+    /// Returns the result, together with the version of the queue that the shard used.
     pub(super) async fn call(
         &self,
         queue: &Arc<QueueInfo>,
@@ -41,12 +44,13 @@ impl<S: Store> Gateway<S> {
             match rejection {
                 RejectionReason::VersionUnknown => {
                     match session.propose(self.groups.meta.configure(&queue)?).await {
-                        // The next round meets the same refusal.
+                        // Ignore a rejection here, because the next attempt will report it again.
                         Ok(_) | Err(OperationError::Rejected(_)) => {}
                         Err(error) => return Err(error),
                     }
                 }
-                // Boxed, because it is rare and would make the future of every call large.
+                // Box this rarely used future so that it does not increase the size of every
+                // request's future.
                 RejectionReason::VersionOld => queue = Box::pin(self.newer(&queue)).await?,
                 RejectionReason::WindowFull => tokio::time::sleep(WINDOW_FULL_PAUSE).await,
                 _ => return Err(OperationError::Rejected(rejection)),
@@ -55,12 +59,12 @@ impl<S: Store> Gateway<S> {
         Err(ServiceError::Throttled.into())
     }
 
-    /// The queue in a later version than this one, which a shard has refused.
+    /// Loads the current version of a queue after a shard has rejected `queue` as outdated.
     async fn newer(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
         let known = self.groups.meta.queue(queue.id)?;
         let found = match known {
             Some(found) if found.version > queue.version => Some(found),
-            // This replica is behind.
+            // The local replica is behind the shard, so wait for it to catch up.
             _ => {
                 self.groups.meta.confirm().await?;
                 self.groups.meta.queue(queue.id)?
@@ -74,11 +78,11 @@ impl<S: Store> Gateway<S> {
         self.groups
             .shards
             .get(usize::from(shard.0))
-            .ok_or_else(|| internal("shard is not known"))
+            .ok_or_else(|| internal("the partition maps to a shard that does not exist"))
     }
 }
 
-/// Results of a command that has one for each message.
+/// Extracts the per-message results from the outcome of a delete or a visibility change.
 pub(super) fn entry_results(
     answer: Result<(CommandResult, Arc<QueueInfo>), OperationError>,
     expired: MessageError,
@@ -97,7 +101,7 @@ pub(super) fn entry_results(
     Ok(results.collect())
 }
 
-/// What a whole call's failure means for one of its messages.
+/// Converts the failure of an operation into the error reported for each of its messages.
 pub(super) fn message_error(error: &ServiceError) -> MessageError {
     match error {
         ServiceError::Throttled => MessageError::Throttled,

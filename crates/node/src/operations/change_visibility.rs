@@ -1,4 +1,4 @@
-//! ChangeMessageVisibility and ChangeMessageVisibilityBatch.
+//! Implements `ChangeMessageVisibility` and `ChangeMessageVisibilityBatch`.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! DeleteMessage and DeleteMessageBatch; also what they share with ChangeMessageVisibility: handles.
+//! Implements `DeleteMessage` and `DeleteMessageBatch`. The code that decodes receipt handles is
+//! also used by `ChangeMessageVisibility`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,8 @@ use crate::proposals::Terms;
 
 type Results = Vec<Result<(), MessageError>>;
 
-/// The entries of a call by the partition that their handles name, each with its position.
+/// The entries of a request, grouped by partition. Each entry is paired with its index in the
+/// request.
 pub(super) type ByPartition = BTreeMap<PartitionId, Vec<(usize, DeliveryReference)>>;
 
 impl<S: Store> Gateway<S> {
@@ -47,7 +49,10 @@ impl<S: Store> Gateway<S> {
         merge(results, join_all(calls).await)
     }
 
-    /// Reads handles; those that are none of this queue's are answered at once.
+    /// Decodes receipt handles and groups them by partition.
+    ///
+    /// The returned results already contain an error for each handle that is invalid or belongs to
+    /// another queue.
     pub(super) fn sort_handles<'a>(
         &self,
         queue: &QueueInfo,
@@ -83,9 +88,11 @@ impl<S: Store> Gateway<S> {
         Ok((by_partition, results))
     }
 
-    /// Returns the error for a receipt handle that `issuer` issued instead of `queue`.
+    /// Returns the error for a receipt handle that was issued by the queue `issuer` but used with
+    /// `queue`.
     fn foreign_handle(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
-        // Ids increase, so a replica that knows `queue` has seen every earlier queue created.
+        // Queue IDs are assigned in increasing order. The local replica contains `queue`, so a
+        // missing queue with a lower ID must have been deleted.
         if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
             MessageError::ReceiptHandleOfDeletedQueue
         } else {
@@ -94,14 +101,15 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// What a partition answered for its entries.
+/// The entries that were sent to one partition, and their results.
 pub(super) type PartitionResults = (
     Vec<(usize, DeliveryReference)>,
     Result<Results, ServiceError>,
 );
 
-/// Puts the partitions' answers in the order of the call's entries. A failure is the whole call's
-/// only if no entry has an answer of its own.
+/// Merges the results from all partitions in the order of the request's entries.
+///
+/// The request as a whole fails only if every entry belongs to a partition that failed.
 pub(super) fn merge(
     mut results: Results,
     answers: Vec<PartitionResults>,

@@ -1,4 +1,4 @@
-//! Who would be refused if the cluster were closed, as every member has seen it.
+//! Collects, from all members, the requests that would be denied if authentication were enabled.
 
 use std::time::Duration;
 
@@ -11,16 +11,18 @@ use tokio::time::Instant;
 
 use crate::operations::Gateway;
 
-/// Time for another member to say what it has seen. Members that do not answer in time are named.
+/// Timeout for fetching another member's denials. Members that time out are listed in the result.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 impl<S: Store> Gateway<S> {
-    /// Where this node's ports note whom they would refuse.
+    /// Returns the table in which this node records the requests that it would deny if
+    /// authentication were enabled.
     pub fn local_denials(&self) -> &std::sync::Arc<ObservedDenials> {
         &self.activity.denials
     }
 
-    /// What all members have seen, the latest first, and who does not say.
+    /// Returns the denials recorded by all members, newest first, and the members that did not
+    /// respond.
     pub async fn denials(&self) -> (Vec<ObservedDenial>, Vec<NodeId>) {
         let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;

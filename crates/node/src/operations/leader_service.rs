@@ -1,4 +1,4 @@
-//! Answers other nodes' gateways.
+//! Handles RPCs from the gateways of other nodes.
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -25,23 +25,26 @@ use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
 use crate::traffic;
 
-/// Time limit of calls for which the caller sets none.
+/// Timeout for RPCs that do not specify their own deadline.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The service of the peers' port; see `gateway.proto`.
+/// The server for the `Gateway` service that is defined in `gateway.proto`. It runs on the peer
+/// port.
 pub(crate) struct LeaderService<S> {
     pub(crate) started: Started<S>,
     pub(crate) starting_meta: StartingMeta<S>,
 }
 
-/// Meta's handle while the node is starting. Meta's leader must accept the command that creates the
-/// cluster from another founder, because it may be unable to make that command itself.
+/// The handle to the metadata group while the node is still starting.
+///
+/// The leader of the metadata group may be unable to build the bootstrap command itself. It must
+/// therefore accept that command from another bootstrap node before its own gateway exists.
 pub(crate) type StartingMeta<S> = Arc<OnceLock<Weak<MetaHandle<S>>>>;
 
 impl<S: Store> LeaderService<S> {
     fn gateway(&self) -> Result<Arc<Gateway<S>>, Status> {
         let gateway = self.started.get();
-        gateway.ok_or_else(|| Status::unavailable("the node has not started yet"))
+        gateway.ok_or_else(|| Status::unavailable("the node is still starting"))
     }
 }
 
@@ -170,6 +173,6 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     }
 }
 
-fn malformed(what: &'static str) -> Status {
-    Status::invalid_argument(format!("malformed {what}"))
+fn malformed(field: &'static str) -> Status {
+    Status::invalid_argument(format!("malformed {field}"))
 }

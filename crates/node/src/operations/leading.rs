@@ -1,5 +1,7 @@
-//! Answers about a partition from the state of whoever leads its shard, without proposing anything but
-//! the passing of time.
+//! Reads the state of a partition from the leader of its shard.
+//!
+//! These reads do not go through the log. The only command that they may propose is a tick, which
+//! processes expired timers.
 
 use std::time::Duration;
 
@@ -14,12 +16,14 @@ use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::proposals::{ShardHandle, SubmitError};
 
-/// Between two tries to find a partition's leader.
+/// Delay between attempts to reach the leader of a partition.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 impl<S: Store> Gateway<S> {
-    /// Asks this node, if it leads the partition's shard, or the node that does, until one has answered
-    /// or the deadline is over.
+    /// Runs a query on the leader of the partition's shard, retrying until `deadline`.
+    ///
+    /// `local` is tried first. If it reports that another node is the leader, `remote` is called
+    /// with that node's ID.
     pub(super) async fn ask_leader<T, Here, There>(
         &self,
         partition: PartitionId,
@@ -47,14 +51,16 @@ impl<S: Store> Gateway<S> {
                 }
             }
             if self.cluster.view.is_cut_off() || Instant::now() >= deadline {
-                return Err(unavailable("no leader has answered"));
+                return Err(unavailable("could not reach the leader of the shard"));
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
 
-    /// Lets what is due in a partition happen, if this node leads its shard. `Err` names the leader
-    /// instead, if another node is known to lead.
+    /// Processes the expired timers of a partition by proposing a tick, if any are due.
+    ///
+    /// Fails if this node is not the leader of the shard. The error contains the current leader, if
+    /// known.
     pub(super) async fn let_due_happen(
         &self,
         shard: &ShardHandle,
@@ -74,7 +80,8 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// Whether this node may answer from its own state.
+/// Checks that this node is the shard's leader and may serve reads from its local state. The error
+/// contains the current leader, if known.
 pub(super) fn leads(shard: &ShardHandle) -> Result<(), Option<NodeId>> {
     if shard.group.can_serve_locally() {
         Ok(())

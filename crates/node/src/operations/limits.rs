@@ -1,4 +1,4 @@
-//! How much a gateway does at once. Whoever comes beyond that is refused.
+//! Limits on the work that a gateway accepts. Requests that exceed a limit are rejected.
 
 use std::sync::Arc;
 
@@ -6,16 +6,17 @@ use tokio::sync::Semaphore;
 
 use crate::options::NodeOptions;
 
-/// How many looks at messages run at once. Each may read some MiB from the disk, and none is urgent.
+/// Maximum number of concurrent peeks. The limit is low because a peek can read several MiB from
+/// disk and is never urgent.
 const PEEKS_MAX: usize = 2;
 
 pub(crate) struct Limits {
-    /// KiB of messages on their way to the log.
+    /// Limits the total size of pending sends. Each permit represents 1 KiB.
     pub(super) send_kibibytes: Arc<Semaphore>,
-    /// Receives on their way or waiting.
+    /// Limits the number of concurrent receives, including waiting long polls.
     pub(super) receives: Arc<Semaphore>,
     pub(super) peeks: Semaphore,
-    /// Messages of one queue in flight.
+    /// Maximum number of in-flight messages per queue.
     pub(super) in_flight_max: u64,
     /// Whether the 60-second waits before recreating a queue and between purges are disabled.
     pub(super) immediate_recreate_and_purge: bool,

@@ -1,4 +1,4 @@
-//! Where a queue lies, for operators and tests.
+//! Reports which shards and leaders serve a queue. This is used by operators and tests.
 
 use squorum_meta::QueueKey;
 use squorum_store::Store;
@@ -8,17 +8,17 @@ use squorum_types::{AccountId, NodeId, QueueName, Region, ShardId};
 use crate::operations::Gateway;
 use crate::routing;
 
-/// One partition of a queue.
+/// The location of one partition of a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionPlace {
     pub partition: u16,
     pub shard: ShardId,
-    /// As far as the node that was asked knows.
+    /// The leader of the shard according to the node that handled the request, if known.
     pub leader: Option<NodeId>,
 }
 
 impl<S: Store> Gateway<S> {
-    /// The partitions of a queue, in order.
+    /// Returns the location of each partition of a queue, ordered by partition index.
     pub async fn locate_queue(
         &self,
         account: AccountId,
@@ -39,7 +39,8 @@ impl<S: Store> Gateway<S> {
                 shard,
                 leader: handle
                     .and_then(|handle| handle.group.leadership().leader)
-                    // A replica that is cut off remembers who led.
+                    // A replica that is partitioned from the cluster still reports the last leader
+                    // that it saw.
                     .filter(|leader| self.cluster.view.is_alive(*leader)),
             }
         });

@@ -1,10 +1,11 @@
-//! What a gateway does for clients: one file a call, or a few that belong together.
+//! The client operations that the [`Gateway`] executes. Each file implements one API action or a
+//! few related actions.
 //!
-//! ```text
-//!  QueueService ──► queues, tags, permissions, moves: meta decides, shards hear of it
-//!               ──► send, receive, delete, change_visibility ──► call: one operation of one partition
-//!  Topics       ──► publish: one operation of the topic's shard
-//! ```
+//! - Queue management (`queues`, `tags`, `permissions`, `moves`) proposes a command to the metadata
+//!   group, and then propagates the change to the shards if they are affected.
+//! - Message operations (`send`, `receive`, `delete`, `change_visibility`) use `execute` to run one
+//!   operation on each partition involved.
+//! - `publish` proposes a single operation to the topic's shard.
 
 mod attempts;
 mod call;

@@ -1,4 +1,6 @@
-//! Tasks that send a dead-letter queue's messages on. Meta keeps them, the mover drives them.
+//! Starts, lists and cancels message move tasks, which redrive messages from a dead-letter queue.
+//!
+//! The tasks are stored in the metadata group and executed by a background worker.
 
 use std::sync::Arc;
 
@@ -10,7 +12,7 @@ use squorum_store::Store;
 use squorum_types::service::{MoveTask, QueueInfo, ServiceError, StartMove};
 use squorum_types::{Caller, MessageId};
 
-use crate::error::internal;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {
@@ -45,7 +47,7 @@ impl<S: Store> Gateway<S> {
             Outcome::StartMove(StartMoveOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
             }
-            other => Err(internal(&format!("meta answered {other:?}"))),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -76,7 +78,7 @@ impl<S: Store> Gateway<S> {
             Outcome::CancelMove(CancelMoveOutcome::NoSuchTask) => {
                 Err(ServiceError::MoveDoesNotExist)
             }
-            other => Err(internal(&format!("meta answered {other:?}"))),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 }

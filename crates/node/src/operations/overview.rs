@@ -1,4 +1,5 @@
-//! All queues at a glance, for operators: what they hold, how old it is, and who uses them.
+//! Builds an overview of all queues for operators, with message counts, message ages and recent
+//! clients.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,16 +18,18 @@ use crate::proposals::ShardHandle;
 use crate::replicas::ReadinessTotals;
 use crate::traffic::QueueTraffic;
 
-/// Time for another member to say what its clients did. Members that do not answer in time are named.
+/// Timeout for fetching another member's traffic statistics. Members that time out are listed in
+/// the result.
 const TIMEOUT: Duration = Duration::from_millis(200);
-/// Rows of meta that are read in one go.
+/// Number of queues to read from the state store at a time.
 const READ_STEP: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub struct QueuesOverview {
-    /// In the order of their ids.
+    /// All queues, ordered by ID.
     pub queues: Vec<QueueOverview>,
-    /// Members that did not answer, so that their clients' calls are missing.
+    /// The members that did not respond. Requests that these members handled are missing from the
+    /// traffic statistics.
     pub silent: Vec<NodeId>,
 }
 
@@ -34,9 +37,9 @@ pub struct QueuesOverview {
 pub struct QueueOverview {
     pub queue: Arc<QueueInfo>,
     pub messages: QueueMessages,
-    /// What clients did through all members that answered.
+    /// The combined traffic statistics of all members that responded.
     pub traffic: QueueTraffic,
-    /// Other queues send it their dead letters.
+    /// Whether this queue is the dead-letter queue of another queue.
     pub takes_dead_letters: bool,
 }
 
@@ -45,7 +48,7 @@ pub struct QueueMessages {
     pub visible: u64,
     pub in_flight: u64,
     pub delayed: u64,
-    /// Age of the oldest message that is not deleted; `None` without messages.
+    /// Age of the oldest message that has not been deleted, or `None` if the queue is empty.
     pub oldest_age: Option<Duration>,
 }
 
@@ -56,7 +59,8 @@ impl QueueMessages {
 }
 
 impl<S: Store> Gateway<S> {
-    /// All queues, as this node's replicas have them, and what clients of all members did with them.
+    /// Returns an overview of all queues. Message counts come from the local replicas, and traffic
+    /// statistics are collected from all members.
     pub async fn queues(&self) -> Result<QueuesOverview, ServiceError> {
         let (infos, (mut traffic, silent)) = tokio::join!(self.all_queues(), self.all_traffic());
         let infos = infos?;
@@ -87,7 +91,8 @@ impl<S: Store> Gateway<S> {
             .map_err(failed_read)
     }
 
-    /// What clients did at all members, and who does not say.
+    /// Returns the combined traffic statistics of all members, and the members that did not
+    /// respond.
     async fn all_traffic(&self) -> (BTreeMap<QueueId, QueueTraffic>, Vec<NodeId>) {
         let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;
@@ -112,7 +117,8 @@ impl<S: Store> Gateway<S> {
         (traffic, silent)
     }
 
-    /// What each queue holds in these shards.
+    /// Returns the message counts of each queue, summed over the shards for which `include` returns
+    /// `true`.
     pub(crate) fn queue_messages(
         &self,
         counts: impl Fn(&ShardHandle) -> bool,

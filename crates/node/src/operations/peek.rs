@@ -1,4 +1,4 @@
-//! Looks at the messages of a queue without receiving them.
+//! Reads the messages in a queue without receiving them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,17 +20,17 @@ use crate::operations::Gateway;
 use crate::proposals::{HOLD, PeekQuestion};
 use crate::routing;
 
-/// Rows that one look reads in one partition: that takes some milliseconds, and the answer fits into a
-/// message between nodes.
+/// Maximum number of rows that one peek scans. The limit keeps the scan to a few milliseconds and,
+/// together with `BYTES_MAX`, ensures that the response fits in one RPC message.
 const ROWS_MAX: usize = 2_000;
 const BYTES_MAX: usize = 2 << 20;
-/// The time that one page waits for the KMS.
+/// Maximum time to wait for the KMS while decrypting one page of messages.
 const KMS_WAIT: Duration = Duration::from_secs(2);
-/// The reason given while other looks take all the room that there is for looks.
-pub(crate) const NO_ROOM: &str = "too many others look at messages";
+/// The error message returned when the limit on concurrent peeks has been reached.
+pub(crate) const NO_ROOM: &str = "too many peek requests are in progress; try again later";
 
 impl<S: Store> Gateway<S> {
-    /// A queue as every acknowledged change left it.
+    /// Looks up a queue. The result reflects every change that was acknowledged before the call.
     pub async fn confirmed_queue(
         &self,
         account: AccountId,
@@ -49,9 +49,11 @@ impl<S: Store> Gateway<S> {
         current.ok_or(ServiceError::QueueDoesNotExist)
     }
 
-    /// Up to `count_max` messages of one state from a position on, partition by partition, in each in
-    /// the order of the message table. A page is bounded by what it looks at, too: it may be short, or
-    /// empty, and yet not the last one. Nothing of the queue changes by it.
+    /// Returns up to `count_max` messages in the given state, starting at `position`. The queue is
+    /// not modified.
+    ///
+    /// Partitions are read one after another, each in the order of its message table. The number of
+    /// rows scanned is also limited, so a page may be short or empty even if more pages follow.
     pub async fn peek(
         &self,
         queue: &QueueInfo,
@@ -60,7 +62,9 @@ impl<S: Store> Gateway<S> {
         count_max: usize,
     ) -> Result<PeekPage, ServiceError> {
         if self.encryptor.missing_master_key().is_some() {
-            return Err(unavailable("this node lacks the master key that is in use"));
+            return Err(unavailable(
+                "this node does not have the cluster's current master key",
+            ));
         }
         let mut partitions = routing::partitions(queue).skip(position.partition.into());
         let Some(partition) = partitions.next() else {
@@ -122,8 +126,10 @@ impl<S: Store> Gateway<S> {
         asked.await?.ok_or(unavailable(NO_ROOM))
     }
 
-    /// Looks at a partition, after what is due has happened. `None` if others look at messages for so
-    /// long that the deadline passes. `Err` names the leader instead, if another node is known to lead.
+    /// Processes the expired timers of a partition, then reads its messages from the local replica.
+    ///
+    /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
+    /// this node is not the leader. The error contains the current leader, if known.
     pub(crate) async fn peek_here(
         &self,
         question: PeekQuestion,
@@ -131,7 +137,7 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Option<Peeked>, Option<NodeId>> {
         let partition = question.partition;
         let shard = self.shard_of(partition).map_err(|_| None)?;
-        // What waits here holds nothing.
+        // Acquire the permit first, so that a waiting request does not hold any resources.
         let Ok(room) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
             return Ok(None);
         };
@@ -144,7 +150,8 @@ impl<S: Store> Gateway<S> {
             rows: ROWS_MAX,
             bytes: BYTES_MAX,
         };
-        // It may read much from the disk, and a runtime's thread has heartbeats to send.
+        // Use a blocking thread, because a large disk read on a runtime thread would delay
+        // heartbeats.
         let read = tokio::task::spawn_blocking(move || {
             let PeekQuestion { state, from, .. } = question;
             peek(&store.snapshot(), id, partition, state, from, bounds)
@@ -152,8 +159,8 @@ impl<S: Store> Gateway<S> {
         match read.await {
             Ok(Ok(peeked)) => leads(shard).map(|()| Some(peeked)),
             Ok(Err(error)) => {
-                // The store's failures end the node by themselves.
-                tracing::warn!(%error, %partition, "messages cannot be looked at");
+                // Logging is sufficient here, because a state store failure stops the node.
+                tracing::warn!(%error, %partition, "could not read messages for a peek request");
                 Err(None)
             }
             Err(_) => Err(None),

@@ -1,5 +1,8 @@
-//! Statements of a queue's policy. The policy is an attribute like others, so shards hear of the
-//! queue's new version before the client is answered.
+//! Implements `AddPermission` and `RemovePermission`, which edit the statements of a queue's
+//! policy.
+//!
+//! The policy is an ordinary queue attribute, so the new version of the queue is propagated to the
+//! shards before the response is sent.
 
 use squorum_meta::command::{AddPermission, PermissionOutcome, RemovePermission};
 use squorum_meta::{Command, Outcome, WorkKind};

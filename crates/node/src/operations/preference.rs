@@ -1,4 +1,4 @@
-//! Which of a queue's partitions an operation tries first.
+//! Chooses the order in which sends and receives try the partitions of a queue.
 
 use std::sync::atomic::Ordering;
 
@@ -11,26 +11,29 @@ use crate::operations::Gateway;
 use crate::proposals::ShardHandle;
 use crate::routing;
 
-/// One poll in so many begins anywhere, so that a partition whose leader has no consumers of its own
-/// does not starve.
+/// One in every `FAIR_POLL_INTERVAL` polls does not prefer local partitions. Otherwise a partition
+/// would starve if no consumers were connected to its leader.
 const FAIR_TURN: u64 = 4;
 
-/// How good a partition is for an operation of this node; less is better.
+/// The cost of reaching a partition's leader from this node. Variants are ordered from best to
+/// worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Distance {
-    /// This node leads its shard: no hop.
+    /// This node is the leader of the shard.
     Here,
-    /// Another node leads its shard.
+    /// Another node is the leader of the shard.
     OneHop,
-    /// Nobody leads its shard, as far as this node knows.
+    /// The shard has no known leader.
     Leaderless,
 }
 
-/// What a partition has for a poll; less is better.
+/// The messages that a partition has available for delivery. Variants are ordered from best to
+/// worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Offer {
     Messages,
-    /// Of noisy tenants alone: those of quiet ones go first, wherever they are.
+    /// Only noisy tenants have messages. Messages from quiet tenants are delivered first, even if
+    /// they are in a remote partition.
     NoisyOnly,
     Nothing,
 }
@@ -45,10 +48,11 @@ impl Offer {
     }
 }
 
-/// How late a poll asks a partition.
+/// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
 fn lateness(offer: Offer, distance: Distance, fair: bool) -> impl Ord {
     let remote = distance > Distance::Here;
-    // To ask the own board costs nothing, so an empty partition that is near stands in nobody's way.
+    // Checking the local readiness index is nearly free, so an empty local partition can be tried
+    // early without delaying the others.
     let hop = match offer {
         Offer::Nothing if !remote && !fair => Offer::Messages,
         offer => offer,
@@ -66,9 +70,11 @@ fn distance(shard: &ShardHandle) -> Distance {
 }
 
 impl<S: Store> Gateway<S> {
-    /// A standard queue's partition for a call's messages: the first one, which all gateways share, so that
-    /// its entries are full; the next one where this gateway has enough on its way already. Where that is
-    /// so everywhere, near ones take turns.
+    /// Chooses the partition of a standard queue that receives the messages of one request.
+    ///
+    /// All gateways prefer the first partition, so that their sends are batched into large log
+    /// entries. A gateway moves on to the next partition when it already has many sends pending for
+    /// the previous one. If all partitions are busy, it rotates among the nearest ones.
     pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
         let has_room = |partition: &PartitionId| {
             self.shard_of(*partition)
@@ -85,8 +91,11 @@ impl<S: Store> Gateway<S> {
         nearest.expect("a queue has at least one partition")
     }
 
-    /// All partitions in the order in which a poll asks them: near ones first, those with messages
-    /// before those without, those of noisy tenants alone behind others, and in turn among equals.
+    /// Returns all partitions of a queue in the order in which a poll should try them.
+    ///
+    /// Local partitions come before remote ones, and partitions with messages come before empty
+    /// ones. Partitions that only have messages from noisy tenants come after those with other
+    /// messages. Ties are broken in round-robin order.
     pub(super) fn partitions_for_receive(&self, queue: &QueueInfo) -> Vec<PartitionId> {
         let turn = self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
         let mut partitions: Vec<_> = self.in_turn(queue, turn / FAIR_TURN).collect();
@@ -121,7 +130,8 @@ mod tests {
 
     use super::*;
 
-    /// In the order in which a poll asks them.
+    /// Returns every combination of distance and availability, in the order in which a poll tries
+    /// them.
     fn asked(fair: bool) -> Vec<(Distance, Offer)> {
         let distances = [Leaderless, OneHop, Here];
         let offers = [Nothing, NoisyOnly, Messages];

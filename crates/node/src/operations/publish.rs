@@ -1,4 +1,7 @@
-//! Publish and PublishBatch: one command at the topic's shard, whose pump does the rest.
+//! Implements `Publish` and `PublishBatch`.
+//!
+//! The gateway proposes a single command to the topic's shard. That shard's outbox relay then
+//! delivers the copies to the subscribed queues.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,9 +25,11 @@ use crate::proposals::{Terms, unexpected};
 use crate::quotas::Reservation;
 use crate::routing;
 
-/// A publish waits so long for its copies to arrive: longer than an election takes. They arrive all the same.
+/// Maximum time that a publish waits for its copies to reach their queues. This is long enough to
+/// cover a leader election. The copies are still delivered if the wait times out.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
-/// A command holds a body once for each key of its recipients, and has to fit between nodes.
+/// Maximum size of a publish command, which must fit in one RPC message. The command contains a
+/// copy of the body for each distinct encryption key among the subscribed queues.
 const COMMAND_BYTES_MAX: usize = 8 << 20;
 
 impl<S: Store> Gateway<S> {
@@ -39,7 +44,7 @@ impl<S: Store> Gateway<S> {
             .any(|shard| !Feature::Topics.is_enabled_at(*shard.feature_level.borrow()))
         {
             return Err(unavailable(
-                "the update of the cluster has not reached every shard",
+                "topics are not available until the upgrade has reached every shard",
             ));
         }
         let home = self.home(publish);
@@ -72,7 +77,9 @@ impl<S: Store> Gateway<S> {
         let Kind::Published(published) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
-        // Programs look into queues at once. A node in standby would never see the copies arrive.
+        // Applications often read from a subscribed queue right after publishing, so wait for the
+        // copies to arrive. A node in standby skips the wait because it does not apply shard
+        // entries and would never observe the arrival.
         if !self.disks.standby.is_on() {
             let _ = timeout(ARRIVAL_TIMEOUT, home.arrivals.of(&published.transfers)).await;
         }
@@ -86,8 +93,11 @@ impl<S: Store> Gateway<S> {
         sent.collect()
     }
 
-    /// The shard that takes the command. A standard topic remembers nothing, and so chooses the one that has
-    /// most of its recipients.
+    /// Returns the index of the shard to which the publish command is proposed.
+    ///
+    /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard
+    /// topic has no state, so it uses the shard that hosts the most partitions of its subscribed
+    /// queues.
     fn home(&self, publish: &Publish) -> usize {
         let Publish {
             topic_id,
@@ -98,7 +108,7 @@ impl<S: Store> Gateway<S> {
             .iter()
             .any(|it| it.deduplication_hash.is_some())
         {
-            // Part of the persisted format: never change.
+            // This mapping is part of the on-disk format and must not change.
             return (topic_id % self.groups.shards.len() as u128) as usize;
         }
         let mut recipients = vec![0; self.groups.shards.len()];
@@ -112,7 +122,8 @@ impl<S: Store> Gateway<S> {
             .unwrap_or_default()
     }
 
-    /// One for each key: a queue's copy is sealed as a message that is sent to it.
+    /// Builds one fan-out batch for each distinct encryption key. Each queue's copy is encrypted in
+    /// the same way as a message that is sent directly to that queue.
     async fn fan_out_batches(
         &self,
         publication: &Publication,
@@ -173,8 +184,9 @@ impl<S: Store> Gateway<S> {
         let partition = if queue.attributes.is_fifo() {
             PartitionId::of_group(queue.id, queue.partition_count, group_id)
         } else {
-            // The n partitions of a queue lie on shards in a row. All queues choose among every n-th shard
-            // from the topic's, so that a body crosses to few.
+            // The n partitions of a queue are placed on consecutive shards. Prefer a shard whose
+            // distance from the topic's shard is a multiple of n. Different queues then tend to
+            // pick the same shards, so the body is transferred fewer times.
             let offset = |partition: &PartitionId| {
                 let shard = usize::from(partition.shard(shard_count).0);
                 let distance = (shard + self.groups.shards.len() - home) % self.groups.shards.len();
@@ -205,9 +217,9 @@ fn check_size(bytes: usize) -> Result<(), ServiceError> {
     match bytes {
         ..=COMMAND_BYTES_MAX => Ok(()),
         _ => Err(ServiceError::Unsupported {
-            reason:
-                "Message too long: its copies for the keys of the subscribed queues exceed 8 MiB"
-                    .to_owned(),
+            reason: "Message too long: the encrypted copies for the subscribed queues exceed 8 \
+                 MiB in total"
+                .to_owned(),
         }),
     }
 }

@@ -1,4 +1,5 @@
-//! The border to front ends. Each call has a file of its own in this folder.
+//! Implements the service traits that the API front ends call. Each method delegates to the module
+//! for its action.
 
 use std::sync::Arc;
 

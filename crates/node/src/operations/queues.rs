@@ -1,4 +1,7 @@
-//! Queues themselves: meta decides, the shards hear of it, then the client is answered.
+//! Creates, configures, describes, purges and deletes queues.
+//!
+//! Each change is committed by the metadata group first. It is then propagated to the shards before
+//! the response is sent.
 
 use std::sync::Arc;
 
@@ -26,7 +29,7 @@ use crate::operations::Gateway;
 use crate::proposals::HOLD;
 use crate::routing;
 
-/// Maximum number of dead-letter sources that one call configures concurrently.
+/// Maximum number of dead-letter source queues that one request reconfigures concurrently.
 const CONCURRENT_SOURCES_MAX: usize = 32;
 
 impl<S: Store> Gateway<S> {
@@ -128,7 +131,8 @@ impl<S: Store> Gateway<S> {
     ) -> Result<(), ServiceError> {
         let command = Command::DeleteQueue(DeleteQueue { queue: queue.id });
         match self.groups.meta.propose_for(caller, &command).await? {
-            // Not this queue, if its name is that of one which another attempt has deleted.
+            // Use the ID from the outcome. If an earlier attempt of this request deleted a queue
+            // with the same name, the outcome refers to that queue.
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
                 self.groups.work.drive(queue, WorkKind::Drop).await
             }
@@ -177,8 +181,10 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Waits until the sources of a dead-letter queue have applied its `RedriveAllowPolicy`. The
-    /// controller configures any sources beyond the first page.
+    /// Waits until the source queues of a dead-letter queue have applied its `RedriveAllowPolicy`.
+    ///
+    /// Only the first page of source queues is handled here. The controller configures the rest in
+    /// the background.
     async fn configure_sources(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
         let page = Page {
             after: None,
@@ -220,7 +226,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// The queue as every acknowledged change left it, with its counters.
+    /// Returns the attributes and message counts of a queue. The attributes reflect every change
+    /// that was acknowledged before the call.
     pub(crate) async fn describe_queue(
         &self,
         queue: &Arc<QueueInfo>,
@@ -242,7 +249,7 @@ impl<S: Store> Gateway<S> {
         })
     }
 
-    /// A partition's counters, from whoever leads its shard.
+    /// Fetches the message counts of a partition from the leader of its shard.
     async fn count(
         &self,
         partition: PartitionId,
@@ -253,8 +260,10 @@ impl<S: Store> Gateway<S> {
         self.ask_leader(partition, deadline, here, there).await
     }
 
-    /// A partition's counters, after what is due has happened. `Err` names the leader instead, if
-    /// another node is known to lead.
+    /// Processes the expired timers of a partition, then returns its message counts from the local
+    /// replica.
+    ///
+    /// Fails if this node is not the leader. The error contains the current leader, if known.
     pub(crate) async fn count_here(
         &self,
         partition: PartitionId,

@@ -3,16 +3,19 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use super::Gateway;
 
-/// The gateway, once the node has started, for as long as it runs. Cheap to clone.
+/// A weak reference to the gateway, for components that are created before it.
+///
+/// The gateway is available from the end of startup until the node is dropped. Cloning the
+/// reference is cheap.
 pub(crate) struct Started<S> {
     gateway: Arc<OnceLock<Weak<Gateway<S>>>>,
 }
 
 impl<S> Started<S> {
-    /// Once.
+    /// Stores the reference to the gateway. Panics if called more than once.
     pub(crate) fn set(&self, gateway: &Arc<Gateway<S>>) {
         let is_first = self.gateway.set(Arc::downgrade(gateway)).is_ok();
-        assert!(is_first, "a node starts once");
+        assert!(is_first, "the gateway must only be set once");
     }
 
     pub(crate) fn get(&self) -> Option<Arc<Gateway<S>>> {

@@ -1,4 +1,5 @@
-//! Tags of queues: meta alone knows them.
+//! Implements the actions for queue tags. Tags are stored only in the metadata group, so the shards
+//! are not involved.
 
 use squorum_meta::command::{TagQueue, TagsOutcome, UntagQueue};
 use squorum_meta::{Command, Outcome};
@@ -54,7 +55,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// The tags as every acknowledged change left them.
+    /// Returns the tags of a queue. The result reflects every change that was acknowledged before
+    /// the call.
     pub(crate) async fn list_queue_tags(
         &self,
         queue: &QueueInfo,

@@ -1,4 +1,4 @@
-//! The gateway as the front end of topics sees it.
+//! Implements the [`Topics`] trait, which the SNS front end calls.
 
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ use super::regions::{CUSTOM_REGIONS_MAX, is_custom};
 use super::{AccountQuotas, CREATION_LOCKS};
 use crate::error::{failed_read, internal};
 
-/// The rules that apply to one creation.
+/// The quota rules that apply to a request to create a queue or topic.
 #[derive(Debug)]
 pub(crate) struct CreationRules {
     kind: ResourceKind,
@@ -77,7 +77,7 @@ impl AccountQuotas {
         }
     }
 
-    /// Returns `None` if no quota applies.
+    /// Returns the rules for creating `resource`, or `None` if no quota applies.
     pub(crate) fn creation_rules(
         &self,
         caller: &Caller,
@@ -89,8 +89,9 @@ impl AccountQuotas {
         };
         let allowed = &self.options.allowed_regions;
         let is_region_forbidden = !allowed.is_empty() && !allowed.contains(&caller.region);
-        // Only a policy can restrict a caller to certain names. Any other caller can already create
-        // as many resources as it likes in one region.
+        // The limit on custom regions stops a caller from evading a policy that restricts it to
+        // certain names. It applies only to users and roles, because other callers are not
+        // restricted by name and can already create any number of resources in one region.
         let counts_custom_regions =
             allowed.is_empty() && caller.is_user_or_role() && is_custom(&caller.region);
         (is_region_forbidden || counts_custom_regions || count_max.is_some()).then(|| {

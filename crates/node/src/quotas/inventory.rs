@@ -1,4 +1,4 @@
-//! Counts the queues or topics that an account has in a replica of the metadata.
+//! Counts an account's queues or topics in a replica of the metadata.
 
 use squorum_meta::read;
 use squorum_records::{RecordKey, RecordKind};
@@ -51,8 +51,10 @@ impl<V: View> Inventory<'_, V> {
         Ok(used >= CUSTOM_REGIONS_MAX)
     }
 
-    /// Returns the regions in which any account has topics. Topics are sorted by their ARNs, in which
-    /// the region precedes the account, so this reads one topic of each region.
+    /// Returns the regions in which any account has topics.
+    ///
+    /// Topics are sorted by ARN, and the region comes before the account in an ARN. The scan can
+    /// therefore skip to the next region after reading one topic.
     fn topic_regions(&self) -> Result<Vec<Region>, StoreError> {
         let all = RecordKey::all_of(RecordKind::Topic);
         let (mut start, end) = (all.as_bytes().clone(), all.end());
@@ -60,7 +62,8 @@ impl<V: View> Inventory<'_, V> {
         while let Some(row) = read::identities(self.meta, &start..&end, 1)?.pop() {
             let arn = str::from_utf8(&row.key[all.as_bytes().len()..]).ok();
             let region = arn.and_then(TopicArn::parse).map(|arn| arn.region);
-            let region = region.ok_or_else(|| StoreError::Corruption("topic key".to_owned()))?;
+            let region = region
+                .ok_or_else(|| StoreError::Corruption("invalid topic record key".to_owned()))?;
             start = records::topic(&format!("arn:{}:sns:{region}:", region.partition())).end();
             regions.push(region);
         }

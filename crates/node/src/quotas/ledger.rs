@@ -1,21 +1,24 @@
-//! Adds up the bytes of partitions by account.
+//! Tracks the stored bytes of each partition and sums them by account.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use squorum_queue::{Generation, SizeChange};
 use squorum_types::{AccountId, PartitionId, QueueId, ShardId};
 
-/// Maximum number of owners that one call looks up.
+/// Maximum number of partition owners to look up in one call to [`Ledger::assign`].
 const LOOKUPS_MAX: usize = 256;
 
-/// Sums are signed, because a deletion can be recorded before the initial scan has counted its message.
+/// The stored bytes of each partition and account.
+///
+/// The totals are signed because a deletion can be recorded before the initial scan has counted the
+/// deleted message.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     partitions: BTreeMap<PartitionId, Entry>,
-    /// The partitions that have bytes but no known owner. Shards do not know accounts, and this
-    /// node's metadata may not contain the queue yet.
+    /// The non-empty partitions whose account is not known yet. Shards do not store account IDs,
+    /// and the local replica of the metadata may not contain the queue yet.
     unassigned: BTreeSet<PartitionId>,
-    /// Accounts whose sum is zero are omitted.
+    /// The total for each account. Accounts whose total is zero are omitted.
     accounts: BTreeMap<AccountId, i64>,
 }
 
@@ -27,7 +30,7 @@ struct Entry {
     bytes: i64,
 }
 
-/// Adds to an account's sum, and removes the account once that is zero.
+/// Adds `bytes` to an account's total, and removes the entry if the total becomes zero.
 pub(super) fn add(sums: &mut BTreeMap<AccountId, i64>, account: &AccountId, bytes: i64) {
     match sums.get_mut(account) {
         Some(sum) if *sum + bytes == 0 => drop(sums.remove(account)),
@@ -84,7 +87,8 @@ impl Ledger {
         }
     }
 
-    /// Looks up the owners of partitions that have none yet.
+    /// Looks up the accounts of unassigned partitions, and adds each partition's bytes to its
+    /// account.
     pub(super) fn assign(&mut self, owner_of: impl Fn(QueueId) -> Option<AccountId>) {
         for partition in Vec::from_iter(self.unassigned.iter().take(LOOKUPS_MAX).copied()) {
             if let Some(entry) = self.partitions.get_mut(&partition)
@@ -142,7 +146,11 @@ mod tests {
         assert_eq!(after(ledger, &sends), 75);
         assert_eq!(after(ledger, &[Current(old), Bytes(old, -10)]), 65);
         assert_eq!(after(ledger, &[Current(new), Bytes(new, 3)]), 8);
-        assert_eq!(after(ledger, &[Bytes(old, -60)]), 8, "garbage is swept");
+        assert_eq!(
+            after(ledger, &[Bytes(old, -60)]),
+            8,
+            "cleaning up purged messages must not change the total"
+        );
         assert_eq!(after(ledger, &[Dropped(new.partition), Bytes(new, -3)]), 5);
         ledger.forget_shard(ShardId(0));
         assert!(ledger.partitions.is_empty() && ledger.accounts.is_empty());

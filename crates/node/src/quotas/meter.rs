@@ -1,4 +1,5 @@
-//! Reports to the ledger what one shard stores. A meter exists only if there is a limit.
+//! Reports the stored bytes of one shard to the ledger. Meters are created only if a storage quota
+//! is configured.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, Weak};
@@ -10,7 +11,7 @@ use tokio::runtime::Handle;
 
 use super::StoredBytes;
 
-/// The initial scan reports its progress after this many bytes.
+/// Number of bytes that the initial scan counts between updates to the ledger.
 const SCAN_STEP_BYTES: i64 = 4 << 20;
 
 #[derive(Debug)]
@@ -18,7 +19,7 @@ pub(crate) struct Meter {
     stored: Arc<StoredBytes>,
     shard: ShardId,
     runtime: Handle,
-    /// The initial scan stops when this is dropped.
+    /// A cancellation token. Dropping it stops the initial scan.
     scan: Arc<()>,
 }
 
@@ -38,8 +39,10 @@ impl Meter {
         Ok(meter)
     }
 
-    /// Measures the shard anew, in the background. No entry may be applied during this call, so that
-    /// the scan and [`record`](Self::record) together see every message exactly once.
+    /// Resets the shard's totals and starts a background scan to recompute them.
+    ///
+    /// The caller must not apply entries during this call. This ensures that each message is
+    /// counted exactly once, either by the scan or by [`record`](Self::record).
     pub(crate) fn restart<S: Store>(&mut self, store: &S) -> Result<(), StoreError> {
         self.scan = Arc::default();
         let snapshot = store.snapshot();
@@ -63,7 +66,7 @@ impl Meter {
                 let mut generations = generations.into_iter();
                 let scanned = generations.try_for_each(|(it, _)| scan.run(&snapshot, &store, it));
                 if let Err(error) = scanned {
-                    tracing::error!(%error, "cannot measure the stored messages of a shard");
+                    tracing::error!(%error, "could not measure the stored messages of a shard");
                 }
                 drop(turn);
             });
@@ -84,7 +87,7 @@ impl Meter {
     }
 }
 
-/// Measures the messages that a shard held when its meter started.
+/// A background scan of the messages that a shard contained when its meter was started.
 struct Scan {
     stored: Arc<StoredBytes>,
     shard: ShardId,
@@ -115,7 +118,8 @@ impl Scan {
 
     fn report(&self, meta: &impl View, generation: Generation, bytes: i64) -> ControlFlow<()> {
         let mut ledger = self.stored.assigned(meta);
-        // This is checked under the lock, so that nothing is added after a restart has reset the shard.
+        // Check for cancellation while holding the lock, so that an old scan cannot add bytes after
+        // a restart has reset the shard's totals.
         if self.is_wanted.strong_count() == 0 {
             return ControlFlow::Break(());
         }

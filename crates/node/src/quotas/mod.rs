@@ -1,7 +1,8 @@
-//! Limits the regions, queues, topics and stored bytes of each account.
+//! Per-account quotas on regions, queues, topics and stored bytes.
 //!
-//! Each node checks its own settings against its replica of the whole cluster, before it proposes
-//! anything. A rejected call therefore changes nothing, and no quota is part of the replicated state.
+//! Each node enforces its own quota settings against its local replicas before it proposes a
+//! command. A rejected request therefore has no effect, and quotas are not part of the replicated
+//! state.
 
 mod creation;
 mod inventory;
@@ -21,20 +22,22 @@ use tokio::sync::Mutex;
 pub(crate) use self::meter::Meter;
 pub(crate) use self::stored_bytes::{Reservation, StoredBytes};
 
-/// Accounts share this many locks for their creations.
+/// Number of locks that serialize the creation of queues and topics. Each account maps to one lock.
 const CREATION_LOCKS: usize = 16;
 
-/// `None` means that there is no limit.
+/// The quotas that apply to each account. A limit of `None` means unlimited.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QuotaOptions {
-    /// The regions in which queues and topics can be created. Empty allows every region.
+    /// The regions in which queues and topics can be created. If the list is empty, all regions are
+    /// allowed.
     pub allowed_regions: Vec<Region>,
     pub queues_max: Option<usize>,
     pub topics_max: Option<usize>,
     pub stored_bytes_max: Option<u64>,
 }
 
-/// The calls that each quota has rejected on this node, and what accounts store.
+/// The number of requests that each quota has rejected on this node, and the storage used by each
+/// account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QuotaObservation {
     pub rejected_by_regions: u64,
@@ -42,7 +45,8 @@ pub struct QuotaObservation {
     pub rejected_by_topics: u64,
     pub rejected_by_stored_bytes: u64,
     pub stored_bytes_max: Option<u64>,
-    /// The accounts that store the most. Empty unless there is a limit.
+    /// The stored bytes of the largest accounts. The list is empty unless a storage quota is
+    /// configured.
     pub stored_bytes: Vec<(AccountId, u64)>,
 }
 
@@ -82,7 +86,8 @@ impl AccountQuotas {
         reserved.transpose().map_err(|error| self.reject(error))
     }
 
-    /// Returns true if a move task would add messages to another account that is at its limit.
+    /// Returns `true` if a move task must pause because its destination belongs to another account
+    /// that has reached its storage quota.
     pub(crate) fn pauses_move(&self, source: &QueueInfo, task: &MoveTask) -> bool {
         let limited = self.stored_bytes.as_ref().zip(task.destination.as_ref());
         limited

@@ -1,12 +1,13 @@
-//! Tells well-known regions from those that a client has made up.
+//! Distinguishes well-known region names from custom ones.
 
 use squorum_types::Region;
 
-/// Without `--allowed-regions`, users and roles can spread an account's queues over this many custom
-/// regions, and its topics over as many.
+/// Maximum number of custom regions in which users and roles can create an account's queues. The
+/// same limit applies separately to topics. It does not apply if `--allowed-regions` is set.
 pub(super) const CUSTOM_REGIONS_MAX: usize = 16;
 
-/// The regions in `partitions.json` of botocore 1.44.5. A newer region counts as a custom one.
+/// The regions listed in `partitions.json` in botocore 1.44.5. Newer AWS regions are treated as
+/// custom regions.
 const AWS: &str = "af-south-1 ap-east-1 ap-east-2 ap-northeast-1 ap-northeast-2 ap-northeast-3 ap-south-1 \
     ap-south-2 ap-southeast-1 ap-southeast-2 ap-southeast-3 ap-southeast-4 ap-southeast-5 \
     ap-southeast-6 ap-southeast-7 aws-cn-global aws-global aws-iso-b-global aws-iso-e-global \
@@ -16,14 +17,15 @@ const AWS: &str = "af-south-1 ap-east-1 ap-east-2 ap-northeast-1 ap-northeast-2 
     mx-central-1 sa-east-1 sa-west-1 us-east-1 us-east-2 us-gov-east-1 us-gov-west-1 \
     us-iso-east-1 us-iso-west-1 us-isob-east-1 us-isob-west-1 us-isof-east-1 us-isof-south-1 \
     us-west-1 us-west-2";
-/// Names that are common in the configuration of local queue servers.
+/// Region names that are commonly used with local SQS emulators.
 const LOCAL: [&str; 4] = ["elasticmq", "local", "localhost", "localstack"];
 
 pub(super) fn is_custom(region: &Region) -> bool {
     !AWS.split(' ').chain(LOCAL).any(|it| it == region.as_str())
 }
 
-/// Returns a number of distinct regions that contains the maximum number of custom ones.
+/// Returns the number of distinct regions that must be read to check the limit. Any set of this
+/// size contains at least [`CUSTOM_REGIONS_MAX`] custom regions.
 pub(super) fn enough_to_decide() -> usize {
     AWS.split(' ').count() + LOCAL.len() + CUSTOM_REGIONS_MAX
 }

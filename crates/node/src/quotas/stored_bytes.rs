@@ -1,4 +1,4 @@
-//! Admits messages while their account is within its limit of stored bytes.
+//! Enforces the quota on the number of bytes that an account stores.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,20 +12,21 @@ use squorum_types::service::QuotaError;
 
 use super::ledger::{Ledger, add};
 
-/// Maximum number of accounts that metrics name.
+/// Maximum number of accounts that are reported in metrics.
 const OBSERVED_MAX: usize = 1_000;
 
 #[derive(Debug)]
 pub(crate) struct StoredBytes {
     bytes_max: u64,
     pub(super) ledger: Mutex<Ledger>,
-    /// The bytes of sends that this node has admitted and not finished. Locked after `ledger`.
+    /// The size of the pending sends that this node has admitted, by account. To avoid deadlock,
+    /// lock `ledger` first.
     reserved: Mutex<BTreeMap<AccountId, i64>>,
-    /// Held during the initial scan of a shard, so that shards are read one at a time.
+    /// Held during the initial scan of a shard, so that only one shard is scanned at a time.
     pub(super) scan_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// Counts the bytes of a send until it is dropped.
+/// A guard that counts a pending send against the account's quota until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Reservation {
     stored: Arc<StoredBytes>,
@@ -43,7 +44,8 @@ impl StoredBytes {
         })
     }
 
-    /// Returns the ledger after looking up missing owners. A failed lookup is repeated next time.
+    /// Locks the ledger and looks up the accounts of unassigned partitions. Failed lookups are
+    /// retried on the next call.
     pub(super) fn assigned(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
         let mut ledger = self.ledger.lock();
         ledger.assign(|queue| Some(read::queue(meta, queue).ok()??.info.account));
@@ -71,7 +73,7 @@ impl StoredBytes {
         })
     }
 
-    /// Returns true if the account has reached its limit.
+    /// Returns `true` if the account has reached its storage quota.
     pub(crate) fn is_full(&self, account: &AccountId) -> bool {
         self.ledger.lock().bytes_of(account) >= self.bytes_max
     }

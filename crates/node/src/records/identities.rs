@@ -1,4 +1,4 @@
-//! Authenticates requests against this node's replica of the records.
+//! Looks up credentials and the authentication state in the local replica of the records.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ impl<S: Store> Identities for RecordStore<S> {
         }
         let age = age_max(self.access_now()?.state);
         self.meta.knows_all_but(age).await.map_err(record_error)?;
-        // It may have changed while this waited.
+        // Read the state again, because it may have changed during the wait.
         self.access_now()
     }
 
@@ -40,7 +40,8 @@ impl<S: Store> Identities for RecordStore<S> {
 }
 
 impl<S: Store> RecordStore<S> {
-    /// Like `access`, but does not wait, so the result may be out of date.
+    /// Returns the authentication state without waiting for the local replica to catch up. The
+    /// result may be out of date.
     pub(crate) fn access_now(&self) -> Result<Access, RecordError> {
         let cache = &self.meta.identities;
         let revision = cache.revision();

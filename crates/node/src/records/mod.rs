@@ -1,4 +1,4 @@
-//! The record store, implemented on the metadata group.
+//! The record store, which keeps users, roles, topics and keys in the metadata group.
 
 mod identities;
 mod rows;
@@ -23,11 +23,12 @@ pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 
-/// The feature level from which on meta keeps identities.
+/// The lowest feature level at which the metadata group can store records.
 const LEVEL: u32 = 3;
-/// Maximum age of the metadata with which a node authorizes requests.
+/// Maximum staleness of the metadata that a node uses to authorize requests.
 const AGE_MAX: Duration = Duration::from_secs(1);
-/// The same while anybody may do anything: only a cluster that is closed meanwhile would make a difference.
+/// Maximum staleness of the metadata while authentication is disabled. The limit is higher because
+/// the only change that matters in that state is enabling authentication.
 const AGE_MAX_OPEN: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(20);
 
@@ -87,7 +88,8 @@ impl<S: Store> Records for RecordStore<S> {
         if !self.stores_records() {
             return Err(ChangeError::NotYet);
         }
-        // A member that misses the end of an open cluster takes anybody for longer.
+        // While authentication is disabled, members tolerate older metadata. A change to the
+        // authentication state therefore has to wait longer for a lagging member.
         let access = RecordKey::access();
         let age = match change.puts.iter().any(|(key, _)| key == access.as_bytes()) {
             true => age_max(self.access_now()?.state),
@@ -111,24 +113,24 @@ impl<S: Store> Records for RecordStore<S> {
     }
 }
 
-/// Returns whether this node's state store already belongs to a cluster.
+/// Returns `true` if this node's state store already belongs to a cluster.
 pub fn is_bootstrapped(store: &impl Store) -> Result<bool, StoreError> {
     Ok(read::cluster(store)?.is_some())
 }
 
-/// Whether the nodes of a cluster speak only TLS to each other, as this node's disk has it.
+/// Returns `true` if the local state store records that the cluster requires TLS between nodes.
 pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
     let record = RecordKey::peer_encryption();
     Ok(read::identity(store, record.as_bytes())?.is_some())
 }
 
 impl<S: Store> RecordStore<S> {
-    /// Returns false until the feature level lets the metadata group store records.
+    /// Returns `true` if the feature level allows the metadata group to store records.
     pub(crate) fn stores_records(&self) -> bool {
         *self.meta.feature_level.borrow() >= LEVEL
     }
 
-    /// Returns when this node's replica has the change.
+    /// Proposes a change and waits until the local replica has applied it.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
         let command = Command::ChangeIdentities(Box::new(self.encrypted(change)?));
         match self.meta.propose(&command).await.map_err(record_error)? {
@@ -139,7 +141,8 @@ impl<S: Store> RecordStore<S> {
         }
     }
 
-    /// The change as it is stored: with its secrets sealed, if the cluster has a master key.
+    /// Converts a change into its stored form. Secrets are encrypted if the cluster has a master
+    /// key.
     fn encrypted(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
         let puts = change.puts.into_iter();
         let mut stored = ChangeIdentities {
@@ -152,7 +155,8 @@ impl<S: Store> RecordStore<S> {
         }
         let record = RecordKey::encryption();
         let encryption = self.get::<identity::EncryptionRecord>(&record)?;
-        // Whoever does not know yet that secrets are sealed may not write readable ones.
+        // Make the change conditional on the encryption record. Otherwise a lagging node could
+        // write plaintext secrets after encryption has been enabled.
         let revision = encryption
             .as_ref()
             .map_or(0, |encryption| encryption.revision);
@@ -174,15 +178,18 @@ impl<S: Store> RecordStore<S> {
         Ok(stored)
     }
 
-    /// Returns when no member can serve a request without the records that this node has, even while
-    /// authentication is off.
+    /// Waits until no member can serve a request using older records than this node has. The
+    /// guarantee holds even while authentication is disabled.
     pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
         self.every_member_knows(age_max(self.access_now()?.state))
             .await;
         Ok(())
     }
 
-    /// Returns when the others have applied what this node has, or judge nobody by what they knew before.
+    /// Waits until the other members have applied every metadata entry that this node has applied.
+    ///
+    /// The wait ends after `age_max` at the latest. By then, a member that is still behind has
+    /// stopped authorizing requests with its stale metadata.
     async fn every_member_knows(&self, age_max: Duration) {
         let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());
         let deadline = Instant::now() + age_max;
@@ -209,7 +216,7 @@ pub(crate) fn read_error(error: StoreError) -> RecordError {
     record_error(failed_read(error))
 }
 
-/// The same the other way round.
+/// Converts a record store error into the error returned to the client.
 pub(crate) fn service_error(error: RecordError) -> ServiceError {
     match error {
         RecordError::Unavailable { reason } => ServiceError::Unavailable { reason },

@@ -1,5 +1,8 @@
-//! Records that hold secrets. One that is sealed begins with a byte that begins no message of Protocol Buffers; then
-//! come the length and the name of the master key, and what it has sealed. Persisted: never change.
+//! Encryption of records that contain secrets.
+//!
+//! An encrypted value starts with a zero byte, which cannot start a valid Protocol Buffers message.
+//! That byte is followed by the length of the master key's name, the name itself, and the
+//! ciphertext. This layout is part of the on-disk format and must not change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,10 +17,10 @@ use squorum_types::Entropy;
 use super::{RecordStore, read_error};
 
 const ENCRYPTED: u8 = 0;
-/// Secrets that are in memory at once while they are counted.
+/// Number of records to read at a time when counting secrets.
 const PAGE_ROWS: usize = 256;
 
-/// Whether a record with this key is sealed once there is a master key.
+/// Returns `true` if the record with this key must be encrypted when the cluster has a master key.
 pub(crate) fn is_secret(key: &[u8]) -> bool {
     let kind = key.first().copied();
     RecordKind::SECRET
@@ -25,7 +28,7 @@ pub(crate) fn is_secret(key: &[u8]) -> bool {
         .any(|secret| kind == Some(*secret as u8))
 }
 
-/// The name of the master key that has sealed a record; `None`: it is readable.
+/// Returns the name of the master key that encrypted `value`, or `None` if the value is plaintext.
 pub(crate) fn encrypted_by(value: &[u8]) -> Option<&str> {
     parts(value).map(|(name, _)| name)
 }
@@ -38,7 +41,7 @@ fn parts(value: &[u8]) -> Option<(&str, &[u8])> {
     Some((std::str::from_utf8(name).ok()?, encrypted))
 }
 
-/// Encrypts a record's value with one of `keys`.
+/// Encrypts a record's value with the key in `keys` whose name is `master_key`.
 pub(crate) fn encrypt_row(
     keys: &MasterKeys,
     master_key: &str,
@@ -62,14 +65,15 @@ impl<S: Store> RecordStore<S> {
         self.master_key_ring.as_ref().map(|ring| ring.keys())
     }
 
-    /// Keeps a reload of the key file from removing these master keys.
+    /// Prevents the named master keys from being removed when the key file is reloaded.
     pub(crate) fn protect_master_keys(&self, names: &[String]) {
         if let Some(ring) = &self.master_key_ring {
             ring.set_needed(names.to_vec());
         }
     }
 
-    /// How many records with secrets each master key has sealed.
+    /// Returns the number of secret records that are encrypted with each master key. Plaintext
+    /// records are counted under an empty name.
     pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, RecordError> {
         let mut counts = BTreeMap::<String, usize>::new();
         for kind in RecordKind::SECRET {
@@ -89,7 +93,7 @@ impl<S: Store> RecordStore<S> {
         Ok(counts.into_iter().collect())
     }
 
-    /// A record's value, sealed by a master key.
+    /// Encrypts a record's value with the named master key.
     pub(crate) fn encrypt_row(
         &self,
         master_key: &str,
@@ -100,7 +104,7 @@ impl<S: Store> RecordStore<S> {
         encrypt_row(&keys, master_key, &*self.entropy, key, value)
     }
 
-    /// A record's value, readable.
+    /// Decrypts a record's value. A plaintext value is returned unchanged.
     pub(crate) fn decrypt_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, RecordError> {
         let Some((name, encrypted)) = parts(&value) else {
             return Ok(value);
@@ -108,12 +112,12 @@ impl<S: Store> RecordStore<S> {
         let keys = self.master_keys().ok_or(LACKS_KEY)?;
         let opened = keys.decrypt(name, key, encrypted).ok_or(LACKS_KEY)?;
         let opened = opened.map_err(|error| RecordError::Internal {
-            reason: format!("a record does not open: {error}"),
+            reason: format!("could not decrypt a record: {error}"),
         })?;
         Ok(opened.into())
     }
 }
 
 const LACKS_KEY: RecordError = RecordError::Unavailable {
-    reason: "this node lacks the master key that is in use",
+    reason: "this node does not have the cluster's current master key",
 };

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use super::Starting;
 use crate::error::NodeError;
 
-/// The cluster that a node is in, as far as it knows.
+/// A node's view of the cluster that it has joined.
 pub(super) struct Joined {
     pub(super) record: ClusterRecord,
     pub(super) view: ClusterView,
@@ -21,8 +21,10 @@ pub(super) struct Joined {
 }
 
 impl<S: Store> Starting<S> {
-    /// Comes to the cluster, for as long as it takes, and keeps up with its members from then on. Returns when
-    /// they take this node for the one that it was.
+    /// Bootstraps or joins the cluster, and starts the tasks that track its members.
+    ///
+    /// This returns once the other members have accepted this node's incarnation. There is no
+    /// timeout.
     pub(super) async fn join(
         &mut self,
         progress: watch::Sender<Option<String>>,
@@ -71,7 +73,8 @@ impl<S: Store> Starting<S> {
             membership.watch(),
             seeds,
         );
-        // The first poll precedes readiness, so that a node in the wrong cluster is never ready.
+        // Poll the seeds once before startup completes, so that a node that belongs to the wrong
+        // cluster never reports that it is ready.
         join(
             self.starts.settle(&others.collect(), &progress),
             seeds.poll(),

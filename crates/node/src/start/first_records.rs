@@ -1,7 +1,8 @@
-//! The records that a new cluster starts with: its root access keys, its master key and its key rings.
+//! Builds the initial records of a new cluster: its root access keys, master key and key rings.
 //!
-//! They are part of the command that creates the cluster. A cluster that is configured to encrypt
-//! therefore never stores a message or a secret in plaintext, and does not exist until it can encrypt.
+//! These records are included in the bootstrap command. A cluster that is configured for encryption
+//! at rest therefore never stores a message or secret in plaintext, and it is not created until
+//! encryption works.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +22,8 @@ use crate::records::{encrypt_row, is_secret};
 use crate::workers::service_key;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// The time that a node without keys waits to learn whether the other founders have any.
+/// Maximum time that a node without master keys waits for the other bootstrap nodes to report
+/// whether they have any.
 const REPORTS_TIMEOUT: Duration = Duration::from_secs(1);
 const REPORTS_PAUSE: Duration = Duration::from_millis(10);
 
@@ -34,7 +36,10 @@ pub(super) struct FirstRecords<'a> {
     pub(super) progress: &'a watch::Sender<Option<String>>,
 }
 
-/// The records cannot be made now. The reason is in the startup progress, and a pause has passed.
+/// An error indicating that the initial records cannot be built yet.
+///
+/// The reason has already been published as startup progress, and the retry delay has already
+/// elapsed.
 pub(super) struct NotYet;
 
 impl FirstRecords<'_> {
@@ -50,7 +55,7 @@ impl FirstRecords<'_> {
                 self.progress.send_replace(None);
                 return Ok(records);
             }
-            Err(cause) => format!("the new cluster is configured to encrypt, but cannot: {cause}"),
+            Err(cause) => format!("cannot bootstrap the cluster with encryption at rest: {cause}"),
         };
         if self.progress.send_replace(Some(reason.clone())).is_none() {
             tracing::warn!("{reason}");
@@ -59,7 +64,8 @@ impl FirstRecords<'_> {
         Err(NotYet)
     }
 
-    /// Leaves the creation of the cluster to another founder if that one has keys.
+    /// Fails if another bootstrap node has master keys. That node must create the cluster, so that
+    /// the data is encrypted from the start.
     async fn check_others(&self) -> Result<(), String> {
         let others = || self.record.nodes().filter(|node| *node != self.view.node());
         let deadline = Instant::now() + REPORTS_TIMEOUT;
@@ -69,7 +75,7 @@ impl FirstRecords<'_> {
         let mut reports = others().filter_map(|node| self.view.report(node));
         match reports.find(|report| report.encryption.is_configured) {
             Some(report) => Err(format!(
-                "node {} has --master-key-file or --kms-endpoint, and this node has neither",
+                "node {} sets --master-key-file or --kms-endpoint, but this node sets neither",
                 report.node
             )),
             None => Ok(()),
@@ -90,15 +96,17 @@ impl FirstRecords<'_> {
         let mut rings = Change::default();
         if Feature::ClusterKeys.is_enabled_at(self.record.feature_level) {
             encryption.set_start(EncryptionStart::AtCreation);
-            // The receipt-handle key in the cluster's row is in plaintext, so it is never used.
+            // The receipt-handle key in the bootstrap command is stored in plaintext. Create an
+            // encrypted key ring now, so that the plaintext key is never used.
             for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
                 rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
             }
         }
         let change = change.put(&RecordKey::encryption(), &Record::new(encryption));
         let mut records = root_keys.unwrap_or_default();
-        // The largest credentials files fill the command without the rings. The deduplication key is then
-        // created later, and `squorum keys` reports the receipt-handle key.
+        // A very large credentials file leaves no space in the command for the key rings. In that
+        // case the deduplication key is created later, and `squorum keys` reports the
+        // receipt-handle key as exposed.
         let room = IDENTITY_ROWS_MAX.saturating_sub(records.puts.len() + change.puts.len());
         let added = change
             .puts
@@ -114,12 +122,15 @@ impl FirstRecords<'_> {
             }
         }
         if records.puts.len() > IDENTITY_ROWS_MAX {
-            return Err("--root-credentials-file has too many accounts; remove one".to_owned());
+            return Err(
+                "--root-credentials-file contains too many accounts; remove one".to_owned(),
+            );
         }
         Ok(records)
     }
 
-    /// Returns the keys to encrypt with, and the change that stores a key from the KMS.
+    /// Returns the master keys to encrypt with. If a KMS is configured, this generates a new key
+    /// and also returns the change that stores its wrapped form.
     async fn master_key(&self, ring: &MasterKeyRing) -> Result<(Arc<MasterKeys>, Change), String> {
         let Some(service) = &self.options.kms else {
             return Ok((ring.keys(), Change::default()));
@@ -127,10 +138,14 @@ impl FirstRecords<'_> {
         let cluster = self.record.cluster_id.to_string();
         let generated = service.kms.generate(&service.key_id, &cluster).await;
         let generated = generated.map_err(|error| {
-            format!("check --kms-endpoint, --kms-key and the node's AWS credentials: {error}")
+            format!(
+                "could not generate a master key (check --kms-endpoint, --kms-key and this \
+                 node's AWS credentials): {error}"
+            )
         })?;
         let key = service_key(1, service, &generated, self.clock.now());
-        // Another founder's key may win, so this one must not enter the node's own ring.
+        // Another node's bootstrap command may be committed instead, so do not add this key to the
+        // node's own key ring.
         let candidate = MasterKeyRing::default();
         candidate.add(&key.id, &generated.plaintext.key);
         let record = Record::new(ServiceKeys { keys: vec![key] });

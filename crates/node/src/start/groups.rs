@@ -1,4 +1,4 @@
-//! The groups of a node: started, and founded if the node is one of the cluster's founders.
+//! Starts a node's Raft groups, and initializes them if the node is bootstrapping the cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,18 +15,18 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::first_records::FirstRecords;
-use crate::error::NodeError;
+use crate::error::{NodeError, unexpected_outcome};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle};
 use crate::replicas::GroupParts;
 use crate::workers::{Ticker, make_room};
 
-/// Between two tries to found what a quorum has to agree to.
+/// Delay between attempts to bootstrap the metadata group, which requires a quorum.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// Time for the log to sync what groups write when they are founded.
+/// Maximum time to wait for the log to sync the groups' initial entries.
 const SYNCED_TIMEOUT: Duration = Duration::from_secs(10);
 const SYNCED_PAUSE: Duration = Duration::from_millis(1);
-/// Between two looks at what a joining node's log knows.
+/// Interval at which a joining node checks whether its log contains every group.
 const KNOWN_PAUSE: Duration = Duration::from_millis(50);
 
 pub(super) struct Groups<S> {
@@ -35,8 +35,11 @@ pub(super) struct Groups<S> {
     pub(super) leaders: LeaderClient,
 }
 
-/// Starts meta and the shards. A founder founds those that are new; every one of them does so with
-/// the same members, so it does not matter who comes first. Others are told by the leaders.
+/// Starts the metadata group and the shards.
+///
+/// A bootstrap node also initializes any group that is new. All bootstrap nodes use the same
+/// initial membership, so the order in which they do this does not matter. Nodes that join later
+/// receive the membership from the leaders.
 pub(super) async fn start_groups<S: Store>(
     parts: &GroupParts<S>,
     leaders: LeaderClient,
@@ -68,15 +71,19 @@ pub(super) async fn start_groups<S: Store>(
     })
 }
 
-/// The node was there when the cluster was founded, and its log does not know every group yet.
+/// Returns `true` if `node` is one of the cluster's initial members and has not finished
+/// initializing its groups.
 pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
     let member = record.member(node);
     let was_there = member.is_some_and(|member| member.state == MemberState::Active);
     was_there && record.stage < Stage::Started
 }
 
-/// Notes that the log knows every group, as soon as it does: a founder's at once, another's once it
-/// has heard of each.
+/// Waits until the log contains every group, then advances the cluster record to
+/// [`Stage::Started`].
+///
+/// This completes immediately on a bootstrap node. A joining node must first be contacted by the
+/// leader of each group.
 pub(super) async fn note_started<S: Store>(log: Log, introducer: Introducer, store: S) {
     loop {
         let record = introducer.introduction().record;
@@ -85,11 +92,11 @@ pub(super) async fn note_started<S: Store>(log: Log, introducer: Introducer, sto
         };
         let known = log.groups();
         let knows_all = record.groups().all(|group| known.contains(&group));
-        // What the groups have written has to be on disk before the record says so.
+        // The groups' entries must be durable before the cluster record claims that they exist.
         if knows_all && is_synced(&log).await {
             if let Err(error) = introducer.amend(&store, |record| record.at(Stage::Started)) {
-                // The store's failures end the node by themselves.
-                tracing::warn!(%error, "it cannot be noted that the node has started");
+                // Logging is sufficient here, because a state store failure stops the node.
+                tracing::warn!(%error, "could not record that the node has started");
             }
             return;
         }
@@ -97,8 +104,8 @@ pub(super) async fn note_started<S: Store>(log: Log, introducer: Introducer, sto
     }
 }
 
-/// Waits until everything that was appended before the call is synced. False if that takes too long:
-/// the log may have failed.
+/// Waits until all entries that were appended before the call have been synced. Returns `false` on
+/// timeout, which may mean that the log has failed.
 async fn is_synced(log: &Log) -> bool {
     let deadline = Instant::now() + SYNCED_TIMEOUT;
     let submitted = log.submitted();
@@ -119,13 +126,16 @@ async fn found_group<O: Send + 'static>(
         return Ok(());
     }
     match group.initialize(record.nodes()).await {
-        // A leader was faster.
+        // `AlreadyInitialized` means that an elected leader contacted this replica first.
         Ok(()) | Err(InitializeError::AlreadyInitialized) => Ok(()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// The cluster as meta knows it. Every founder proposes to found it; the first proposal does.
+/// Waits until the metadata group has been bootstrapped, and returns the cluster's settings.
+///
+/// Every bootstrap node proposes a bootstrap command. Only the first one to be committed takes
+/// effect.
 pub(super) async fn found_meta<S: Store>(
     meta: &MetaHandle<S>,
     record: &ClusterRecord,
@@ -149,7 +159,7 @@ pub(super) async fn found_meta<S: Store>(
             return Ok(cluster);
         }
         if record.membership_version > 0 {
-            // Founded long ago: this replica has yet to hear of it.
+            // The cluster already exists, so wait for the local replica to catch up.
             tokio::time::sleep(RETRY_PAUSE).await;
             continue;
         }
@@ -161,13 +171,17 @@ pub(super) async fn found_meta<S: Store>(
         }
         match meta.propose(&Command::Bootstrap(found.clone())).await {
             Ok(Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(_))) => {}
-            Ok(other) => {
-                return Err(NodeError::MetaNotBootstrapped {
-                    reason: format!("{other:?}"),
-                });
+            Ok(outcome) => {
+                let reason = match outcome {
+                    Outcome::Bootstrap(BootstrapOutcome::OtherCluster(id)) => {
+                        format!("it already belongs to cluster {id}")
+                    }
+                    other => unexpected_outcome(&other).to_string(),
+                };
+                return Err(NodeError::MetaNotBootstrapped { reason });
             }
             Err(error) => {
-                tracing::debug!(%error, "meta is not founded yet");
+                tracing::debug!(%error, "could not bootstrap the metadata group; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         }

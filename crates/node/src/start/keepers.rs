@@ -15,7 +15,7 @@ use crate::workers::{
     MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper, ServiceKeys, Watchdog,
 };
 
-/// What looks after the groups once they run.
+/// Spawns the background workers after the Raft groups have started.
 pub(super) struct Keepers<'a, S> {
     pub(super) parts: &'a GroupParts<S>,
     pub(super) options: &'a NodeOptions,

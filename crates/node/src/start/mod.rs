@@ -1,4 +1,7 @@
-//! How a node starts: it comes to its cluster, starts its groups, and serves other nodes meanwhile.
+//! Node startup.
+//!
+//! A node first starts serving RPCs from its peers. It then bootstraps or joins its cluster, starts
+//! its Raft groups, and finally creates the gateway and the background workers.
 
 mod cluster;
 mod first_records;
@@ -35,10 +38,13 @@ use crate::replicas::GroupParts;
 use crate::workers::found_shards;
 
 impl<S: Store> Node<S> {
-    /// Starts a node in the current tokio runtime. A node that was in no cluster waits, for as long
-    /// as it takes, until it has founded one together with its seeds; `progress` says in words what
-    /// it waits for, and nothing once it is in its cluster. Dropping the future half-way is as good
-    /// as a crash.
+    /// Starts a node on the current Tokio runtime.
+    ///
+    /// A node that does not belong to a cluster yet waits indefinitely until it can bootstrap one
+    /// with its seeds. While the node is waiting, `progress` contains a description of what it is
+    /// waiting for. The value is reset to `None` once the node is part of its cluster.
+    ///
+    /// Dropping the returned future before it completes is equivalent to a crash.
     pub async fn start(
         options: NodeOptions,
         parts: NodeParts<S>,
@@ -78,7 +84,7 @@ impl<S: Store> Node<S> {
     }
 }
 
-/// A node that answers others, but has not started all its parts yet.
+/// A node that is serving peer RPCs but has not finished starting.
 struct Starting<S> {
     options: NodeOptions,
     store: S,
@@ -141,7 +147,7 @@ impl<S: Store> Starting<S> {
         Ok(groups)
     }
 
-    /// The whole node, with what looks after its groups.
+    /// Creates the gateway, spawns the background workers and returns the running node.
     fn finish(
         mut self,
         joined: Joined,

@@ -1,4 +1,4 @@
-//! What this node tells the others of itself.
+//! Provides the status information that this node sends to the other members through gossip.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -76,7 +76,8 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn state_failure(&self) -> Option<String> {
         let failure = self.started.get()?.groups.store.failure()?;
-        // A full disk has findings of its own, and the store recovers from it.
+        // Do not report a full disk as a failure. It has its own findings, and the state store
+        // recovers when space is freed.
         (!failure.is_no_space()).then(|| failure.to_string())
     }
 

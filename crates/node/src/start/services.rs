@@ -1,4 +1,4 @@
-//! What a node answers others from the first moment on.
+//! The services that start first, before the node has joined its cluster.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::options::NodeOptions;
 use crate::workers::DiskKeeper;
 
 impl<S: Store> Starting<S> {
-    /// Begins to answer other nodes.
+    /// Starts serving RPCs from other nodes.
     pub(super) fn serve(
         options: NodeOptions,
         parts: NodeParts<S>,

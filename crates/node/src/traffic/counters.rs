@@ -1,7 +1,8 @@
-//! Counters by queue for metrics, where each name costs whoever keeps them.
+//! Per-queue message counters for metrics.
 //!
-//! A queue has a counter of its own or is in the sum of the rest. Both only rise: what a queue did before
-//! it got a counter stays in the sum.
+//! Every queue that is reported individually adds time series to the monitoring system, so the
+//! number of such queues is limited. All other queues share one set of counters. Counters never
+//! decrease: when a queue gets its own counters, its earlier activity remains in the shared set.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,12 +16,13 @@ use squorum_types::QueueId;
 
 use super::QueueActivity;
 
-/// The first queues that are used have counters of their own from the beginning ...
+/// Number of queues that get their own counters as soon as they are first used.
 const NAMED_AT_ONCE: usize = 500;
-/// ... and the busiest of the others get them when somebody looks, until there are so many.
+/// Maximum number of queues that have their own counters. The remaining slots are assigned to the
+/// busiest queues when metrics are collected.
 const NAMED_MAX: usize = 1_000;
 
-/// Messages.
+/// Message counts for one queue or a set of queues.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QueueCounts {
     pub sent: u64,
@@ -30,31 +32,32 @@ pub struct QueueCounts {
     pub dead_letters: u64,
 }
 
-/// What this node's clients did, by queue. Counters begin with the process.
+/// Per-queue counters for the requests that this node has handled since the process started.
 #[derive(Clone, Debug, Default)]
 pub struct QueueCounters {
-    /// In the order of account, region and name.
+    /// The queues that have their own counters, sorted by account, region and name.
     pub named: Vec<(QueueKey, QueueCounts)>,
-    /// Counts of all other queues together.
+    /// The combined counts of all other queues.
     pub rest: QueueCounts,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Counters {
-    /// Includes the counts of former queues of the same names, whose figures are forgotten.
+    /// The queues that have their own counters. Each value is the total of the evicted entries with
+    /// that name, including those of deleted queues.
     named: BTreeMap<QueueKey, QueueCounts>,
     rest: QueueCounts,
 }
 
 impl Counters {
-    /// To be called when clients begin to use a queue of this name.
+    /// Registers a queue on first use, and gives it its own counters if a slot is available.
     pub(super) fn begin(&mut self, key: &QueueKey) {
         if self.named.len() < NAMED_AT_ONCE {
             self.named.entry(key.clone()).or_default();
         }
     }
 
-    /// Keeps the counts of a queue whose figures are forgotten.
+    /// Preserves the counts of a queue whose statistics are being evicted.
     pub(super) fn keep(&mut self, key: &QueueKey, counts: QueueCounts) {
         *self.named.get_mut(key).unwrap_or(&mut self.rest) += counts;
     }
@@ -77,7 +80,8 @@ impl Counters {
         }
     }
 
-    /// Gives the busiest other queues counters of their own. What they did so far stays in the sum.
+    /// Assigns the remaining slots to the busiest queues. Their activity up to this point stays in
+    /// the shared counters.
     fn name_busiest(
         &mut self,
         queues: &BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>,

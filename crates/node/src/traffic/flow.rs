@@ -1,8 +1,8 @@
-//! How much of something there was lately, without a clock that ticks.
+//! An approximate sliding-window counter that does not need a timer.
 
 use std::time::Duration;
 
-/// Counts over two windows: the one that goes on and the one before it.
+/// Counts events in the current and the previous fixed-length window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Flow<const WINDOW_SECONDS: u64> {
     window: u64,
@@ -13,13 +13,14 @@ pub(super) struct Flow<const WINDOW_SECONDS: u64> {
 impl<const WINDOW_SECONDS: u64> Flow<WINDOW_SECONDS> {
     const WINDOW_MS: u128 = WINDOW_SECONDS as u128 * 1000;
 
-    /// `at` may be a little earlier than in the call before, because threads race.
+    /// Adds `count` events at time `at`. Because threads race, `at` may be slightly earlier than in
+    /// the previous call.
     pub(super) fn add(&mut self, count: u64, at: Duration) {
         self.turn(at);
         self.count += count;
     }
 
-    /// About how much there was in the last window's time.
+    /// Returns the approximate number of events in the last `WINDOW_SECONDS` seconds.
     pub(super) fn lately(&self, at: Duration) -> u64 {
         let mut flow = *self;
         flow.turn(at);

@@ -1,7 +1,8 @@
-//! What clients do with queues at this node: how much, and who did it last.
+//! Per-queue traffic statistics: message rates and the most recent clients.
 //!
-//! A call adds to its queue's figures; nothing runs by itself. The figures begin with the process and are
-//! this node's alone: [`Node::queues`](crate::Node::queues) asks the other members for theirs.
+//! Each request updates the statistics of its queue, and there is no background task. The
+//! statistics cover only the requests that this node has handled since the process started.
+//! [`Gateway::queues`](crate::Gateway::queues) combines them with those of the other members.
 
 mod counters;
 mod flow;
@@ -23,25 +24,28 @@ pub use self::counters::{QueueCounters, QueueCounts};
 use self::flow::Flow;
 pub(crate) use self::wire::{message, of_message};
 
-/// Queues with figures. When there are more, those that were used longest ago are forgotten.
+/// Maximum number of queues for which statistics are kept. The least recently used queues are
+/// evicted first.
 const QUEUES_MAX: usize = 16 * 1024;
 
 #[derive(Debug)]
 pub(crate) struct Traffic {
     began: Instant,
-    // Written only when a queue comes or many are forgotten, so that a scrape holds up no call.
+    // The write lock is only taken to add or evict queues, so a metrics scrape does not block
+    // requests.
     queues: RwLock<Queues>,
-    // Locked after the queues.
+    // To avoid deadlock, lock `queues` first.
     counters: Mutex<Counters>,
 }
 
 type Queues = BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>;
 
-/// What is known of one queue.
+/// The traffic statistics of one queue.
 #[derive(Debug)]
 struct QueueActivity {
     key: QueueKey,
-    /// Counted since the queue has a name of its own in metrics, or since it is known here.
+    /// The counts since the queue got its own counters in metrics or, if it has none, since this
+    /// entry was created.
     counts: QueueCounts,
     sent: Calls,
     received: Calls,
@@ -50,7 +54,7 @@ struct QueueActivity {
     used_at: Duration,
 }
 
-/// Calls of one kind.
+/// Statistics for one type of request: send, receive or delete.
 #[derive(Debug, Default)]
 struct Calls {
     messages: Flow<60>,
@@ -64,28 +68,28 @@ struct Call {
     address: IpAddr,
 }
 
-/// What became of a queue's messages lately, and by whom.
+/// The recent activity and clients of a queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueTraffic {
     pub sent: RecentCalls,
     pub received: RecentCalls,
     pub deleted: RecentCalls,
-    /// Messages that left for the dead-letter queue in the last hour, about.
+    /// Approximate number of messages that were moved to the dead-letter queue in the last hour.
     pub dead_letters_last_hour: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecentCalls {
-    /// Messages in the last minute, about.
+    /// Approximate number of messages in the last minute.
     pub messages_last_minute: u64,
-    /// `None` if there was none since the nodes started.
+    /// The most recent request, or `None` if there has been none since the nodes started.
     pub last: Option<LastCall>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LastCall {
     pub ago: Duration,
-    /// Who signed.
+    /// The principal that signed the request.
     pub principal: String,
     pub address: IpAddr,
 }
@@ -101,7 +105,7 @@ impl Default for Traffic {
 }
 
 impl Traffic {
-    /// Messages of these sizes were taken.
+    /// Records that messages of the given sizes were sent to `queue`.
     pub(crate) fn sent(
         &self,
         queue: &QueueInfo,
@@ -116,7 +120,8 @@ impl Traffic {
         });
     }
 
-    /// A receive that got nothing counts, too: somebody asks.
+    /// Records a receive. An empty receive is recorded too, because it shows that a consumer is
+    /// polling the queue.
     pub(crate) fn received(&self, queue: &QueueInfo, caller: &Caller, messages: usize) {
         self.note(queue, |metrics, now| {
             metrics.counts.received += messages as u64;
@@ -131,7 +136,7 @@ impl Traffic {
         });
     }
 
-    /// Messages left the queue for its dead-letter queue.
+    /// Records that messages were moved from `queue` to its dead-letter queue.
     pub(crate) fn dead_letters(&self, queue: &QueueInfo, messages: usize) {
         self.note(queue, |metrics, now| {
             metrics.counts.dead_letters += messages as u64;
@@ -148,7 +153,7 @@ impl Traffic {
         metrics.used_at = now;
     }
 
-    /// All that is known here.
+    /// Returns the statistics of every queue that this node tracks.
     pub(crate) fn read(&self) -> Vec<(QueueId, QueueTraffic)> {
         let now = self.began.elapsed();
         let queues = self.queues.read();
@@ -158,7 +163,7 @@ impl Traffic {
             .collect()
     }
 
-    /// For metrics.
+    /// Returns the per-queue counters that are exported as metrics.
     pub(crate) fn counters(&self) -> QueueCounters {
         let now = self.began.elapsed();
         let queues = self.queues.read();
@@ -180,7 +185,7 @@ impl Traffic {
     }
 }
 
-/// Forgets many queues at once, to make room.
+/// Evicts the least recently used quarter of the queues.
 fn forget(queues: &mut Queues, counters: &mut Counters) {
     let used = queues.iter();
     let mut used: Vec<_> = used.map(|(id, it)| (it.lock().used_at, *id)).collect();
@@ -225,7 +230,8 @@ impl Calls {
     fn note(&mut self, caller: &Caller, messages: usize, at: Duration) {
         self.messages.add(messages as u64, at);
         match &mut self.last {
-            // Mostly the caller is the same as before, and its name is there already.
+            // The caller is usually the same as last time, so avoid allocating a new copy of its
+            // name.
             Some(last) if last.principal == caller.principal => {
                 last.at = at;
                 last.address = caller.source_address;
@@ -253,7 +259,7 @@ impl Calls {
 }
 
 impl QueueTraffic {
-    /// Takes in what happened to the same queue at another node.
+    /// Merges in another node's statistics for the same queue.
     pub(crate) fn add(&mut self, other: QueueTraffic) {
         self.sent.add(other.sent);
         self.received.add(other.received);

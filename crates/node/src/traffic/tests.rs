@@ -36,7 +36,8 @@ fn send(traffic: &Traffic, queue: &QueueInfo, messages: usize) {
     traffic.sent(queue, &caller("a"), std::iter::repeat_n(10, messages));
 }
 
-/// Counts of a name, and of the rest.
+/// Returns the sent count of the named queue, if it has its own counters, and the shared sent
+/// count.
 fn counted(traffic: &Traffic, name: &str) -> (Option<u64>, u64) {
     let counters = traffic.counters();
     let mut named = counters.named.iter();
@@ -76,11 +77,11 @@ async fn counters_only_rise() {
     }
     let late = queue(1_000, "late");
     send(&traffic, &late, 5);
-    // Named now, from here on.
+    // Reading the counters gives the queue its own counter, which starts at zero.
     assert_eq!(counted(&traffic, "late"), (Some(0), 5));
     send(&traffic, &late, 2);
     assert_eq!(counted(&traffic, "late"), (Some(2), 5));
-    // Made again under another id.
+    // Recreate the queue with the same name and a different ID.
     send(&traffic, &queue(1_001, "late"), 3);
     assert_eq!(counted(&traffic, "late"), (Some(5), 5));
     for number in 0..QUEUES_MAX as u64 {

@@ -1,4 +1,4 @@
-//! Traffic in the words of the wire.
+//! Converts traffic statistics to and from their Protocol Buffers form.
 
 use std::time::Duration;
 

@@ -1,4 +1,6 @@
-//! One round of asking: every partition of a queue, at its leader or by this node's board.
+//! Tries to receive from the partitions of a queue, without waiting for new messages.
+//!
+//! Each partition is checked either in the local readiness index or by querying its leader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,14 +17,18 @@ use crate::operations::Gateway;
 use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms};
 use crate::replicas::ReceivePermit;
 
-/// A replica that is further behind than this asks the leader once more than needed.
+/// Maximum time to wait for the local replica to catch up after an empty receive. If the replica
+/// lags by more than this, the only cost is an unnecessary query to the leader.
 const SEEN_TIMEOUT: Duration = Duration::from_millis(100);
 const SEEN_PAUSE: Duration = Duration::from_millis(1);
 
 impl<S: Store> Gateway<S> {
-    /// Asks the leader of every partition. Leaders that cannot be reached are passed over, unless none
-    /// can be reached. A partition without a leader is passed over while others have messages; if they
-    /// have none, `hold` waits for its leader, since there may be something.
+    /// Tries each partition in order, and returns the first delivery.
+    ///
+    /// Unreachable leaders are skipped, and the call fails only if no leader can be reached.
+    /// Partitions without a leader are tried last. If the other partitions are empty and
+    /// `wait_for_leader` is set, the call waits for an election, because those partitions may
+    /// contain messages.
     pub(super) async fn ask_all(
         &self,
         queue: &Arc<QueueInfo>,
@@ -66,7 +72,7 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Receives from a partition if whoever leads it has something.
+    /// Receives from a partition if its leader has messages available.
     pub(super) async fn ask(
         &self,
         queue: &Arc<QueueInfo>,
@@ -80,7 +86,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Receives from a partition if this node's board says that there is something.
+    /// Receives from a partition if the local readiness index indicates that messages are
+    /// available.
     pub(super) async fn look(
         &self,
         queue: &Arc<QueueInfo>,
@@ -94,8 +101,10 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Receives with a claim on this node's board, which says for certain that there is something
-    /// only if this node leads.
+    /// Receives using a permit from the local readiness index.
+    ///
+    /// The index is authoritative only on the leader. On a follower, the leader checks again before
+    /// it proposes the receive.
     pub(super) async fn use_claim(
         &self,
         queue: &Arc<QueueInfo>,
@@ -114,7 +123,7 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Receives from a partition if its leader has something.
+    /// Submits a receive that the leader proposes only if the partition has messages available.
     async fn receive_fresh(
         &self,
         queue: &Arc<QueueInfo>,
@@ -150,7 +159,8 @@ impl<S: Store> Gateway<S> {
         self.answered(queue, partition, wanted, applied).await
     }
 
-    /// What a partition has handed out. Waits, not for long, for the dead letters that it sent away.
+    /// Converts an applied receive into a delivery. If the receive moved messages to a dead-letter
+    /// queue, this waits briefly for them to arrive.
     async fn answered(
         &self,
         queue: &Arc<QueueInfo>,
@@ -167,7 +177,8 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// Waits, not for long, until this node's board shows what the leader's did.
+/// Waits briefly for the local replica to apply `log_index`, so that its readiness index agrees
+/// with the leader's.
 async fn seen(shard: &ShardHandle, log_index: u64) {
     let deadline = Instant::now() + SEEN_TIMEOUT;
     while shard.group.applied_index() < Some(log_index) && Instant::now() < deadline {
@@ -175,16 +186,17 @@ async fn seen(shard: &ShardHandle, log_index: u64) {
     }
 }
 
-/// What the partitions of a queue have said.
+/// The combined results of the partitions that have been tried so far.
 #[derive(Default)]
 struct Tally {
-    /// At least one has said that it has nothing.
+    /// Whether at least one partition has reported that it is empty.
     answered: bool,
     failure: Option<ServiceError>,
 }
 
 impl Tally {
-    /// Passes on what was found, and what is wrong with the request.
+    /// Records the result from one partition. Returns a delivery, or an error other than
+    /// unavailability, so that the caller can stop.
     fn count(
         &mut self,
         result: Result<Option<Delivery>, ServiceError>,
@@ -216,7 +228,8 @@ fn operation(
     })
 }
 
-/// Only a short poll hears of the limit of messages in flight.
+/// Converts an in-flight limit error into an empty result for long polls. Only short polls report
+/// that error to the client.
 fn at_limit<T>(
     result: Result<Option<T>, ServiceError>,
     short: bool,

@@ -1,5 +1,7 @@
-//! Waits until a receive's dead letters have reached their queue: programs look there as soon as the
-//! receive answers.
+//! Waits for the messages that a receive has dead-lettered to reach the dead-letter queue.
+//!
+//! Applications often check the dead-letter queue as soon as the receive returns, and expect to
+//! find the messages there.
 
 use std::time::Duration;
 
@@ -10,15 +12,18 @@ use tokio::time::Instant;
 
 use crate::operations::Gateway;
 
-/// Two commits take some milliseconds. Where nobody leads the other shard they take longer, and the
-/// receive does not wait for that.
+/// Maximum time to wait for a transfer. A transfer takes two commits, normally a few milliseconds.
+/// It takes longer if the target shard has no leader, and the receive does not wait for an
+/// election.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
-/// For the leader's answer, which comes by then unless the leader hangs.
+/// Timeout for the RPC to the leader. The leader responds within `ARRIVAL_TIMEOUT` unless it is
+/// hung.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(250);
 const ARRIVAL_PAUSE: Duration = Duration::from_millis(1);
 
 impl<S: Store> Gateway<S> {
-    /// Waits, not for long, until what has left this partition so far is where it belongs.
+    /// Waits briefly until the messages that have already left `partition` have reached their
+    /// target queues.
     pub(super) async fn arrived(&self, partition: PartitionId) {
         let shard = partition.shard(self.cluster.shard_count);
         let Ok(handle) = self.shard_of(partition) else {
@@ -33,10 +38,11 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Waits, not for long, until what waits for other shards now, as this replica has it, waits no more.
+    /// Waits briefly until all messages that are currently in the local replica of the shard's
+    /// outbox have been transferred.
     pub(crate) async fn transferred(&self, shard: ShardId) {
         let deadline = Instant::now() + ARRIVAL_TIMEOUT;
-        // A store that cannot be read ends the node by itself.
+        // Read errors can be ignored here, because a state store failure stops the node.
         let Ok(waited) = read_outbox_targets(&self.groups.store, shard) else {
             return;
         };

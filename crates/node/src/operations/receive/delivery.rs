@@ -1,4 +1,4 @@
-//! What a receive hands out.
+//! Builds the response to a receive from the messages that a shard returned.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,18 +17,22 @@ use crate::operations::Gateway;
 use crate::operations::send::sequence_number;
 use crate::proposals::{CommandResult, unexpected};
 
-/// The messages of one receive, sorted by whether they could be decrypted.
+/// The messages of one receive, separated by whether they could be decrypted.
 #[derive(Default)]
 struct Opened {
     readable: Vec<ReceivedMessage>,
-    /// Messages whose key is unavailable and, in a FIFO queue, those behind them in their groups.
+    /// The messages whose key is unavailable. In a FIFO queue, this also includes the later
+    /// messages in the same groups.
     unreadable: Vec<proto::DeliveryReference>,
     key_error: Option<ServiceError>,
     damage: Option<OpenError>,
 }
 
 impl<S: Store> Gateway<S> {
-    /// What a partition has handed out, with the means to undo it; none if it was nothing.
+    /// Decrypts the messages of an applied receive. Returns `None` if there are no messages to
+    /// deliver.
+    ///
+    /// Dropping the returned [`Delivery`] without confirming it undoes the receive.
     pub(super) async fn delivery(
         &self,
         queue: &Arc<QueueInfo>,
@@ -42,20 +46,22 @@ impl<S: Store> Gateway<S> {
             other => return Err(unexpected(&other)),
         };
         let receive = applied.receive;
-        let receive = receive.ok_or_else(|| internal("a receive has no number"))?;
+        let receive =
+            receive.ok_or_else(|| internal("the result of a receive has no sequence number"))?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
         let keys = match self.cluster_keys.receipt_handle_keys() {
             Ok(keys) => keys,
             Err(error) => {
-                // Undoes the receive.
+                // Dropping an unconfirmed delivery undoes the receive.
                 drop(Delivery::new(Vec::new(), receive));
                 return Err(error);
             }
         };
         let opened = self.open_all(queue, partition, wanted, delivered, stored, &keys.current);
         let opened = opened.await;
-        // From here on, returning an error undoes the receive unless it is confirmed.
+        // From this point on, an early return drops `delivery`, which undoes the receive unless it
+        // has been confirmed.
         let delivery = Delivery::new(opened.readable, receive);
         if let Some(error) = &opened.key_error {
             if !self.can_defer() {
@@ -73,7 +79,7 @@ impl<S: Store> Gateway<S> {
             }
             None if has_effect => Ok(None),
             None => {
-                // Spares the release.
+                // The receive changed nothing, so confirm it to avoid proposing a needless release.
                 delivery.confirm();
                 Ok(None)
             }
@@ -100,7 +106,7 @@ impl<S: Store> Gateway<S> {
         let mut waiting_groups = Vec::new();
         for delivered in deliveries {
             let (seq, delivery_number) = (delivered.seq, delivered.delivery_number);
-            // A message that is gone by now was deleted by another handle.
+            // The message may have been deleted in the meantime with an earlier receipt handle.
             let Some(message) = stored.remove(&seq) else {
                 continue;
             };
@@ -127,9 +133,10 @@ impl<S: Store> Gateway<S> {
                     opened.unreadable.push(reference);
                     opened.key_error = Some(error);
                 }
-                // It stays in flight, comes again, and ends with the dead letters: the others do not wait for it.
+                // A corrupt message must not block the rest. It stays in flight, is received again
+                // after its visibility timeout, and eventually moves to the dead-letter queue.
                 Err(error) => {
-                    tracing::error!(%error, queue = %queue.name, "a message is not handed out");
+                    tracing::error!(%error, queue = %queue.name, "could not deliver a corrupt message");
                     opened.damage = Some(error);
                 }
             }

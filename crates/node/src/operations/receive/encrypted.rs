@@ -1,11 +1,11 @@
 //! Keeps receives working while some messages cannot be decrypted.
 //!
-//! Only the gateway can tell whether a message is readable, and by then the shard has counted the
-//! receive. So the gateway:
+//! Only the gateway can detect that a message is unreadable, and by then the shard has already
+//! incremented its receive count. The gateway handles this in three steps:
 //!
-//! 1. waits for the KMS only briefly, well within the visibility timeout;
-//! 2. defers the unreadable messages, which takes the count back and hides them for a moment;
-//! 3. receives again if nothing was readable, to reach the messages behind them.
+//! 1. It limits the wait for the KMS to a fraction of the visibility timeout.
+//! 2. It defers the unreadable messages, which restores their receive count and hides them briefly.
+//! 3. If no message was readable, it receives again to reach the messages that follow.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,12 +26,15 @@ use crate::proposals::Terms;
 
 const DEFER_MS: u64 = 2_000;
 const KMS_WAIT: Duration = Duration::from_secs(1);
-/// While the KMS is failing, waiting for it would only hold up the readable messages.
+/// Maximum time to wait for the KMS during an outage. A longer wait would only delay the readable
+/// messages.
 const KMS_WAIT_IN_OUTAGE: Duration = Duration::from_millis(100);
-/// The time that a short poll may spend on passing unreadable messages.
+/// Maximum time that a short poll spends skipping unreadable messages.
 pub(super) const SKIP_TIME: Duration = Duration::from_secs(1);
-/// Replaces a visibility timeout of 0 until the messages are decrypted. Otherwise concurrent receives
-/// could use up `maxReceiveCount` before the first one is taken back.
+/// The visibility timeout that is used in place of 0 until the messages have been decrypted.
+///
+/// With a timeout of 0, concurrent receives could exhaust `maxReceiveCount` before the first
+/// receive of an unreadable message had been undone.
 pub(super) const HOLD_SECONDS: u32 = 10;
 
 pub(super) fn is_about_a_key(error: &ServiceError) -> bool {
@@ -42,7 +45,8 @@ pub(super) fn is_about_a_key(error: &ServiceError) -> bool {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Before the feature level allows deferring, an unreadable message fails and undoes the receive.
+    /// Returns `true` if the feature level of every shard allows messages to be deferred. At lower
+    /// levels, an unreadable message causes the whole receive to fail and be undone.
     pub(super) fn can_defer(&self) -> bool {
         let mut shards = self.groups.shards.iter();
         shards.all(|shard| Feature::DeferredMessages.is_enabled_at(*shard.feature_level.borrow()))
@@ -78,7 +82,8 @@ impl<S: Store> Gateway<S> {
         Ok(())
     }
 
-    /// Makes held messages visible, as their receive asked for.
+    /// Makes messages visible again after a receive whose visibility timeout of 0 was replaced by
+    /// [`HOLD_SECONDS`].
     pub(super) async fn end_hold(&self, queue: &Arc<QueueInfo>, held: &[ReceivedMessage]) {
         let entries = held.iter();
         let entries = entries.map(|message| ChangeVisibilityEntry {
@@ -87,14 +92,16 @@ impl<S: Store> Gateway<S> {
         });
         let entries: Vec<_> = entries.collect();
         if let Err(error) = self.change_visibility(queue, &entries).await {
-            tracing::debug!(%error, "messages become visible only when their hold ends");
+            tracing::debug!(%error, "could not reset the visibility timeout of held messages");
         }
     }
 
-    /// Decides whether a receive that found only unreadable messages fails or is empty.
+    /// Decides whether a receive that found only unreadable messages returns an error or an empty
+    /// response.
     ///
-    /// It fails during an outage, and, as on SQS, while the queue's own key is unusable. Messages under
-    /// some other key must not disturb the consumers of a queue that otherwise works.
+    /// The receive fails during a KMS outage. As in SQS, it also fails while the queue's current
+    /// key is unusable. Messages that were encrypted with any other key do not cause an error,
+    /// because they must not disrupt the consumers of an otherwise healthy queue.
     pub(super) async fn explain_empty(
         &self,
         queue: &QueueInfo,

@@ -1,7 +1,8 @@
-//! Several message groups in one answer.
+//! Fills a FIFO receive with messages from additional partitions.
 //!
-//! The groups of a FIFO queue are spread over its partitions, and an answer begins with those of one. Who
-//! asks for more than that has gets what other partitions have, too.
+//! The message groups of a FIFO queue are spread across its partitions, and a receive starts with a
+//! single partition. If that partition returns fewer messages than the client requested, the
+//! gateway receives the remainder from the other partitions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +17,8 @@ use super::Wanted;
 use crate::operations::Gateway;
 use crate::routing;
 
-/// The messages in hand do not wait for longer.
+/// Maximum time by which the additional receives may delay the messages that have already been
+/// received.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
 impl<S: Store> Gateway<S> {
@@ -33,8 +35,8 @@ impl<S: Store> Gateway<S> {
         let Some(first) = delivery.messages.first() else {
             return;
         };
-        // The partition that was asked has given what it had, and with a visibility timeout of zero
-        // would give it again.
+        // Skip the first partition. It has already returned all of its available messages, and with
+        // a visibility timeout of 0 it would return them again.
         let keys = self.cluster_keys.receipt_handle_keys().ok();
         let first =
             keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.groups.meta.wall()));
@@ -56,7 +58,7 @@ impl<S: Store> Gateway<S> {
             timeout(TIME_MAX, self.ask(queue, partition, &wanted)).await
         });
         for found in join_all(asked).await {
-            // What fails here is there for the next receive.
+            // Ignore failures, because those messages remain available to the next receive.
             if let Ok(Ok(Some(more))) = found {
                 delivery.join(more);
             }
@@ -64,7 +66,8 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// How many messages to ask each partition for, by the groups that have some: all together `missing`.
+/// Divides `missing` messages among the partitions, based on the number of deliverable message
+/// groups in each.
 fn shares(
     groups: impl Iterator<Item = (PartitionId, u64)>,
     mut missing: u64,
@@ -79,7 +82,8 @@ fn shares(
         shares.push((partition, share as u32));
     }
     if let Some((_, first)) = shares.first_mut() {
-        // A group may have several.
+        // A group can contain more than one message, so request the remainder from the first
+        // partition.
         *first += missing as u32;
     }
     shares

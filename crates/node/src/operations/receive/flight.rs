@@ -1,8 +1,9 @@
-//! How many messages of a queue may be in flight, whatever its partitions are.
+//! Enforces the limit on in-flight messages across all partitions of a queue.
 //!
-//! A leader holds the limit for its partition exactly. A queue of several has one limit too: a gateway
-//! adds up what its own boards say of all of them. They lag behind the leaders by as long as an entry
-//! takes to be applied here, so what is received meanwhile, anywhere, may come on top.
+//! Each leader enforces the limit exactly for its own partition. For a queue with several
+//! partitions, the gateway also sums the in-flight counts in its local readiness indexes. Those
+//! counts lag behind the leaders until entries are applied locally, so concurrent receives on any
+//! node can exceed the limit slightly.
 
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
@@ -12,8 +13,10 @@ use crate::operations::Gateway;
 use crate::routing;
 
 impl<S: Store> Gateway<S> {
-    /// The receive, of no more than may still go into flight. `None` if that is nothing, which a short
-    /// poll of a standard queue hears as an error.
+    /// Returns a copy of `params` with the message count reduced to fit within the in-flight limit.
+    ///
+    /// Returns `None` if the limit has been reached. A short poll on a standard queue fails with
+    /// [`ServiceError::OverLimit`] instead.
     pub(super) fn within_flight(
         &self,
         queue: &QueueInfo,

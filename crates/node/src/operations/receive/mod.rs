@@ -1,9 +1,12 @@
-//! ReceiveMessage: long polling over the partitions of a queue.
+//! Implements `ReceiveMessage`, including long polling across the partitions of a queue.
 //!
-//! An empty poll proposes nothing. Every replica's board knows from applied entries what there is, so
-//! a poll parks at the boards of its own node, wherever the partitions are led. A leader's own board
-//! says for certain; of the others a poll asks a leader when its own board says that there is
-//! something, and each leader after a moment ([`trust`]) and before it answers that there is nothing.
+//! Polling an empty queue does not write to the log. Every replica updates a readiness index as it
+//! applies entries, so a long poll waits on the indexes of its own node, regardless of which nodes
+//! lead the partitions.
+//!
+//! The index is authoritative only on the leader. For the other partitions, the poll queries the
+//! leader in three cases: when the local index shows available messages, after a short initial wait
+//! (see [`trust`]), and before it returns an empty response.
 
 mod asking;
 mod dead_letters;
@@ -28,15 +31,17 @@ pub(crate) use self::trust::ReadinessTrust;
 use crate::operations::Gateway;
 use crate::routing;
 
-/// A receive without its waiting.
+/// The parameters of a receive, apart from its deadline.
 #[derive(Clone)]
 struct Wanted {
     messages_max: u32,
-    /// `None`: the queue's timeout at the moment of the receive.
+    /// The requested visibility timeout, or `None` to use the queue's setting at the time of the
+    /// receive.
     visibility_timeout_seconds: Option<u32>,
-    /// Empty if there is no attempt id.
+    /// The hash of the `ReceiveRequestAttemptId`, or empty if the request has none.
     attempt_hash: Bytes,
-    /// Does not wait, and hears of the limit of messages in flight.
+    /// Whether this is a short poll. A short poll does not wait, and it returns an error at the
+    /// in-flight limit.
     short: bool,
 }
 
@@ -59,7 +64,7 @@ impl<S: Store> Gateway<S> {
             ServiceError::Throttled
         })?;
         if self.encryptor.missing_master_key().is_some() {
-            let reason = "this node lacks the master key that is in use";
+            let reason = "this node does not have the cluster's current master key";
             return Err(ServiceError::KeyUnavailable { reason });
         }
         let wait_seconds = request.wait_time_seconds;
@@ -75,7 +80,8 @@ impl<S: Store> Gateway<S> {
         let is_held = self.encryptor.service.is_some() && wanted.visibility_seconds(queue) == 0;
         if is_held {
             wanted.visibility_timeout_seconds = Some(HOLD_SECONDS);
-            // A receive that hides nothing is not remembered.
+            // A receive with a visibility timeout of 0 is never replayed, so do not record its
+            // attempt ID.
             wanted.attempt_hash = Bytes::new();
         }
         let delivery = self.receive_readable(queue, &wanted, deadline).await?;
@@ -85,7 +91,7 @@ impl<S: Store> Gateway<S> {
         Ok(delivery)
     }
 
-    /// Receives again for as long as only unreadable messages come: see [`encrypted`].
+    /// Receives messages, retrying while all of them are unreadable. See [`encrypted`] for details.
     async fn receive_readable(
         &self,
         queue: &Arc<QueueInfo>,
@@ -125,7 +131,8 @@ impl<S: Store> Gateway<S> {
         Ok(delivery)
     }
 
-    /// All that the attempt id has received before, wherever that was.
+    /// Returns the messages that were previously received with the same attempt ID, from all
+    /// partitions.
     async fn replay(
         &self,
         queue: &Arc<QueueInfo>,
@@ -182,13 +189,14 @@ impl<S: Store> Gateway<S> {
         if *self.dispatch.draining.borrow() {
             return Ok(Delivery::empty());
         }
-        // There may be messages that this replica has not heard of, most of all where nobody led when
-        // the poll began.
+        // Query the leaders once more before returning an empty response. The local replica may be
+        // missing messages, especially if a shard had no leader when the poll started.
         let last = self.ask_all(queue, partitions, wanted, true).await?;
         Ok(last.unwrap_or_else(Delivery::empty))
     }
 
-    /// Those of the partitions that have something by this node's boards.
+    /// Returns the partitions that have deliverable messages according to the local readiness
+    /// indexes.
     fn offering(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
         let offers = |partition: &PartitionId| {
             let shard = self.shard_of(*partition);

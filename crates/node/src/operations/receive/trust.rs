@@ -1,7 +1,8 @@
-//! How long a long poll goes by this node's boards before it asks the leaders.
+//! Decides how long a long poll relies on the local readiness indexes before it queries the
+//! leaders.
 //!
-//! A board is usually a moment behind its leader's, and wakes the poll before a leader could answer. Only
-//! a replica that is far behind needs the question.
+//! A follower's index normally lags only slightly, and wakes the poll sooner than a query to the
+//! leader would return. The query is needed only if the replica is far behind.
 
 use std::time::Duration;
 
@@ -9,7 +10,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 const TRUST: Duration = Duration::from_millis(100);
-/// Polls ask at once for so long after the boards have missed a message.
+/// Time for which polls query the leaders immediately after the local indexes have missed a
+/// message.
 const DOUBT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -18,13 +20,14 @@ pub(crate) struct ReadinessTrust {
 }
 
 impl ReadinessTrust {
-    /// When a poll that begins `now` asks the leaders. `None`: at once.
+    /// Returns the time at which a poll that starts at `now` should query the leaders, or `None` if
+    /// it should query them immediately.
     pub(super) fn ask_at(&self, now: Instant) -> Option<Instant> {
         let is_trusted = self.missed_at.lock().is_none_or(|at| at + DOUBT <= now);
         is_trusted.then_some(now + TRUST)
     }
 
-    /// A leader had a message for a poll that the boards left waiting.
+    /// Records that a leader had a message that the local readiness indexes did not show.
     pub(super) fn missed(&self, now: Instant) {
         *self.missed_at.lock() = Some(now);
     }

@@ -1,4 +1,4 @@
-//! A poll's wait for something to receive.
+//! Suspends a long poll until messages are available.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,17 +16,19 @@ use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::replicas::{ReadinessIndex, ReceivePermit};
 
-/// After a claim that gave nothing: a poll of another node was faster, or too many messages are in
-/// flight. It doubles with each such claim.
+/// Initial backoff after a receive permit yields no messages. This happens if a poll on another
+/// node received them first, or if the in-flight limit has been reached. The backoff doubles each
+/// time.
 const EMPTY_PAUSE_MIN: Duration = Duration::from_millis(10);
 const EMPTY_PAUSE_MAX: Duration = Duration::from_millis(50);
-/// The pause between the queries of a poll that cannot use this node's boards.
+/// Interval between queries to the leaders when the local readiness indexes cannot be used.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
-const CUT_OFF: &str = "this node reaches no majority of the cluster";
+const CUT_OFF: &str = "this node cannot reach a majority of the cluster";
 
 impl<S: Store> Gateway<S> {
-    /// Receives when this node's boards say that there is something. `None` at the deadline, and when
-    /// the node is about to end.
+    /// Waits until a local readiness index shows available messages, then receives them.
+    ///
+    /// Returns `None` if the deadline passes or the node starts to shut down.
     pub(super) async fn wait(
         &self,
         queue: &Arc<QueueInfo>,
@@ -51,7 +53,7 @@ impl<S: Store> Gateway<S> {
             }
             tokio::time::sleep(pause).await;
             pause = (2 * pause).min(EMPTY_PAUSE_MAX);
-            // Meanwhile others may have got something.
+            // Messages may have arrived in any partition during the backoff.
             for partition in partitions {
                 if let Some(delivery) = self.look(queue, *partition, wanted).await? {
                     return Ok(Some(delivery));
@@ -61,7 +63,8 @@ impl<S: Store> Gateway<S> {
         self.check_majority().map(|()| None)
     }
 
-    /// Waits by querying the leaders, because the boards of a node in standby never change.
+    /// Waits for messages by querying the leaders periodically. This is used in standby, when the
+    /// local readiness indexes are not updated.
     pub(super) async fn poll_leaders(
         &self,
         queue: &Arc<QueueInfo>,
@@ -82,7 +85,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// A node that is cut off cannot say that there is nothing.
+    /// Fails if this node cannot reach a majority. A partitioned node must not report that a queue
+    /// is empty, because its replicas may be stale.
     pub(super) fn check_majority(&self) -> Result<(), ServiceError> {
         match self.cluster.view.is_cut_off() {
             true => Err(unavailable(CUT_OFF)),
@@ -91,7 +95,7 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// A poll that is parked at the boards of its partitions.
+/// The registration of a long poll with the readiness indexes of its partitions.
 struct Waiting<'a> {
     claims: mpsc::Receiver<ReceivePermit>,
     parked: Vec<(&'a ReadinessIndex, PartitionId)>,
@@ -126,7 +130,7 @@ impl<'a> Waiting<'a> {
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
         self.claims.close();
-        // A claim that came too late passes the wake-up on.
+        // Drop any permit that arrived too late to be used, so that another waiting poll is woken.
         while let Ok(claim) = self.claims.try_recv() {
             drop(claim);
         }

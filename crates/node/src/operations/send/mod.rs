@@ -1,4 +1,4 @@
-//! SendMessage and SendMessageBatch.
+//! Implements `SendMessage` and `SendMessageBatch`.
 
 mod prepared;
 
@@ -21,11 +21,13 @@ use crate::error::internal;
 use crate::operations::Gateway;
 use crate::proposals::{Admission, Terms, unexpected};
 
-/// AWS's sequence numbers have 20 digits; ours begin where AWS's do.
+/// The lowest FIFO sequence number. It is chosen so that sequence numbers have 20 digits and fall
+/// in the same range as those from SQS.
 const SEQUENCE_NUMBER_BASE: u128 = 18_800_000_000_000_000_000;
 const SEQUENCE_NUMBER_STEP: u128 = 256;
 
-/// A FIFO message's sequence number. It rises with the position in the partition, so within a group.
+/// Returns the `SequenceNumber` of the FIFO message at position `seq`. The number increases within
+/// a partition, and therefore within each message group.
 pub(super) fn sequence_number(seq: u64) -> u128 {
     SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP
 }
@@ -50,14 +52,15 @@ impl<S: Store> Gateway<S> {
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
         let key = self.encryptor.message_key(&queue).await?;
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
-        // A queue that was deleted and made again meanwhile takes the messages of its name.
+        // If the queue was deleted and recreated during the request, retry once with the new queue
+        // of the same name.
         for round in 0.. {
             let failed = self
                 .send_prepared(&queue, &admission, &prepared, &mut results)
                 .await;
             match failed {
                 Some(ServiceError::QueueDoesNotExist) if round == 0 => {
-                    // This replica may not know of it yet.
+                    // The local replica may not contain the new queue yet.
                     Box::pin(self.groups.meta.confirm()).await?;
                     let found = self.groups.meta.find(&QueueKey::of(&queue)).await?;
                     if found.id == queue.id
@@ -68,7 +71,8 @@ impl<S: Store> Gateway<S> {
                     queue = found;
                     prepared.retain(|message| results[message.position].is_err());
                 }
-                // If nothing was sent, the call fails with this error; otherwise only its message does.
+                // Fail the whole request only if no message was sent. Otherwise the error is
+                // reported for each affected message.
                 Some(error) if results.iter().all(Result::is_err) => return Err(error),
                 _ => break,
             }
@@ -96,7 +100,8 @@ impl<S: Store> Gateway<S> {
             })
     }
 
-    /// The messages that can be sent. What is wrong with the others goes to the results.
+    /// Assigns IDs to the entries, encodes them and validates them. Returns the valid messages, and
+    /// stores an error in `results` for each invalid one.
     fn prepare(
         &self,
         caller: &Caller,
@@ -121,7 +126,8 @@ impl<S: Store> Gateway<S> {
         prepared
     }
 
-    /// Sends to all partitions at once. Answers one failure, if there was any.
+    /// Sends the messages to their partitions concurrently. If any partition fails, returns one of
+    /// the errors.
     async fn send_prepared(
         &self,
         queue: &Arc<QueueInfo>,
@@ -166,7 +172,8 @@ impl<S: Store> Gateway<S> {
         failure
     }
 
-    /// Sends the messages that the queue takes in the version that the shard has.
+    /// Sends messages to one partition. Each message is validated against the version of the queue
+    /// that the shard uses.
     async fn send_to(
         &self,
         queue: &Arc<QueueInfo>,
@@ -223,10 +230,11 @@ impl<S: Store> Gateway<S> {
 }
 
 fn answered_for_others() -> ServiceError {
-    internal("shard answered for other messages")
+    internal("the shard returned the wrong number of results for a send")
 }
 
-/// The id that a client is told: that of the first message, if this one was a duplicate.
+/// Returns the message ID to report to the client. For a duplicate, this is the ID of the original
+/// message.
 pub(super) fn answered_id(
     id: MessageId,
     sent: &proto::SentMessage,
@@ -237,5 +245,5 @@ pub(super) fn answered_id(
     let first = sent.duplicate_of.as_ref().try_into();
     first
         .map(MessageId)
-        .map_err(|_| internal("malformed message id"))
+        .map_err(|_| internal("the shard returned a malformed message ID"))
 }

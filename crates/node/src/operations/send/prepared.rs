@@ -1,4 +1,4 @@
-//! A message ready for a shard, as far as that is the same for every version of its queue.
+//! The parts of an outgoing message that do not depend on the queue's attributes.
 
 use bytes::Bytes;
 use prost::Message;
@@ -10,10 +10,12 @@ use squorum_types::{Caller, MessageEnvelope, MessageId, Timestamp, tenant_of};
 use crate::encryption::MessageKey;
 use crate::routing::deduplication_hash;
 
-/// Whatever depends on the queue's attributes is made and checked when the message is sent: a shard may
-/// refuse the version that is assumed first.
+/// A message that has been encoded and, if necessary, encrypted.
+///
+/// Fields and checks that depend on the queue's attributes are evaluated each time the message is
+/// proposed, because the shard may reject the version of the queue that the gateway tried first.
 pub(super) struct Prepared {
-    /// Where its answer goes.
+    /// The index of the message in the request.
     pub(super) position: usize,
     pub(super) id: MessageId,
     pub(super) size_bytes: usize,
@@ -21,7 +23,7 @@ pub(super) struct Prepared {
     deliver_at: Option<Timestamp>,
     deduplication_id: String,
     deduplicates_by_content: bool,
-    /// Without delay and deduplication hash.
+    /// The message to propose, without its delay and deduplication hash.
     message: proto::NewMessage,
 }
 
@@ -62,7 +64,8 @@ impl Prepared {
             id: Bytes::copy_from_slice(&id.0),
             group_id,
             tenant,
-            // 0 would mean no time; 1 is in the past just as well.
+            // A value of 0 means that no delivery time is set. Use 1 instead, which is also in the
+            // past.
             deliver_at_ms: entry.deliver_at.map_or(0, |at| at.0.max(1)),
             ..proto::NewMessage::default()
         };
@@ -78,12 +81,12 @@ impl Prepared {
         }
     }
 
-    /// Empty if there is none; never for a FIFO queue.
+    /// Returns the message group ID of a FIFO message, or an empty string for a standard queue.
     pub(super) fn group_id(&self) -> &str {
         &self.message.group_id
     }
 
-    /// What is wrong with the message by the queue's attributes.
+    /// Validates the message against the queue's attributes.
     pub(super) fn check(&self, queue: &QueueInfo, now: Timestamp) -> Result<(), MessageError> {
         let attributes = &queue.attributes;
         let bytes_max = attributes.maximum_message_bytes;
@@ -94,8 +97,8 @@ impl Prepared {
         if self.deduplicates_by_content && fifo.is_some_and(|it| !it.content_based_deduplication) {
             return Err(MessageError::NoDeduplicationId);
         }
-        // Retention runs from the send: a message that is to be delivered after it would be gone before
-        // anybody could receive it.
+        // The retention period starts when the message is sent. A message that is scheduled for a
+        // later time would expire before it could be received.
         let retention_seconds = attributes.message_retention_seconds;
         let retention_ms = u64::from(retention_seconds) * 1000;
         match self.deliver_at {
@@ -109,7 +112,8 @@ impl Prepared {
         }
     }
 
-    /// The message as this version of the queue has it.
+    /// Returns the message to propose, with the delay and deduplication hash for this version of
+    /// the queue.
     pub(super) fn message(&self, queue: &QueueInfo, key: Option<&DigestKey>) -> proto::NewMessage {
         let attributes = &queue.attributes;
         let delay_seconds = self.delay_seconds.unwrap_or(attributes.delay_seconds);
