@@ -21,21 +21,21 @@ const MIB: u64 = 1 << 20;
 
 /// Space reserved for a log segment and the memtables on the disk of a member that reports only its
 /// free and total space.
-const OTHERS_BYTES: u64 = 192 * MIB;
+const PEER_RESERVE_BYTES: u64 = 192 * MIB;
 
 /// A queue requires one byte of headroom for every `QUEUE_SHARE` bytes that it stores.
 const QUEUE_SHARE: u64 = 32;
 /// Disk usage normally fluctuates by up to `1 / FLUCTUATION_SHARE` of the disk, because the log
 /// grows until it is purged and a flush writes accumulated data in one burst.
-const SWING_SHARE: u64 = 16;
-const SWING_BYTES_MAX: u64 = 64 * MIB;
+const FLUCTUATION_SHARE: u64 = 16;
+const FLUCTUATION_BYTES_MAX: u64 = 64 * MIB;
 /// The file system and the log's reserve are assumed to occupy `1 / OVERHEAD_SHARE` of the disk.
 const OVERHEAD_SHARE: u64 = 10;
 
 /// Returns the usable space that must remain for a queue of `held_bytes` to accept more messages.
 pub(crate) fn room_to_leave(held_bytes: u64, space: Space) -> u64 {
-    let swing_bytes = SWING_BYTES_MAX.min(space.total_bytes / SWING_SHARE);
-    held_bytes / QUEUE_SHARE + held_bytes.min(swing_bytes)
+    let fluctuation_bytes = FLUCTUATION_BYTES_MAX.min(space.total_bytes / FLUCTUATION_SHARE);
+    held_bytes / QUEUE_SHARE + held_bytes.min(fluctuation_bytes)
 }
 
 /// Returns the size of the largest state that a disk could hold if it had no other files.
@@ -81,7 +81,7 @@ impl Budget {
         let reserve_bytes = needs.flush_bytes + needs.rewrite_bytes + log_bytes;
         let level = match usable_bytes {
             0 => Level::Full,
-            room if room < reserve_bytes => Level::Tight,
+            usable if usable < reserve_bytes => Level::Tight,
             _ => Level::Plenty,
         };
         Budget {
@@ -97,8 +97,8 @@ impl Budget {
     }
 
     /// Estimates the usable space of a member that reports only its free and total space.
-    pub(crate) fn room_of_other(free_bytes: u64, total_bytes: u64) -> u64 {
-        free_bytes.saturating_sub(OTHERS_BYTES.min(total_bytes / 8))
+    pub(crate) fn estimate_peer_usable_bytes(free_bytes: u64, total_bytes: u64) -> u64 {
+        free_bytes.saturating_sub(PEER_RESERVE_BYTES.min(total_bytes / 8))
     }
 }
 
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn sends_end_before_what_makes_room_does() {
+    fn sends_are_rejected_before_compactions_stop() {
         // The reserve is 80 MiB: 8 for a flush, 40 for a compaction and 32 for the log.
         assert_eq!(budget(512, 512).level, Level::Plenty);
         assert_eq!(budget(159, 512).level, Level::Tight);
@@ -134,10 +134,12 @@ mod tests {
     }
 
     #[test]
-    fn another_member_is_left_room_for_its_next_segment() {
-        let room = |free_mib, total_mib| Budget::room_of_other(free_mib * MIB, total_mib * MIB);
-        assert_eq!(room(200, 4096), 8 * MIB);
-        assert_eq!(room(150, 4096), 0);
-        assert_eq!(room(150, 512), 86 * MIB);
+    fn the_peer_estimate_reserves_a_log_segment() {
+        let usable = |free_mib, total_mib| {
+            Budget::estimate_peer_usable_bytes(free_mib * MIB, total_mib * MIB)
+        };
+        assert_eq!(usable(200, 4096), 8 * MIB);
+        assert_eq!(usable(150, 4096), 0);
+        assert_eq!(usable(150, 512), 86 * MIB);
     }
 }

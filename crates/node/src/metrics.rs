@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_pause_without_a_leader_is_no_change() {
+    async fn reelecting_the_same_leader_is_not_a_change() {
         let (sender, leadership) = watch::channel(Leadership::default());
         let changes = Arc::new(Counter::new());
         let counting = tokio::spawn(count_leader_changes(leadership, Arc::clone(&changes)));

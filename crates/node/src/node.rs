@@ -89,12 +89,8 @@ impl<S: Store> Node<S> {
         }
         // A full disk does not make the node unready. Unflushed state stays in memory, and load
         // balancers must keep sending consumers to this node.
-        if let Some(error) = gateway
-            .groups
-            .store
-            .failure()
-            .filter(|it| !it.is_no_space())
-        {
+        let failure = gateway.groups.store.failure();
+        if let Some(error) = failure.filter(|it| !it.is_no_space()) {
             return Health::not_ready(format!("could not write to the state store: {error}"));
         }
         if *gateway.dispatch.draining.borrow() {
@@ -117,11 +113,11 @@ impl<S: Store> Node<S> {
         if let Some(reason) = gateway.encryptor.master_key_problem() {
             return Health::not_ready(reason);
         }
-        if !is_led(&gateway.groups.meta.group) {
+        if !has_usable_leader(&gateway.groups.meta.group) {
             return Health::not_ready("the metadata group has no leader".to_owned());
         }
         let mut shards = gateway.groups.shards.iter();
-        match shards.find(|shard| !is_led(&shard.group)) {
+        match shards.find(|shard| !has_usable_leader(&shard.group)) {
             Some(shard) => Health::not_ready(format!("{} has no leader", shard.group.id())),
             None => Health::READY,
         }
@@ -184,23 +180,17 @@ impl<S: Store> Node<S> {
         let _ = self.inner.stop.send(true);
         let mut tasks = self.inner.tasks.lock().await;
         while tasks.join_next().await.is_some() {}
-        for shard in self.inner.gateway.groups.shards.iter() {
+        let groups = &self.inner.gateway.groups;
+        for shard in groups.shards.iter() {
             shard.group.clone().shutdown().await;
         }
-        self.inner
-            .gateway
-            .groups
-            .meta
-            .group
-            .clone()
-            .shutdown()
-            .await;
+        groups.meta.group.clone().shutdown().await;
     }
 }
 
 /// Returns `true` if the group has a leader. If the leader is this node, it must also be ready to
 /// serve.
-fn is_led<O: Send + 'static>(group: &Group<O>) -> bool {
+fn has_usable_leader<O: Send + 'static>(group: &Group<O>) -> bool {
     let leadership = group.leadership();
     let leader = leadership.leader;
     leader.is_some_and(|leader| leader != group.node() || leadership.ready_to_serve)

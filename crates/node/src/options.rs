@@ -104,7 +104,7 @@ impl CheckpointOptions {
     ///
     /// The number of groups comes from the cluster record, because it was fixed at bootstrap and
     /// may differ from this node's configuration.
-    pub(crate) fn log_bytes_kept_by_group(&self, record: &ClusterRecord) -> u64 {
+    pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
         self.log_bytes_kept / record.groups().count() as u64
     }
 }
@@ -159,7 +159,7 @@ mod tests {
     use squorum_cluster::Stage;
 
     #[test]
-    fn what_is_kept_is_shared_by_the_groups_that_the_cluster_has() {
+    fn retained_log_is_divided_among_the_actual_groups() {
         let node = NodeId(1);
         let record = ClusterRecord {
             cluster_id: ClusterId([1; 16]),
@@ -172,7 +172,7 @@ mod tests {
         };
         let options = NodeOptions::new(node, PathBuf::new());
         assert_ne!(options.shard_count, record.shard_count);
-        let by_group = options.checkpoint.log_bytes_kept_by_group(&record);
+        let by_group = options.checkpoint.retained_bytes_per_group(&record);
         assert_eq!(by_group, options.checkpoint.log_bytes_kept / 65);
     }
 }

@@ -3,8 +3,8 @@
 //! Every member stores every message, so the fullest disk limits the whole cluster. The gateway
 //! checks each send against that disk before proposing it.
 
+mod allowance;
 mod queue_sizes;
-mod scarcity;
 mod standby;
 
 use std::collections::BTreeMap;
@@ -20,20 +20,20 @@ use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
 use tokio::time::Instant;
 
+use self::allowance::{Allowance, MemberDisk};
 use self::queue_sizes::queue_sizes;
-use self::scarcity::{MemberRoom, Scarcity};
-use self::standby::{Standby, future_room};
+use self::standby::{Standby, usable_after_catch_up};
 use crate::disk_budget::Budget;
 use crate::proposals::ShardHandle;
 
 /// Time for which the result of a disk space check is cached.
-const LOOK_INTERVAL: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Minimum interval between measurements of queue sizes. Measuring reads the state store's indexes,
 /// so it is done less often than the disk space check.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
 /// Usable space above which sends are not rationed, unless a queue is large enough to require more
 /// headroom than is available.
-const SCARCE_BYTES: u64 = 4 << 30;
+const RATIONING_THRESHOLD_BYTES: u64 = 4 << 30;
 
 /// Admits or rejects sends based on the free disk space of the members.
 pub(crate) struct DiskAdmission<S> {
@@ -43,20 +43,20 @@ pub(crate) struct DiskAdmission<S> {
     view: ClusterView,
     pub(crate) standby: Standby,
     // This lock is only held briefly, and never during I/O.
-    last: Mutex<Last>,
+    last: Mutex<LastCheck>,
 }
 
 /// The cached results of the most recent disk space check.
 #[derive(Debug, Default)]
-struct Last {
-    looked: Option<Instant>,
+struct LastCheck {
+    checked_at: Option<Instant>,
     /// The usable space on this node's disk, and the time when it was computed. The value is cached
     /// because computing it requires disk access.
     own: Option<(Instant, u64)>,
-    measured: Option<Instant>,
+    measured_at: Option<Instant>,
     queue_bytes: Arc<BTreeMap<QueueId, u64>>,
     /// The current restrictions on sends, or `None` if there is enough space to admit all of them.
-    scarcity: Option<Arc<Scarcity>>,
+    allowance: Option<Arc<Allowance>>,
 }
 
 fn is_due(last: &mut Option<Instant>, interval: Duration) -> bool {
@@ -88,13 +88,13 @@ impl<S: Store> DiskAdmission<S> {
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
         // Only the first caller after the interval expires checks the disks. Concurrent callers use
         // the previous result.
-        let looks = is_due(&mut self.last.lock().looked, LOOK_INTERVAL);
-        if looks {
-            let scarcity = self.look_at_disks().map(Arc::new);
-            self.last.lock().scarcity = scarcity;
+        let should_check = is_due(&mut self.last.lock().checked_at, CHECK_INTERVAL);
+        if should_check {
+            let allowance = self.check_disks().map(Arc::new);
+            self.last.lock().allowance = allowance;
         }
-        let scarcity = self.last.lock().scarcity.clone();
-        scarcity.map_or(Ok(()), |scarcity| scarcity.admit(queue, bytes))
+        let allowance = self.last.lock().allowance.clone();
+        allowance.map_or(Ok(()), |allowance| allowance.admit(queue, bytes))
     }
 
     /// Returns the reason why all sends are currently rejected, or `None` if an empty queue would
@@ -109,9 +109,9 @@ impl<S: Store> DiskAdmission<S> {
 
     /// Returns the space available for new messages on this node's disk. The value is reported to
     /// the other members several times per second.
-    pub(crate) fn own_bytes(&self) -> Option<u64> {
+    pub(crate) fn local_usable_bytes(&self) -> Option<u64> {
         let last = self.last.lock().own;
-        if let Some((_, usable_bytes)) = last.filter(|(at, _)| at.elapsed() < LOOK_INTERVAL) {
+        if let Some((_, usable_bytes)) = last.filter(|(at, _)| at.elapsed() < CHECK_INTERVAL) {
             return Some(usable_bytes);
         }
         let usable_bytes = Budget::new(self.log.space()?, self.store.disk_needs()).usable_bytes;
@@ -132,50 +132,51 @@ impl<S: Store> DiskAdmission<S> {
             .filter_map(|node| self.view.report(*node)?.space);
         let reports: Vec<_> = others.chain(self.standby.report()).collect();
         reports.iter().any(|member| {
-            future_room(member, &reports).is_some_and(|room| room < member.state_bytes_max / 2)
+            usable_after_catch_up(member, &reports)
+                .is_some_and(|member_disk| member_disk < member.state_bytes_max / 2)
         })
     }
 
-    fn look_at_disks(&self) -> Option<Scarcity> {
+    fn check_disks(&self) -> Option<Allowance> {
         let members = self.members();
         let reports: Vec<_> = members.iter().filter_map(|(_, report)| *report).collect();
-        let rooms = members.iter().map(|(room, report)| {
-            let future = report.and_then(|report| future_room(&report, &reports));
-            MemberRoom {
-                usable_bytes: future.unwrap_or(room.usable_bytes),
-                ..*room
+        let disks = members.iter().map(|(member_disk, report)| {
+            let future = report.and_then(|report| usable_after_catch_up(&report, &reports));
+            MemberDisk {
+                usable_bytes: future.unwrap_or(member_disk.usable_bytes),
+                ..*member_disk
             }
         });
-        let fullest = rooms.min_by_key(|member| member.usable_bytes)?;
+        let fullest = disks.min_by_key(|member| member.usable_bytes)?;
         let gateways = self.view.watch_alive().borrow().len();
         let space = self.log.space().unwrap_or(fullest.space);
         let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
         // No queue can be larger than the used part of the disk. If there is enough headroom for a
         // queue of that size, the queues do not need to be measured.
-        let measures = fullest.is_too_little_for(used_bytes);
-        if !measures && fullest.usable_bytes >= SCARCE_BYTES {
+        let should_measure = fullest.lacks_headroom_for(used_bytes);
+        if !should_measure && fullest.usable_bytes >= RATIONING_THRESHOLD_BYTES {
             return None;
         }
-        if measures && is_due(&mut self.last.lock().measured, MEASURE_INTERVAL) {
+        if should_measure && is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL) {
             let queue_bytes = Arc::new(queue_sizes(&self.store, &self.shards));
             self.last.lock().queue_bytes = queue_bytes;
         }
         let queue_bytes = Arc::clone(&self.last.lock().queue_bytes);
-        Some(Scarcity::new(fullest, gateways, queue_bytes))
+        Some(Allowance::new(fullest, gateways, queue_bytes))
     }
 
     /// Returns the disks of this node and of the live members, omitting any disk whose size is
     /// unknown.
     ///
     /// A member that is down does not block sends. It catches up after it restarts.
-    fn members(&self) -> Vec<(MemberRoom, Option<SpaceReport>)> {
+    fn members(&self) -> Vec<(MemberDisk, Option<SpaceReport>)> {
         let own = self.log.space().map(|space| {
-            let room = MemberRoom {
+            let member_disk = MemberDisk {
                 node: self.view.node(),
                 usable_bytes: Budget::new(space, self.store.disk_needs()).usable_bytes,
                 space,
             };
-            (room, self.standby.report())
+            (member_disk, self.standby.report())
         });
         let alive = self.view.watch_alive().borrow().clone();
         let others = alive.iter().filter(|node| **node != self.view.node());
@@ -187,16 +188,17 @@ impl<S: Store> DiskAdmission<S> {
             // Nodes that run the first release do not report their usable space, so it has to be
             // estimated.
             let usable_bytes = report.usable_bytes;
-            let room = MemberRoom {
+            let member_disk = MemberDisk {
                 node: *node,
-                usable_bytes: usable_bytes
-                    .unwrap_or_else(|| Budget::room_of_other(disk.free_bytes, disk.total_bytes)),
+                usable_bytes: usable_bytes.unwrap_or_else(|| {
+                    Budget::estimate_peer_usable_bytes(disk.free_bytes, disk.total_bytes)
+                }),
                 space: Space {
                     free_bytes: disk.free_bytes,
                     total_bytes: disk.total_bytes,
                 },
             };
-            Some((room, report.space))
+            Some((member_disk, report.space))
         });
         others.chain(own).collect()
     }

@@ -14,7 +14,7 @@ use super::MessageKey;
 use super::data_keys::is_kms_data_key;
 use super::keys::reuse_period;
 use super::labels::Labels;
-use super::service::service_failed;
+use super::queue_keys::kms_error;
 
 /// Placeholder for the MD5 digest of an encrypted message. The real digest is encrypted together
 /// with the body.
@@ -22,14 +22,14 @@ const NO_DIGEST: [u8; 16] = [0; 16];
 
 /// An error returned when a stored message cannot be decoded or decrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub(crate) enum OpenError {
+pub(crate) enum DecryptError {
     /// The key is unavailable. A later attempt, or another node, may be able to decrypt the
     /// message.
     #[error(transparent)]
-    Closed(#[from] ServiceError),
+    KeyUnavailable(#[from] ServiceError),
     /// The message is corrupt and cannot be recovered.
     #[error("could not decrypt message {0}: it was corrupted on disk or in transit")]
-    Damaged(MessageId),
+    Corrupt(MessageId),
     /// The message is so corrupt that its ID cannot be decoded.
     #[error("could not decode the message at position {0}: it was corrupted on disk or in transit")]
     Unreadable(u64),
@@ -45,11 +45,11 @@ impl MessageKey {
             trace_header: envelope.trace_header,
             deduplication_id: envelope.deduplication_id,
         };
-        let mut room = self.key.room(content.encoded_len());
+        let mut buffer = self.key.room(content.encoded_len());
         content
-            .encode(&mut room)
+            .encode(&mut buffer)
             .expect("encoding into a Vec cannot fail");
-        let encrypted = self.key.encrypt(&context(&self.name, envelope.id), room);
+        let encrypted = self.key.encrypt(&context(&self.name, envelope.id), buffer);
         MessageEnvelope {
             id: envelope.id,
             body: encrypted.into(),
@@ -70,36 +70,36 @@ impl<S: Store> Encryptor<S> {
     ///
     /// A message that was published to a topic is returned in the form that its subscription
     /// delivers. If a key has to be fetched from the KMS, this waits no longer than `kms_deadline`.
-    pub(crate) async fn open(
+    pub(crate) async fn decrypt_message(
         &self,
         queue: &QueueInfo,
         stored: &StoredMessage,
         kms_deadline: Instant,
-    ) -> Result<(MessageEnvelope, Timestamp), OpenError> {
+    ) -> Result<(MessageEnvelope, Timestamp), DecryptError> {
         let (mut envelope, labels) = decode(stored)?;
-        let damaged = OpenError::Damaged(envelope.id);
+        let corrupt = DecryptError::Corrupt(envelope.id);
         if is_kms_data_key(&envelope.key_id) {
             let (keys, name) = (&self.data_keys, &envelope.key_id);
             let key = keys.get(name, reuse_period(queue), kms_deadline).await;
             let key = key.map_err(|error| {
-                let (id, _) = label_of(stored).unwrap_or((envelope.id, String::new()));
+                let (id, _) = id_and_group(stored).unwrap_or((envelope.id, String::new()));
                 keys.unreadable.record(queue, name, id, error.to_string());
-                service_failed(error)
+                kms_error(error)
             })?;
             envelope = decrypt(envelope, &key.key)?;
         } else if !envelope.key_id.is_empty() {
-            let key = self.opening_key(&envelope.key_id).await?;
-            envelope = decrypt(envelope, &*key.ok_or(damaged.clone())?)?;
+            let key = self.decryption_key(&envelope.key_id).await?;
+            envelope = decrypt(envelope, &*key.ok_or(corrupt.clone())?)?;
         }
         let sent_at = labels.sent_at(stored.sent_at);
         let envelope = labels.apply(envelope, queue.attributes.is_fifo());
-        Ok((envelope.ok_or(damaged)?, sent_at))
+        Ok((envelope.ok_or(corrupt)?, sent_at))
     }
 }
 
 /// Returns the client-visible message ID and the message group ID. No key is needed, because
 /// neither field is encrypted.
-pub(crate) fn label_of(stored: &StoredMessage) -> Option<(MessageId, String)> {
+pub(crate) fn id_and_group(stored: &StoredMessage) -> Option<(MessageId, String)> {
     let (envelope, labels) = decode(stored).ok()?;
     Some((labels.message_id(envelope.id)?, envelope.group_id))
 }
@@ -110,29 +110,29 @@ pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
     is_kms_data_key(&name).then_some(name)
 }
 
-fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), OpenError> {
+fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), DecryptError> {
     let mut envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
     let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
-    let envelope = envelope.ok_or(OpenError::Unreadable(stored.seq))?;
+    let envelope = envelope.ok_or(DecryptError::Unreadable(stored.seq))?;
     // An encrypted message whose key name was lost to corruption must not be delivered as if its
     // ciphertext were the body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
-        true => Err(OpenError::Damaged(envelope.id)),
+        true => Err(DecryptError::Corrupt(envelope.id)),
         false => Ok((envelope, labels)),
     }
 }
 
-fn decrypt(envelope: MessageEnvelope, key: &AccountKey) -> Result<MessageEnvelope, OpenError> {
-    let damaged = || OpenError::Damaged(envelope.id);
+fn decrypt(envelope: MessageEnvelope, key: &AccountKey) -> Result<MessageEnvelope, DecryptError> {
+    let corrupt = || DecryptError::Corrupt(envelope.id);
     let context = context(&envelope.key_id, envelope.id);
-    let opened = key.decrypt(&context, envelope.body.to_vec());
-    let opened = Bytes::from(opened.map_err(|_| damaged())?);
-    let content = EncryptedContent::decode(opened).map_err(|_| damaged())?;
+    let decrypted = key.decrypt(&context, envelope.body.to_vec());
+    let decrypted = Bytes::from(decrypted.map_err(|_| corrupt())?);
+    let content = EncryptedContent::decode(decrypted).map_err(|_| corrupt())?;
     let body_md5 = content.body_md5.as_ref().try_into();
     Ok(MessageEnvelope {
         body: content.body,
-        body_md5: body_md5.map_err(|_| damaged())?,
+        body_md5: body_md5.map_err(|_| corrupt())?,
         attributes: content.attributes,
         key_id: String::new(),
         deduplication_id: content.deduplication_id,
@@ -154,12 +154,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_flipped_bit_gives_another_body() {
+    fn a_flipped_bit_never_yields_a_different_body() {
         let key = AccountKey::new(Key::new([7; 32]));
         let encryption = MessageKey {
             name: "000000000000/1".to_owned(),
             key: key.data_key([8; 16]),
-            made_at: Instant::now(),
+            created_at: Instant::now(),
         };
         let sent = MessageEnvelope {
             id: MessageId([9; 16]),
@@ -173,7 +173,7 @@ mod tests {
             sender_id: "sender".to_owned(),
             dead_letter_source: String::new(),
         };
-        let open = |bytes: Vec<u8>| {
+        let decrypt_bytes = |bytes: Vec<u8>| {
             let (envelope, _) = decode(&StoredMessage {
                 seq: 5,
                 sent_at: Timestamp(0),
@@ -187,19 +187,19 @@ mod tests {
         let encrypted = encryption.encrypt(sent.clone());
         let ciphertext_bits = encrypted.body.len() * 8;
         let encrypted = proto::MessageEnvelope::from(encrypted).encode_to_vec();
-        assert_eq!(open(encrypted.clone()).as_ref(), Ok(&sent));
-        let mut named = 0;
+        assert_eq!(decrypt_bytes(encrypted.clone()).as_ref(), Ok(&sent));
+        let mut identified = 0;
         for bit in 0..encrypted.len() * 8 {
             let mut changed = encrypted.clone();
             changed[bit / 8] ^= 1 << (bit % 8);
-            match open(changed) {
-                Ok(opened) => {
-                    assert_eq!(opened.body, sent.body, "bit {bit}");
-                    assert_eq!(opened.attributes, sent.attributes, "bit {bit}");
+            match decrypt_bytes(changed) {
+                Ok(decrypted) => {
+                    assert_eq!(decrypted.body, sent.body, "bit {bit}");
+                    assert_eq!(decrypted.attributes, sent.attributes, "bit {bit}");
                 }
-                Err(error) => named += usize::from(error == OpenError::Damaged(sent.id)),
+                Err(error) => identified += usize::from(error == DecryptError::Corrupt(sent.id)),
             }
         }
-        assert!(named >= ciphertext_bits);
+        assert!(identified >= ciphertext_bits);
     }
 }

@@ -11,7 +11,7 @@ use squorum_types::{AccountId, Timestamp};
 use tokio::time::Instant;
 
 use super::Encryptor;
-use super::service::service_failed;
+use super::queue_keys::kms_error;
 use crate::records::service_error;
 
 /// Maximum number of entries in each key cache.
@@ -20,12 +20,12 @@ const CACHED_MAX: usize = 4096;
 const VERSIONS_MAX: usize = 1024;
 
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct AccountKeyCache {
     /// The current message key of each account, and the record store revision at which it was
     /// looked up. The key is `None` if encryption at rest is disabled.
-    encryption: HashMap<AccountId, (u64, Option<Arc<MessageKey>>)>,
+    message_keys: HashMap<AccountId, (u64, Option<Arc<MessageKey>>)>,
     /// The account keys used for decryption, indexed by name.
-    opening: HashMap<String, Arc<AccountKey>>,
+    decryption_keys: HashMap<String, Arc<AccountKey>>,
 }
 
 /// A short-lived data key that encrypts new messages.
@@ -34,12 +34,12 @@ pub(crate) struct MessageKey {
     /// The name of the key from which this key was derived. It is stored in each envelope.
     pub(super) name: String,
     pub(super) key: DataKey,
-    pub(super) made_at: Instant,
+    pub(super) created_at: Instant,
 }
 
 impl MessageKey {
     fn is_fresh(&self, age_max: Duration) -> bool {
-        self.made_at.elapsed() < age_max && !self.key.is_used_up()
+        self.created_at.elapsed() < age_max && !self.key.is_used_up()
     }
 }
 
@@ -53,17 +53,17 @@ impl<S: Store> Encryptor<S> {
         &self,
         queue: &QueueInfo,
     ) -> Result<Option<Arc<MessageKey>>, ServiceError> {
-        let own = self.account_message_key(&queue.account, reuse_period(queue));
-        let own = own.await.map_err(service_error)?;
-        let Some(key_id) = self.service_key_of(queue).filter(|_| own.is_some()) else {
-            return Ok(own);
+        let account_key = self.account_message_key(&queue.account, reuse_period(queue));
+        let account_key = account_key.await.map_err(service_error)?;
+        let Some(key_id) = self.kms_key_id(queue).filter(|_| account_key.is_some()) else {
+            return Ok(account_key);
         };
         let kms_keys = self.records.get::<ServiceKeys>(&RecordKey::service_keys());
         let kms_keys = kms_keys.map_err(service_error)?;
         let first = kms_keys.and_then(|keys| keys.value.keys.into_iter().next());
         let since = Timestamp(first.map_or(u64::MAX, |key| key.created_at_ms));
-        let named = self.kms_message_key(queue, key_id, since).await;
-        Ok(named.map_err(service_failed)?.or(own))
+        let kms_key = self.kms_message_key(queue, key_id, since).await;
+        Ok(kms_key.map_err(kms_error)?.or(account_key))
     }
 
     async fn account_message_key(
@@ -72,10 +72,10 @@ impl<S: Store> Encryptor<S> {
         age_max: Duration,
     ) -> Result<Option<Arc<MessageKey>>, RecordError> {
         let revision = self.records.meta.identities.revision();
-        let known = self.known.lock().encryption.get(account).cloned();
-        let old = match known {
-            Some((of, None)) if of == revision => return Ok(None),
-            Some((of, Some(key))) if of == revision && key.is_fresh(age_max) => {
+        let cache = self.account_keys.lock().message_keys.get(account).cloned();
+        let old = match cache {
+            Some((read_at, None)) if read_at == revision => return Ok(None),
+            Some((read_at, Some(key))) if read_at == revision && key.is_fresh(age_max) => {
                 return Ok(Some(key));
             }
             Some((_, old)) => old,
@@ -95,12 +95,12 @@ impl<S: Store> Encryptor<S> {
             }
             None => None,
         };
-        let mut known = self.known.lock();
-        if known.encryption.len() >= CACHED_MAX {
-            known.encryption.clear();
+        let mut cache = self.account_keys.lock();
+        if cache.message_keys.len() >= CACHED_MAX {
+            cache.message_keys.clear();
         }
-        known
-            .encryption
+        cache
+            .message_keys
             .insert(account.clone(), (revision, key.clone()));
         Ok(key)
     }
@@ -108,11 +108,11 @@ impl<S: Store> Encryptor<S> {
     fn new_message_key(&self, name: String, record: &KeyRecord) -> Result<MessageKey, RecordError> {
         let mut salt = [0; 16];
         self.records.entropy.fill(&mut salt);
-        let key = AccountKey::new(key_of(record)?);
+        let key = AccountKey::new(parse_key(record)?);
         Ok(MessageKey {
             name,
             key: key.data_key(salt),
-            made_at: Instant::now(),
+            created_at: Instant::now(),
         })
     }
 
@@ -174,32 +174,32 @@ impl<S: Store> Encryptor<S> {
     }
 
     /// Returns the account key with this name, or `None` if the cluster has no such key.
-    pub(super) async fn opening_key(
+    pub(super) async fn decryption_key(
         &self,
         name: &str,
     ) -> Result<Option<Arc<AccountKey>>, ServiceError> {
-        if let Some(key) = self.account_opening_key(name).map_err(key_failed)? {
+        if let Some(key) = self.local_decryption_key(name).map_err(key_error)? {
             return Ok(Some(key));
         }
         // Another node may have just created the key, so catch up with the leader and try again.
         Box::pin(self.records.meta.confirm()).await?;
-        self.account_opening_key(name).map_err(key_failed)
+        self.local_decryption_key(name).map_err(key_error)
     }
 
-    fn account_opening_key(&self, name: &str) -> Result<Option<Arc<AccountKey>>, RecordError> {
-        if let Some(known) = self.known.lock().opening.get(name) {
-            return Ok(Some(Arc::clone(known)));
+    fn local_decryption_key(&self, name: &str) -> Result<Option<Arc<AccountKey>>, RecordError> {
+        if let Some(cache) = self.account_keys.lock().decryption_keys.get(name) {
+            return Ok(Some(Arc::clone(cache)));
         }
-        let record = record_of(name).map(|key| self.records.get::<KeyRecord>(&key));
+        let record = record_key_for(name).map(|key| self.records.get::<KeyRecord>(&key));
         let Some(record) = record.transpose()?.flatten() else {
             return Ok(None);
         };
-        let key = Arc::new(AccountKey::new(key_of(&record.value)?));
-        let opening = &mut self.known.lock().opening;
-        if opening.len() >= CACHED_MAX {
-            opening.clear();
+        let key = Arc::new(AccountKey::new(parse_key(&record.value)?));
+        let decryption_keys = &mut self.account_keys.lock().decryption_keys;
+        if decryption_keys.len() >= CACHED_MAX {
+            decryption_keys.clear();
         }
-        opening.insert(name.to_owned(), Arc::clone(&key));
+        decryption_keys.insert(name.to_owned(), Arc::clone(&key));
         Ok(Some(key))
     }
 }
@@ -209,20 +209,20 @@ pub(super) fn reuse_period(queue: &QueueInfo) -> Duration {
 }
 
 /// Returns the record key under which the named account key is stored.
-fn record_of(name: &str) -> Option<RecordKey> {
+fn record_key_for(name: &str) -> Option<RecordKey> {
     let (account, number) = name.split_once('/')?;
     let account = AccountId::parse(account)?;
     Some(RecordKey::account_key(&account, number.parse().ok()?))
 }
 
-fn key_failed(error: RecordError) -> ServiceError {
+fn key_error(error: RecordError) -> ServiceError {
     match error {
         RecordError::Unavailable { reason } => ServiceError::KeyUnavailable { reason },
         error => service_error(error),
     }
 }
 
-fn key_of(record: &KeyRecord) -> Result<Key, RecordError> {
+fn parse_key(record: &KeyRecord) -> Result<Key, RecordError> {
     Key::from_slice(&record.key).ok_or_else(|| RecordError::Internal {
         reason: "the stored account key is not 32 bytes long".to_owned(),
     })

@@ -19,7 +19,7 @@ mod content;
 mod data_keys;
 mod keys;
 mod labels;
-mod service;
+mod queue_keys;
 mod state;
 mod unreadable;
 
@@ -29,21 +29,21 @@ use parking_lot::Mutex;
 use squorum_encryption::MasterKeyRing;
 use squorum_meta::ClusterId;
 
-pub(crate) use self::content::{OpenError, kms_data_key_of, label_of};
+pub(crate) use self::content::{DecryptError, id_and_group, kms_data_key_of};
 use self::data_keys::DataKeys;
-use self::keys::Known;
+use self::keys::AccountKeyCache;
 pub(crate) use self::keys::MessageKey;
-pub use self::service::KmsOptions;
-use self::service::QueueKeys;
+pub use self::queue_keys::KmsOptions;
+use self::queue_keys::QueueKeys;
 use self::state::KmsState;
 use crate::records::RecordStore;
 
 /// Encrypts and decrypts messages, and caches the keys that it needs to do so.
 pub(crate) struct Encryptor<S> {
     records: Arc<RecordStore<S>>,
-    pub(crate) service: Option<KmsOptions>,
+    pub(crate) kms_options: Option<KmsOptions>,
     // This lock is only held for a single lookup or insertion.
-    known: Mutex<Known>,
+    account_keys: Mutex<AccountKeyCache>,
     queue_keys: QueueKeys,
     pub(crate) data_keys: Arc<DataKeys>,
     pub(crate) kms_state: Mutex<KmsState>,
@@ -55,14 +55,16 @@ pub(crate) struct Encryptor<S> {
 impl<S> Encryptor<S> {
     pub(crate) fn new(
         records: Arc<RecordStore<S>>,
-        service: Option<KmsOptions>,
+        kms_options: Option<KmsOptions>,
         cluster: ClusterId,
     ) -> Encryptor<S> {
-        let kms = service.as_ref().map(|service| Arc::clone(&service.kms));
+        let kms = kms_options
+            .as_ref()
+            .map(|kms_options| Arc::clone(&kms_options.kms));
         Encryptor {
             records,
-            service,
-            known: Mutex::default(),
+            kms_options,
+            account_keys: Mutex::default(),
             queue_keys: QueueKeys::default(),
             data_keys: Arc::new(DataKeys::new(kms, cluster)),
             kms_state: Mutex::default(),
@@ -74,6 +76,6 @@ impl<S> Encryptor<S> {
     /// no KMS is configured.
     pub(crate) fn service_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
         let ring = self.records.master_key_ring.as_deref();
-        self.service.as_ref().zip(ring)
+        self.kms_options.as_ref().zip(ring)
     }
 }

@@ -25,7 +25,7 @@ impl<S: Store> Encryptor<S> {
         let revision = self.records.meta.identities.revision();
         let cached = self.current_master_key.lock().clone();
         let current = match cached {
-            Some((of, name)) if of == revision => name,
+            Some((read_at, name)) if read_at == revision => name,
             _ => {
                 let encryption = self
                     .records
@@ -37,15 +37,15 @@ impl<S: Store> Encryptor<S> {
             }
         };
         let (current, keys) = (current?, self.records.master_keys());
-        let has_it = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
-        (!has_it).then(|| current.to_string())
+        let has_key = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
+        (!has_key).then(|| current.to_string())
     }
 
     /// Returns the reason why this node is not ready if it lacks the master key, or `None`
     /// otherwise.
     pub(crate) fn master_key_problem(&self) -> Option<String> {
         let name = self.missing_master_key()?;
-        let cause = match (&self.service, self.records.master_keys()) {
+        let cause = match (&self.kms_options, self.records.master_keys()) {
             (Some(_), _) => self
                 .kms_failure()
                 .unwrap_or_else(|| "the key has not been fetched from the KMS yet".to_owned()),
@@ -56,16 +56,16 @@ impl<S: Store> Encryptor<S> {
     }
 
     pub(crate) fn kms_failure(&self) -> Option<String> {
-        let service = self.service.as_ref()?;
+        let kms_options = self.kms_options.as_ref()?;
         let failure = self.kms_state.lock().failure.clone();
-        failure.or_else(|| service.kms.outage())
+        failure.or_else(|| kms_options.kms.outage())
     }
 
     pub(crate) fn encryption_report(&self) -> EncryptionReport {
-        let service = self.service.as_ref();
+        let kms_options = self.kms_options.as_ref();
         EncryptionReport {
             is_configured: self.records.master_keys().is_some(),
-            kms_key: service.map(|it| it.key_id.clone()).unwrap_or_default(),
+            kms_key: kms_options.map(|it| it.key_id.clone()).unwrap_or_default(),
             kms_failure: self.kms_failure().unwrap_or_default(),
             unreadable: self.data_keys.unreadable.report(),
         }

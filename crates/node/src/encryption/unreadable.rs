@@ -18,25 +18,25 @@ const QUEUES_MAX: usize = 32;
 const KEYS_PER_QUEUE_MAX: usize = 1_000;
 /// Maximum number of unreadable messages that are counted for one queue.
 const MESSAGES_PER_QUEUE_MAX: usize = 10_000;
-const NAMED_MESSAGES_MAX: usize = 3;
+const LISTED_MESSAGES_MAX: usize = 3;
 
 #[derive(Debug, Default)]
-pub(crate) struct Unreadable(Mutex<BTreeMap<QueueId, InQueue>>);
+pub(crate) struct Unreadable(Mutex<BTreeMap<QueueId, QueueEntry>>);
 
 #[derive(Debug)]
-struct InQueue {
+struct QueueEntry {
     arn: String,
     reason: String,
-    by_key: BTreeMap<String, UnderKey>,
+    by_key: BTreeMap<String, KeyEntry>,
 }
 
 #[derive(Debug)]
-struct UnderKey {
+struct KeyEntry {
     messages: BTreeSet<[u8; 16]>,
     seen_at: Instant,
 }
 
-impl InQueue {
+impl QueueEntry {
     fn count(&self) -> usize {
         self.by_key.values().map(|key| key.messages.len()).sum()
     }
@@ -50,7 +50,7 @@ impl Unreadable {
         }
         let entry = queues.entry(queue.id).or_insert_with(|| {
             tracing::warn!(queue = %queue.name, message_id = %message, reason, "could not decrypt a message; it remains in its queue");
-            InQueue {
+            QueueEntry {
                 arn: queue.arn().to_string(),
                 reason: String::new(),
                 by_key: BTreeMap::new(),
@@ -60,14 +60,14 @@ impl Unreadable {
         if entry.by_key.len() >= KEYS_PER_QUEUE_MAX && !entry.by_key.contains_key(key) {
             return;
         }
-        let has_room = entry.count() < MESSAGES_PER_QUEUE_MAX;
-        let under_key = entry.by_key.entry(key.to_owned()).or_insert(UnderKey {
+        let is_below_limit = entry.count() < MESSAGES_PER_QUEUE_MAX;
+        let key_entry = entry.by_key.entry(key.to_owned()).or_insert(KeyEntry {
             messages: BTreeSet::new(),
             seen_at: Instant::now(),
         });
-        under_key.seen_at = Instant::now();
-        if has_room {
-            under_key.messages.insert(message.0);
+        key_entry.seen_at = Instant::now();
+        if is_below_limit {
+            key_entry.messages.insert(message.0);
         }
     }
 
@@ -97,13 +97,13 @@ impl Unreadable {
     }
 
     pub(crate) fn report(&self) -> Vec<UnreadableMessages> {
-        let report = |queue: &InQueue| {
+        let report = |queue: &QueueEntry| {
             let ids = queue.by_key.values().flat_map(|key| &key.messages);
-            let named = ids.take(NAMED_MESSAGES_MAX);
+            let listed = ids.take(LISTED_MESSAGES_MAX);
             UnreadableMessages {
                 queue_arn: queue.arn.clone(),
                 count: queue.count() as u64,
-                message_ids: named.map(|id| MessageId(*id).to_string()).collect(),
+                message_ids: listed.map(|id| MessageId(*id).to_string()).collect(),
                 reason: queue.reason.clone(),
             }
         };

@@ -15,7 +15,7 @@ use crate::operations::QueueMessages;
 
 /// Number of queues selected by message count. The same number is selected by the age of their
 /// oldest message.
-const CONSPICUOUS: usize = 200;
+const TOP_QUEUES: usize = 200;
 
 impl<S: Store> Inner<S> {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
@@ -24,7 +24,7 @@ impl<S: Store> Inner<S> {
         let mut named = BTreeMap::new();
         // Rank queues by all of their partitions, not just the ones that this node leads. Every
         // member then selects the same queues, so their per-node values can be summed.
-        for queue in conspicuous(&self.gateway.queue_messages(|_| true)) {
+        for queue in top_queues(&self.gateway.queue_messages(|_| true)) {
             if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
                 named.insert(QueueKey::of(&info), queue);
             }
@@ -38,7 +38,7 @@ impl<S: Store> Inner<S> {
         }
         let queues = named.into_iter().map(|(key, queue)| NamedQueue {
             messages: led.get(&queue).copied().unwrap_or_default(),
-            takes_dead_letters: self.takes_dead_letters(&key),
+            takes_dead_letters: self.is_dead_letter_queue(&key),
             key,
         });
         QueuesByName {
@@ -47,7 +47,7 @@ impl<S: Store> Inner<S> {
         }
     }
 
-    fn takes_dead_letters(&self, queue: &QueueKey) -> bool {
+    fn is_dead_letter_queue(&self, queue: &QueueKey) -> bool {
         let first = Page {
             after: None,
             count_max: 1,
@@ -61,7 +61,7 @@ impl<S: Store> Inner<S> {
     }
 }
 
-fn conspicuous(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
+fn top_queues(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
     let mut largest: Vec<_> = queues.iter().collect();
     let mut oldest = largest.clone();
     largest.sort_by_key(|(_, messages)| Reverse(messages.total()));
@@ -69,7 +69,7 @@ fn conspicuous(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
     let chosen = [largest, oldest];
     let chosen = chosen
         .iter()
-        .flat_map(|queues| queues.iter().take(CONSPICUOUS));
+        .flat_map(|queues| queues.iter().take(TOP_QUEUES));
     chosen.map(|(queue, _)| **queue).collect()
 }
 
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_largest_and_the_oldest() {
+    fn selects_the_largest_and_the_oldest_queues() {
         let queue = |number: u64| {
             let messages = QueueMessages {
                 visible: number,
@@ -89,7 +89,7 @@ mod tests {
             };
             (QueueId(number), messages)
         };
-        let chosen = conspicuous(&(0..1_000).map(queue).collect());
+        let chosen = top_queues(&(0..1_000).map(queue).collect());
         let expected = (0..200).chain(800..1_000).map(QueueId);
         assert_eq!(chosen, expected.collect());
     }

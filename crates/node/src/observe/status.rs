@@ -10,8 +10,8 @@ use crate::proposals::feature_levels;
 impl<S: Store> Node<S> {
     /// Returns the status of the cluster from this node's point of view.
     pub fn status(&self) -> ClusterStatus {
-        let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
-        let levels = feature_levels(known, &gateway.groups.meta, &gateway.groups.shards);
+        let (gateway, supported) = (&self.inner.gateway, self.inner.feature_level);
+        let levels = feature_levels(supported, &gateway.groups.meta, &gateway.groups.shards);
         let mut status = self.inner.members.status(levels);
         // Omit the authentication finding if there is no quorum, because the commands that it
         // recommends would fail.

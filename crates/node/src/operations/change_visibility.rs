@@ -8,8 +8,8 @@ use squorum_proto::queue::{ChangeVisibility, VisibilityChange};
 use squorum_store::Store;
 use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
 
-use super::call::entry_results;
 use super::delete::merge;
+use super::execute::entry_results;
 use crate::operations::Gateway;
 use crate::proposals::Terms;
 
@@ -20,11 +20,11 @@ impl<S: Store> Gateway<S> {
         entries: &[ChangeVisibilityEntry],
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
         let handles = entries.iter().map(|entry| entry.handle.as_str());
-        let (by_partition, results) = self.sort_handles(queue, handles)?;
+        let (by_partition, results) = self.group_handles(queue, handles)?;
         let calls = by_partition
             .into_iter()
-            .map(|(partition, sorted)| async move {
-                let changes = sorted.iter().map(|(position, delivery)| {
+            .map(|(partition, grouped)| async move {
+                let changes = grouped.iter().map(|(position, delivery)| {
                     let seconds = entries[*position].visibility_timeout_seconds;
                     let visibility_timeout_ms = u64::from(seconds) * 1000;
                     VisibilityChange {
@@ -33,7 +33,7 @@ impl<S: Store> Gateway<S> {
                     }
                 });
                 let changes: Vec<_> = changes.collect();
-                let make = |queue: &QueueInfo| {
+                let build = |queue: &QueueInfo| {
                     let (partition, version) = (Some(partition.into()), queue.version);
                     let changes = changes.clone();
                     Operation::ChangeVisibility(ChangeVisibility {
@@ -42,10 +42,12 @@ impl<S: Store> Gateway<S> {
                         changes,
                     })
                 };
-                let answer = self.call(queue, partition, Terms::default(), make).await;
+                let outcome = self
+                    .execute(queue, partition, Terms::default(), build)
+                    .await;
                 let expired = MessageError::MessageNotAvailable;
-                let result = entry_results(answer, expired);
-                (sorted, result)
+                let result = entry_results(outcome, expired);
+                (grouped, result)
             });
         merge(results, join_all(calls).await)
     }

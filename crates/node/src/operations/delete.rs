@@ -11,7 +11,7 @@ use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, QueueId, ReceiptHandle};
 
-use super::call::{entry_results, message_error};
+use super::execute::{entry_results, message_error};
 use crate::operations::Gateway;
 use crate::proposals::Terms;
 
@@ -28,11 +28,11 @@ impl<S: Store> Gateway<S> {
         handles: &[String],
     ) -> Result<Results, ServiceError> {
         let handles = handles.iter().map(String::as_str);
-        let (by_partition, results) = self.sort_handles(queue, handles)?;
+        let (by_partition, results) = self.group_handles(queue, handles)?;
         let calls = by_partition
             .into_iter()
             .map(|(partition, entries)| async move {
-                let make = |queue: &QueueInfo| {
+                let build = |queue: &QueueInfo| {
                     let deliveries = entries.iter().map(|(_, delivery)| *delivery).collect();
                     let partition = Some(partition.into());
                     Operation::Delete(Delete {
@@ -41,9 +41,11 @@ impl<S: Store> Gateway<S> {
                         deliveries,
                     })
                 };
-                let answer = self.call(queue, partition, Terms::default(), make).await;
+                let outcome = self
+                    .execute(queue, partition, Terms::default(), build)
+                    .await;
                 let expired = MessageError::ReceiptHandleExpired;
-                let result = entry_results(answer, expired);
+                let result = entry_results(outcome, expired);
                 (entries, result)
             });
         merge(results, join_all(calls).await)
@@ -53,7 +55,7 @@ impl<S: Store> Gateway<S> {
     ///
     /// The returned results already contain an error for each handle that is invalid or belongs to
     /// another queue.
-    pub(super) fn sort_handles<'a>(
+    pub(super) fn group_handles<'a>(
         &self,
         queue: &QueueInfo,
         handles: impl Iterator<Item = &'a str>,
@@ -80,7 +82,7 @@ impl<S: Store> Gateway<S> {
                     results.push(Ok(()));
                 }
                 Some(handle) => {
-                    results.push(Err(self.foreign_handle(queue, handle.partition.queue)))
+                    results.push(Err(self.foreign_handle_error(queue, handle.partition.queue)))
                 }
                 None => results.push(Err(MessageError::ReceiptHandleInvalid)),
             }
@@ -90,7 +92,7 @@ impl<S: Store> Gateway<S> {
 
     /// Returns the error for a receipt handle that was issued by the queue `issuer` but used with
     /// `queue`.
-    fn foreign_handle(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
+    fn foreign_handle_error(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
         // Queue IDs are assigned in increasing order. The local replica contains `queue`, so a
         // missing queue with a lower ID must have been deleted.
         if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
@@ -112,14 +114,14 @@ pub(super) type PartitionResults = (
 /// The request as a whole fails only if every entry belongs to a partition that failed.
 pub(super) fn merge(
     mut results: Results,
-    answers: Vec<PartitionResults>,
+    outcomes: Vec<PartitionResults>,
 ) -> Result<Results, ServiceError> {
     let mut failed = 0;
     let mut failure = None;
-    for (entries, answer) in answers {
-        match answer {
-            Ok(answer) => {
-                for ((position, _), result) in entries.iter().zip(answer) {
+    for (entries, outcome) in outcomes {
+        match outcome {
+            Ok(outcome) => {
+                for ((position, _), result) in entries.iter().zip(outcome) {
                     results[*position] = result;
                 }
             }

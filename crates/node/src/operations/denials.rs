@@ -1,5 +1,6 @@
 //! Collects, from all members, the requests that would be denied if authentication were enabled.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -17,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 impl<S: Store> Gateway<S> {
     /// Returns the table in which this node records the requests that it would deny if
     /// authentication were enabled.
-    pub fn local_denials(&self) -> &std::sync::Arc<ObservedDenials> {
+    pub fn local_denials(&self) -> &Arc<ObservedDenials> {
         &self.activity.denials
     }
 
@@ -28,33 +29,33 @@ impl<S: Store> Gateway<S> {
         let deadline = Instant::now() + TIMEOUT;
         let members: Vec<NodeId> = self.cluster.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
-        let asked =
+        let requests =
             others.map(async |node| (node, self.cluster.leaders.denials(node, deadline).await));
-        let (mut denials, mut silent) = (self.activity.denials.read(), Vec::new());
-        for (node, told) in join_all(asked).await {
-            match told {
-                Ok(told) => denials.extend(told.into_iter().map(of_message)),
-                Err(_) => silent.push(node),
+        let (mut denials, mut unresponsive) = (self.activity.denials.read(), Vec::new());
+        for (node, response) in join_all(requests).await {
+            match response {
+                Ok(response) => denials.extend(response.into_iter().map(from_proto)),
+                Err(_) => unresponsive.push(node),
             }
         }
-        denials.sort_by_key(|rejection| std::cmp::Reverse(rejection.last_at));
-        (denials, silent)
+        denials.sort_by_key(|denial| std::cmp::Reverse(denial.last_at));
+        (denials, unresponsive)
     }
 }
 
-pub(super) fn message(rejection: ObservedDenial) -> proto::ObservedDenial {
+pub(super) fn message(denial: ObservedDenial) -> proto::ObservedDenial {
     proto::ObservedDenial {
-        access_key_id: rejection.access_key_id,
-        source_address: rejection.source_address,
-        action: rejection.action,
-        resource: rejection.resource,
-        reason: rejection.reason,
-        count: rejection.count,
-        last_at_ms: rejection.last_at.0,
+        access_key_id: denial.access_key_id,
+        source_address: denial.source_address,
+        action: denial.action,
+        resource: denial.resource,
+        reason: denial.reason,
+        count: denial.count,
+        last_at_ms: denial.last_at.0,
     }
 }
 
-fn of_message(message: proto::ObservedDenial) -> ObservedDenial {
+fn from_proto(message: proto::ObservedDenial) -> ObservedDenial {
     ObservedDenial {
         access_key_id: message.access_key_id,
         source_address: message.source_address,

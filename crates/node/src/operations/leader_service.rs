@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::denials;
-use super::peek::NO_ROOM;
+use super::peek::TOO_MANY_PEEKS;
 use super::{Gateway, Started};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
@@ -63,13 +63,13 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         let shard = gateway.groups.shards.get(usize::from(shard.0));
         let shard = shard.ok_or(malformed("shard"))?;
         let leadership = shard.group.leadership();
-        let answers = if leadership.leader == Some(shard.group.node()) {
+        let outcomes = if leadership.leader == Some(shard.group.node()) {
             shard.proposer.submit(batch).await
         } else {
             let leader = leadership.leader;
             Err(SubmitError::NotLeader { leader })
         };
-        Ok(Response::new(convert::submit_response(answers)))
+        Ok(Response::new(convert::submit_response(outcomes)))
     }
 
     async fn count(
@@ -81,7 +81,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
             .partition
             .ok_or(malformed("partition"))?;
         let partition = PartitionId::try_from(&partition).map_err(|_| malformed("partition"))?;
-        let result = match self.gateway()?.count_here(partition).await {
+        let result = match self.gateway()?.count_locally(partition).await {
             Ok(counts) => count_response::Result::Counts(counts),
             Err(leader) => count_response::Result::NotLeader(not_leader_message(leader)),
         };
@@ -91,11 +91,11 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     }
 
     async fn peek(&self, request: Request<PeekRequest>) -> Result<Response<PeekResponse>, Status> {
-        let question = peek::question(&request.into_inner()).map_err(malformed)?;
+        let query = peek::question(&request.into_inner()).map_err(malformed)?;
         let deadline = Instant::now() + TIMEOUT;
-        let result = match self.gateway()?.peek_here(question, deadline).await {
+        let result = match self.gateway()?.peek_locally(query, deadline).await {
             Ok(Some(peeked)) => peek_response::Result::Messages(peek::answer(peeked)),
-            Ok(None) => return Err(Status::resource_exhausted(NO_ROOM)),
+            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
             Err(leader) => peek_response::Result::NotLeader(not_leader_message(leader)),
         };
         Ok(Response::new(PeekResponse {

@@ -8,21 +8,21 @@
 //! - `publish` proposes a single operation to the topic's shard.
 
 mod attempts;
-mod call;
 mod change_visibility;
 mod delegation;
 mod delete;
 mod denials;
+mod execute;
 mod gateway;
+mod leader_reads;
 mod leader_service;
-mod leading;
 mod limits;
 mod locate;
 mod moves;
 mod overview;
+mod partition_order;
 mod peek;
 mod permissions;
-mod preference;
 mod publish;
 mod queue_service;
 mod queues;

@@ -22,7 +22,7 @@ use crate::traffic::QueueTraffic;
 /// the result.
 const TIMEOUT: Duration = Duration::from_millis(200);
 /// Number of queues to read from the state store at a time.
-const READ_STEP: usize = 1_000;
+const PAGE_ROWS: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub struct QueuesOverview {
@@ -100,15 +100,15 @@ impl<S: Store> Gateway<S> {
         let others = members.into_iter().filter(|node| *node != own);
         let (alive, mut silent): (Vec<_>, Vec<_>) =
             others.partition(|node| self.cluster.view.is_alive(*node));
-        let asked = alive
+        let requests = alive
             .into_iter()
             .map(async |node| (node, self.cluster.leaders.traffic(node, deadline).await));
         let mut traffic: BTreeMap<_, _> = self.activity.traffic.read().into_iter().collect();
-        for (node, told) in join_all(asked).await {
-            match told {
-                Ok(told) => {
-                    for (queue, told) in told {
-                        traffic.entry(queue).or_default().add(told);
+        for (node, response) in join_all(requests).await {
+            match response {
+                Ok(response) => {
+                    for (queue, response) in response {
+                        traffic.entry(queue).or_default().add(response);
                     }
                 }
                 Err(_) => silent.push(node),
@@ -121,13 +121,13 @@ impl<S: Store> Gateway<S> {
     /// `true`.
     pub(crate) fn queue_messages(
         &self,
-        counts: impl Fn(&ShardHandle) -> bool,
+        include: impl Fn(&ShardHandle) -> bool,
     ) -> BTreeMap<QueueId, QueueMessages> {
         let mut queues: BTreeMap<QueueId, QueueMessages> = BTreeMap::new();
-        for shard in self.groups.shards.iter().filter(|shard| counts(shard)) {
+        for shard in self.groups.shards.iter().filter(|shard| include(shard)) {
             let now = shard.log_clock.now();
-            for (queue, held) in shard.readiness.queues() {
-                queues.entry(queue).or_default().add(&held, now);
+            for (queue, totals) in shard.readiness.queues() {
+                queues.entry(queue).or_default().add(&totals, now);
             }
         }
         queues
@@ -135,11 +135,11 @@ impl<S: Store> Gateway<S> {
 }
 
 impl QueueMessages {
-    fn add(&mut self, held: &ReadinessTotals, now: Timestamp) {
-        self.visible += held.visible;
-        self.in_flight += held.in_flight;
-        self.delayed += held.delayed;
-        let age = held.oldest_sent_at.map(|at| now.ms_since(at));
+    fn add(&mut self, totals: &ReadinessTotals, now: Timestamp) {
+        self.visible += totals.visible;
+        self.in_flight += totals.in_flight;
+        self.delayed += totals.delayed;
+        let age = totals.oldest_sent_at.map(|at| now.ms_since(at));
         self.oldest_age = self.oldest_age.max(age.map(Duration::from_millis));
     }
 }
@@ -148,8 +148,8 @@ fn read_queues<S: Store>(store: &S) -> Result<Vec<Arc<QueueInfo>>, StoreError> {
     let mut queues: Vec<Arc<QueueInfo>> = Vec::new();
     loop {
         let after = queues.last().map(|queue| queue.id);
-        let records = read::queues(store, after, READ_STEP)?;
-        let is_last = records.len() < READ_STEP;
+        let records = read::queues(store, after, PAGE_ROWS)?;
+        let is_last = records.len() < PAGE_ROWS;
         queues.extend(records.into_iter().map(|record| Arc::new(record.info)));
         if is_last {
             return Ok(queues);

@@ -12,9 +12,9 @@ use squorum_types::service::{
 use squorum_types::{AccountId, NodeId, QueueName, Region};
 use tokio::time::{Instant, timeout_at};
 
-use super::leading::leads;
+use super::leader_reads::check_leader;
 use super::send::sequence_number;
-use crate::encryption::{OpenError, label_of};
+use crate::encryption::{DecryptError, id_and_group};
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::proposals::{HOLD, PeekQuestion};
@@ -27,7 +27,7 @@ const BYTES_MAX: usize = 2 << 20;
 /// Maximum time to wait for the KMS while decrypting one page of messages.
 const KMS_WAIT: Duration = Duration::from_secs(2);
 /// The error message returned when the limit on concurrent peeks has been reached.
-pub(crate) const NO_ROOM: &str = "too many peek requests are in progress; try again later";
+pub(crate) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
 
 impl<S: Store> Gateway<S> {
     /// Looks up a queue. The result reflects every change that was acknowledged before the call.
@@ -70,13 +70,13 @@ impl<S: Store> Gateway<S> {
         let Some(partition) = partitions.next() else {
             return Ok(PeekPage::default());
         };
-        let question = PeekQuestion {
+        let query = PeekQuestion {
             partition,
             state,
             from: position.place,
             count_max,
         };
-        let peeked = self.peek_partition(question).await?;
+        let peeked = self.peek_partition(query).await?;
         let next = match peeked.next {
             Some(place) => Some(PeekPosition {
                 partition: partition.index,
@@ -99,7 +99,7 @@ impl<S: Store> Gateway<S> {
             match message.await {
                 Ok(message) => messages.push(message),
                 Err(error) => unreadable.push(UnreadableMessage {
-                    id: label_of(&row.message).map(|(id, _)| id),
+                    id: id_and_group(&row.message).map(|(id, _)| id),
                     position,
                     reason: error.to_string(),
                 }),
@@ -115,49 +115,49 @@ impl<S: Store> Gateway<S> {
 }
 
 impl<S: Store> Gateway<S> {
-    async fn peek_partition(&self, question: PeekQuestion) -> Result<Peeked, ServiceError> {
+    async fn peek_partition(&self, query: PeekQuestion) -> Result<Peeked, ServiceError> {
         let deadline = Instant::now() + HOLD;
-        let here = || self.peek_here(question, deadline);
-        let there = async |leader| {
-            let peeked = self.cluster.leaders.peek(leader, question, deadline).await;
+        let local = || self.peek_locally(query, deadline);
+        let remote = async |leader| {
+            let peeked = self.cluster.leaders.peek(leader, query, deadline).await;
             peeked.map(Some)
         };
-        let asked = self.ask_leader(question.partition, deadline, here, there);
-        asked.await?.ok_or(unavailable(NO_ROOM))
+        let result = self.query_leader(query.partition, deadline, local, remote);
+        result.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
 
     /// Processes the expired timers of a partition, then reads its messages from the local replica.
     ///
     /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
     /// this node is not the leader. The error contains the current leader, if known.
-    pub(crate) async fn peek_here(
+    pub(crate) async fn peek_locally(
         &self,
-        question: PeekQuestion,
+        query: PeekQuestion,
         deadline: Instant,
     ) -> Result<Option<Peeked>, Option<NodeId>> {
-        let partition = question.partition;
+        let partition = query.partition;
         let shard = self.shard_of(partition).map_err(|_| None)?;
         // Acquire the permit first, so that a waiting request does not hold any resources.
-        let Ok(room) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
+        let Ok(permit) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
             return Ok(None);
         };
-        let _room = room.map_err(|_| None)?;
-        self.let_due_happen(shard, partition).await?;
+        let _permit = permit.map_err(|_| None)?;
+        self.process_due_timers(shard, partition).await?;
         let store = self.groups.store.clone();
         let id = partition.shard(self.cluster.shard_count);
         let bounds = PeekBounds {
-            messages: question.count_max.min(ROWS_MAX),
+            messages: query.count_max.min(ROWS_MAX),
             rows: ROWS_MAX,
             bytes: BYTES_MAX,
         };
         // Use a blocking thread, because a large disk read on a runtime thread would delay
         // heartbeats.
         let read = tokio::task::spawn_blocking(move || {
-            let PeekQuestion { state, from, .. } = question;
+            let PeekQuestion { state, from, .. } = query;
             peek(&store.snapshot(), id, partition, state, from, bounds)
         });
         match read.await {
-            Ok(Ok(peeked)) => leads(shard).map(|()| Some(peeked)),
+            Ok(Ok(peeked)) => check_leader(shard).map(|()| Some(peeked)),
             Ok(Err(error)) => {
                 // Logging is sufficient here, because a state store failure stops the node.
                 tracing::warn!(%error, %partition, "could not read messages for a peek request");
@@ -175,11 +175,11 @@ impl<S: Store> Gateway<S> {
         position: PeekPosition,
         row: &PeekedRow,
         kms_deadline: Instant,
-    ) -> Result<PeekedMessage, OpenError> {
+    ) -> Result<PeekedMessage, DecryptError> {
         let fifo = queue.attributes.is_fifo();
         let (envelope, sent_at) = self
             .encryptor
-            .open(queue, &row.message, kms_deadline)
+            .decrypt_message(queue, &row.message, kms_deadline)
             .await?;
         Ok(PeekedMessage {
             id: envelope.id,

@@ -17,7 +17,7 @@ use squorum_types::service::{SentMessage, ServiceError};
 use squorum_types::{Feature, PartitionId, tenant_of};
 use tokio::time::timeout;
 
-use super::send::answered_id;
+use super::send::reported_id;
 use crate::encryption::MessageKey;
 use crate::error::unavailable;
 use crate::operations::Gateway;
@@ -47,7 +47,7 @@ impl<S: Store> Gateway<S> {
                 "topics are not available until the upgrade has reached every shard",
             ));
         }
-        let home = self.home(publish);
+        let topic_shard = self.topic_shard(publish);
         let key = self
             .cluster_keys
             .deduplication_key(publish.deduplication_key)?;
@@ -59,7 +59,7 @@ impl<S: Store> Gateway<S> {
                 id: Bytes::copy_from_slice(&publication.id.0),
                 deduplication_hash: hash.map_or_else(Bytes::new, stored),
                 fan_out_batches: self
-                    .fan_out_batches(publication, home, &mut reservations)
+                    .fan_out_batches(publication, topic_shard, &mut reservations)
                     .await?,
             });
         }
@@ -69,8 +69,8 @@ impl<S: Store> Gateway<S> {
             admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
             fresh: None,
         };
-        let home = &self.groups.shards[home];
-        let applied = home
+        let topic_shard = &self.groups.shards[topic_shard];
+        let applied = topic_shard
             .publish_session
             .propose_with(Operation::Publish(command), terms)
             .await?;
@@ -81,12 +81,16 @@ impl<S: Store> Gateway<S> {
         // copies to arrive. A node in standby skips the wait because it does not apply shard
         // entries and would never observe the arrival.
         if !self.disks.standby.is_on() {
-            let _ = timeout(ARRIVAL_TIMEOUT, home.arrivals.of(&published.transfers)).await;
+            let _ = timeout(
+                ARRIVAL_TIMEOUT,
+                topic_shard.arrivals.of(&published.transfers),
+            )
+            .await;
         }
         let sent = publish.publications.iter().zip(&published.messages);
         let sent = sent.map(|(publication, sent)| {
             Ok(SentMessage {
-                id: answered_id(publication.id, sent)?,
+                id: reported_id(publication.id, sent)?,
                 sequence_number: notification::sequence_number(sent.seq),
             })
         });
@@ -98,7 +102,7 @@ impl<S: Store> Gateway<S> {
     /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard
     /// topic has no state, so it uses the shard that hosts the most partitions of its subscribed
     /// queues.
-    fn home(&self, publish: &Publish) -> usize {
+    fn topic_shard(&self, publish: &Publish) -> usize {
         let Publish {
             topic_id,
             publications,
@@ -127,7 +131,7 @@ impl<S: Store> Gateway<S> {
     async fn fan_out_batches(
         &self,
         publication: &Publication,
-        home: usize,
+        topic_shard: usize,
         reservations: &mut Vec<Reservation>,
     ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
         let envelope = notification::stored(publication);
@@ -138,7 +142,7 @@ impl<S: Store> Gateway<S> {
             reservations.extend(self.quotas.reserve(&self.groups.store, account, bytes)?);
             self.admit_to_disks(recipient.queue.id, bytes)?;
             let key = self.encryptor.message_key(&recipient.queue).await?;
-            let recipient = self.address(publication, recipient, home)?;
+            let recipient = self.address_copy(publication, recipient, topic_shard)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
                 .iter_mut()
@@ -168,11 +172,11 @@ impl<S: Store> Gateway<S> {
         Ok(fan_out_batches.collect())
     }
 
-    fn address(
+    fn address_copy(
         &self,
         publication: &Publication,
         recipient: &Recipient,
-        home: usize,
+        topic_shard: usize,
     ) -> Result<proto::Recipient, ServiceError> {
         let Publication {
             id,
@@ -189,7 +193,8 @@ impl<S: Store> Gateway<S> {
             // pick the same shards, so the body is transferred fewer times.
             let offset = |partition: &PartitionId| {
                 let shard = usize::from(partition.shard(shard_count).0);
-                let distance = (shard + self.groups.shards.len() - home) % self.groups.shards.len();
+                let distance =
+                    (shard + self.groups.shards.len() - topic_shard) % self.groups.shards.len();
                 (
                     distance % usize::from(queue.partition_count.max(1)),
                     distance,

@@ -143,10 +143,10 @@ impl<S: Store> Messages for Gateway<S> {
     ) -> Result<Vec<Result<SentMessage, MessageError>>, ServiceError> {
         let sizes: Vec<usize> = entries.iter().map(|entry| entry.size_bytes).collect();
         let results = self.send(caller, queue, entries).await?;
-        let taken = sizes.into_iter().zip(&results);
-        let taken = taken.filter(|(_, result)| result.is_ok());
+        let accepted = sizes.into_iter().zip(&results);
+        let accepted = accepted.filter(|(_, result)| result.is_ok());
         let traffic = &self.activity.traffic;
-        traffic.sent(queue, caller, taken.map(|(size, _)| size));
+        traffic.sent(queue, caller, accepted.map(|(size, _)| size));
         Ok(results)
     }
 

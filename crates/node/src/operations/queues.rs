@@ -255,21 +255,21 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         deadline: Instant,
     ) -> Result<Counts, ServiceError> {
-        let here = || self.count_here(partition);
-        let there = |leader| self.cluster.leaders.count(leader, partition, deadline);
-        self.ask_leader(partition, deadline, here, there).await
+        let local = || self.count_locally(partition);
+        let remote = |leader| self.cluster.leaders.count(leader, partition, deadline);
+        self.query_leader(partition, deadline, local, remote).await
     }
 
     /// Processes the expired timers of a partition, then returns its message counts from the local
     /// replica.
     ///
     /// Fails if this node is not the leader. The error contains the current leader, if known.
-    pub(crate) async fn count_here(
+    pub(crate) async fn count_locally(
         &self,
         partition: PartitionId,
     ) -> Result<Counts, Option<NodeId>> {
         let shard = self.shard_of(partition).map_err(|_| None)?;
-        self.let_due_happen(shard, partition).await?;
+        self.process_due_timers(shard, partition).await?;
         let status = shard.readiness.status(partition);
         Ok(Counts {
             visible: status.visible,

@@ -21,7 +21,7 @@ impl<S: Store> Topics for Gateway<S> {
     }
 
     async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
-        if self.encryptor.service_key_of(queue).is_some() {
+        if self.encryptor.kms_key_id(queue).is_some() {
             Box::pin(self.encryptor.message_key(queue)).await?;
         }
         Ok(())

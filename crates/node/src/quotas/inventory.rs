@@ -7,7 +7,7 @@ use squorum_topics::{TopicArn, records};
 use squorum_types::service::ResourceKind;
 use squorum_types::{AccountId, Region};
 
-use super::regions::{CUSTOM_REGIONS_MAX, enough_to_decide, is_custom};
+use super::regions::{CUSTOM_REGIONS_MAX, is_custom, regions_to_read};
 
 pub(super) struct Inventory<'a, V> {
     pub(super) meta: &'a V,
@@ -39,9 +39,7 @@ impl<V: View> Inventory<'_, V> {
 
     pub(super) fn has_too_many_custom_regions(&self) -> Result<bool, StoreError> {
         let regions = match self.kind {
-            ResourceKind::Queue => {
-                read::queue_regions(self.meta, self.account, enough_to_decide())?
-            }
+            ResourceKind::Queue => read::queue_regions(self.meta, self.account, regions_to_read())?,
             ResourceKind::Topic => self.topic_regions()?,
         };
         let mut used = 0;

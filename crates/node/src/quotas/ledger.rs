@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_count_once_their_owner_is_known() {
+    fn bytes_are_counted_once_their_owner_is_known() {
         let (mut ledger, first) = (Ledger::default(), generation(1, 0));
         ledger.record(ShardId(0), SizeChange::Current(first));
         ledger.record(ShardId(0), SizeChange::Bytes(first, 9));

@@ -57,18 +57,18 @@ impl Meter {
         let scan = Scan {
             stored: Arc::clone(&self.stored),
             shard: self.shard,
-            is_wanted: Arc::downgrade(&self.scan),
+            token: Arc::downgrade(&self.scan),
         };
-        let (turn, store) = (Arc::clone(&self.stored.scan_turn), store.clone());
+        let (scan_lock, store) = (Arc::clone(&self.stored.scan_lock), store.clone());
         self.runtime.spawn(async move {
-            let turn = turn.lock_owned().await;
+            let scan_lock = scan_lock.lock_owned().await;
             tokio::task::spawn_blocking(move || {
                 let mut generations = generations.into_iter();
                 let scanned = generations.try_for_each(|(it, _)| scan.run(&snapshot, &store, it));
                 if let Err(error) = scanned {
                     tracing::error!(%error, "could not measure the stored messages of a shard");
                 }
-                drop(turn);
+                drop(scan_lock);
             });
         });
         Ok(())
@@ -82,7 +82,7 @@ impl Meter {
             ledger.record(self.shard, change);
         }
         drop(ledger);
-        drop(self.stored.assigned(txn.base()));
+        drop(self.stored.lock_ledger(txn.base()));
         Ok(())
     }
 }
@@ -91,7 +91,7 @@ impl Meter {
 struct Scan {
     stored: Arc<StoredBytes>,
     shard: ShardId,
-    is_wanted: Weak<()>,
+    token: Weak<()>,
 }
 
 impl Scan {
@@ -101,7 +101,7 @@ impl Scan {
         meta: &impl View,
         generation: Generation,
     ) -> Result<(), StoreError> {
-        if self.is_wanted.strong_count() == 0 {
+        if self.token.strong_count() == 0 {
             return Ok(());
         }
         let mut bytes = 0;
@@ -117,10 +117,10 @@ impl Scan {
     }
 
     fn report(&self, meta: &impl View, generation: Generation, bytes: i64) -> ControlFlow<()> {
-        let mut ledger = self.stored.assigned(meta);
+        let mut ledger = self.stored.lock_ledger(meta);
         // Check for cancellation while holding the lock, so that an old scan cannot add bytes after
         // a restart has reset the shard's totals.
-        if self.is_wanted.strong_count() == 0 {
+        if self.token.strong_count() == 0 {
             return ControlFlow::Break(());
         }
         ledger.record(self.shard, SizeChange::Bytes(generation, bytes));

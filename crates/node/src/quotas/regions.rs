@@ -26,6 +26,6 @@ pub(super) fn is_custom(region: &Region) -> bool {
 
 /// Returns the number of distinct regions that must be read to check the limit. Any set of this
 /// size contains at least [`CUSTOM_REGIONS_MAX`] custom regions.
-pub(super) fn enough_to_decide() -> usize {
+pub(super) fn regions_to_read() -> usize {
     AWS.split(' ').count() + LOCAL.len() + CUSTOM_REGIONS_MAX
 }

@@ -23,7 +23,7 @@ pub(crate) struct StoredBytes {
     /// lock `ledger` first.
     reserved: Mutex<BTreeMap<AccountId, i64>>,
     /// Held during the initial scan of a shard, so that only one shard is scanned at a time.
-    pub(super) scan_turn: Arc<tokio::sync::Mutex<()>>,
+    pub(super) scan_lock: Arc<tokio::sync::Mutex<()>>,
 }
 
 /// A guard that counts a pending send against the account's quota until it is dropped.
@@ -40,13 +40,13 @@ impl StoredBytes {
             bytes_max,
             ledger: Mutex::default(),
             reserved: Mutex::default(),
-            scan_turn: Arc::default(),
+            scan_lock: Arc::default(),
         })
     }
 
     /// Locks the ledger and looks up the accounts of unassigned partitions. Failed lookups are
     /// retried on the next call.
-    pub(super) fn assigned(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
+    pub(super) fn lock_ledger(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
         let mut ledger = self.ledger.lock();
         ledger.assign(|queue| Some(read::queue(meta, queue).ok()??.info.account));
         ledger
@@ -58,7 +58,7 @@ impl StoredBytes {
         account: &AccountId,
         bytes: u64,
     ) -> Result<Reservation, QuotaError> {
-        let (ledger, mut reserved) = (self.assigned(meta), self.reserved.lock());
+        let (ledger, mut reserved) = (self.lock_ledger(meta), self.reserved.lock());
         let pending = reserved.get(account).map_or(0, |sum| sum.unsigned_abs());
         let account = account.clone();
         if ledger.bytes_of(&account) + pending + bytes > self.bytes_max {
@@ -79,7 +79,7 @@ impl StoredBytes {
     }
 
     pub(super) fn largest(&self, meta: &impl View) -> Vec<(AccountId, u64)> {
-        let mut accounts: Vec<_> = self.assigned(meta).accounts().collect();
+        let mut accounts: Vec<_> = self.lock_ledger(meta).accounts().collect();
         accounts.sort_by_key(|(_, bytes)| Reverse(*bytes));
         accounts.truncate(OBSERVED_MAX);
         accounts

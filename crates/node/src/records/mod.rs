@@ -29,12 +29,12 @@ const LEVEL: u32 = 3;
 const AGE_MAX: Duration = Duration::from_secs(1);
 /// Maximum staleness of the metadata while authentication is disabled. The limit is higher because
 /// the only change that matters in that state is enabling authentication.
-const AGE_MAX_OPEN: Duration = Duration::from_secs(10);
-const PAUSE: Duration = Duration::from_millis(20);
+const AGE_MAX_WITHOUT_AUTHENTICATION: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 fn age_max(state: AccessState) -> Duration {
     match state {
-        AccessState::Open => AGE_MAX_OPEN,
+        AccessState::Open => AGE_MAX_WITHOUT_AUTHENTICATION,
         AccessState::Prepared | AccessState::Closed => AGE_MAX,
     }
 }
@@ -55,11 +55,11 @@ pub(crate) struct RecordStore<S> {
 impl<S: Store> Records for RecordStore<S> {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         let row = read::identity(&self.store, key.as_bytes()).map_err(read_error)?;
-        let open = |(revision, value)| {
+        let decrypt = |(revision, value)| {
             let value = self.decrypt_row(key.as_bytes(), value)?;
             Ok((revision, value))
         };
-        row.map(open).transpose()
+        row.map(decrypt).transpose()
     }
 
     fn scan(
@@ -71,11 +71,11 @@ impl<S: Store> Records for RecordStore<S> {
         let start = after.map_or_else(|| prefix.as_bytes().clone(), RecordKey::next);
         let end = prefix.end();
         let rows = read::identities(&self.store, &start..&end, count_max).map_err(read_error)?;
-        let opened = rows.into_iter().map(|row| {
+        let decrypted = rows.into_iter().map(|row| {
             let value = self.decrypt_row(&row.key, row.value)?;
             Ok((row.revision, value))
         });
-        opened.collect()
+        decrypted.collect()
     }
 
     async fn commit(&self, change: Change) -> Result<(), ChangeError> {
@@ -96,7 +96,7 @@ impl<S: Store> Records for RecordStore<S> {
             false => AGE_MAX,
         };
         self.change_records(change).await?;
-        self.every_member_knows(age).await;
+        self.await_members(age).await;
         Ok(())
     }
 
@@ -132,7 +132,7 @@ impl<S: Store> RecordStore<S> {
 
     /// Proposes a change and waits until the local replica has applied it.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
-        let command = Command::ChangeIdentities(Box::new(self.encrypted(change)?));
+        let command = Command::ChangeIdentities(Box::new(self.to_stored(change)?));
         match self.meta.propose(&command).await.map_err(record_error)? {
             Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
             Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Conflict),
@@ -143,7 +143,7 @@ impl<S: Store> RecordStore<S> {
 
     /// Converts a change into its stored form. Secrets are encrypted if the cluster has a master
     /// key.
-    fn encrypted(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
+    fn to_stored(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
         let puts = change.puts.into_iter();
         let mut stored = ChangeIdentities {
             expected: change.expected,
@@ -181,8 +181,7 @@ impl<S: Store> RecordStore<S> {
     /// Waits until no member can serve a request using older records than this node has. The
     /// guarantee holds even while authentication is disabled.
     pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
-        self.every_member_knows(age_max(self.access_now()?.state))
-            .await;
+        self.await_members(age_max(self.access_now()?.state)).await;
         Ok(())
     }
 
@@ -190,10 +189,10 @@ impl<S: Store> RecordStore<S> {
     ///
     /// The wait ends after `age_max` at the latest. By then, a member that is still behind has
     /// stopped authorizing requests with its stale metadata.
-    async fn every_member_knows(&self, age_max: Duration) {
+    async fn await_members(&self, age_max: Duration) {
         let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());
         let deadline = Instant::now() + age_max;
-        let knows = |node| {
+        let has_applied = |node| {
             let report = self.view.report(node);
             report.is_some_and(|report| {
                 let mut groups = report.groups.iter();
@@ -204,10 +203,10 @@ impl<S: Store> RecordStore<S> {
         let members = self.membership.get();
         while Instant::now() < deadline {
             let mut others = members.active().filter(|node| *node != own);
-            if others.all(knows) {
+            if others.all(has_applied) {
                 return;
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

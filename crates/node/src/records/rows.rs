@@ -53,8 +53,8 @@ pub(crate) fn encrypt_row(
     entropy.fill(&mut nonce);
     let encrypted = keys
         .encrypt(master_key, nonce, key, value)
-        .ok_or(LACKS_KEY)?;
-    let length = u8::try_from(master_key.len()).map_err(|_| LACKS_KEY)?;
+        .ok_or(MISSING_KEY)?;
+    let length = u8::try_from(master_key.len()).map_err(|_| MISSING_KEY)?;
     Ok([&[ENCRYPTED, length], master_key.as_bytes(), &encrypted]
         .concat()
         .into())
@@ -100,7 +100,7 @@ impl<S: Store> RecordStore<S> {
         key: &[u8],
         value: &[u8],
     ) -> Result<Bytes, RecordError> {
-        let keys = self.master_keys().ok_or(LACKS_KEY)?;
+        let keys = self.master_keys().ok_or(MISSING_KEY)?;
         encrypt_row(&keys, master_key, &*self.entropy, key, value)
     }
 
@@ -109,15 +109,15 @@ impl<S: Store> RecordStore<S> {
         let Some((name, encrypted)) = parts(&value) else {
             return Ok(value);
         };
-        let keys = self.master_keys().ok_or(LACKS_KEY)?;
-        let opened = keys.decrypt(name, key, encrypted).ok_or(LACKS_KEY)?;
-        let opened = opened.map_err(|error| RecordError::Internal {
+        let keys = self.master_keys().ok_or(MISSING_KEY)?;
+        let decrypted = keys.decrypt(name, key, encrypted).ok_or(MISSING_KEY)?;
+        let decrypted = decrypted.map_err(|error| RecordError::Internal {
             reason: format!("could not decrypt a record: {error}"),
         })?;
-        Ok(opened.into())
+        Ok(decrypted.into())
     }
 }
 
-const LACKS_KEY: RecordError = RecordError::Unavailable {
+const MISSING_KEY: RecordError = RecordError::Unavailable {
     reason: "this node does not have the cluster's current master key",
 };

@@ -39,7 +39,7 @@ impl<S: Store> Starting<S> {
         let record = bootstrap.run().await?;
         let view = ClusterView::new(self.options.node, &record.membership());
         let membership = MembershipSender::new(record.membership());
-        let keeper = MembershipKeeper {
+        let membership_keeper = MembershipKeeper {
             membership: membership.watch(),
             peers: self.peers.clone(),
             view: view.clone(),
@@ -47,8 +47,9 @@ impl<S: Store> Starting<S> {
             store: self.store.clone(),
             apply_on: self.options.apply_on,
         };
-        keeper.enter(&record.membership());
-        self.tasks.spawn(keeper.run(self.shutdown.clone()));
+        membership_keeper.enter(&record.membership());
+        self.tasks
+            .spawn(membership_keeper.run(self.shutdown.clone()));
         let clocks = MembersClock::new(Arc::clone(&self.clock), view.clone());
         let gossip = Gossip {
             peers: self.peers.clone(),

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::first_records::FirstRecords;
+use super::initial_records::InitialRecords;
 use crate::error::{NodeError, unexpected_outcome};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle};
@@ -27,7 +27,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 const SYNCED_TIMEOUT: Duration = Duration::from_secs(10);
 const SYNCED_PAUSE: Duration = Duration::from_millis(1);
 /// Interval at which a joining node checks whether its log contains every group.
-const KNOWN_PAUSE: Duration = Duration::from_millis(50);
+const GROUPS_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) struct Groups<S> {
     pub(super) meta: MetaHandle<S>,
@@ -52,7 +52,7 @@ pub(super) async fn start_groups<S: Store>(
     let meta = MetaHandle::start(parts, &leaders).await?;
     let bootstraps = is_bootstrap_node(record, parts.node);
     if bootstraps {
-        found_group(&meta.group, record).await?;
+        initialize_group(&meta.group, record).await?;
     }
     let mut shards = Vec::new();
     for id in (0..record.shard_count).map(ShardId) {
@@ -60,7 +60,7 @@ pub(super) async fn start_groups<S: Store>(
         let shard = ShardHandle::start(parts, &leaders, id, limits, shutdown, tasks).await?;
         tasks.spawn(Ticker::new(&shard).run(shutdown.clone()));
         if bootstraps {
-            found_group(&shard.group, record).await?;
+            initialize_group(&shard.group, record).await?;
         }
         shards.push(shard);
     }
@@ -75,8 +75,8 @@ pub(super) async fn start_groups<S: Store>(
 /// initializing its groups.
 pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
     let member = record.member(node);
-    let was_there = member.is_some_and(|member| member.state == MemberState::Active);
-    was_there && record.stage < Stage::Started
+    let is_initial_member = member.is_some_and(|member| member.state == MemberState::Active);
+    is_initial_member && record.stage < Stage::Started
 }
 
 /// Waits until the log contains every group, then advances the cluster record to
@@ -84,23 +84,23 @@ pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
 ///
 /// This completes immediately on a bootstrap node. A joining node must first be contacted by the
 /// leader of each group.
-pub(super) async fn note_started<S: Store>(log: Log, introducer: Introducer, store: S) {
+pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, store: S) {
     loop {
         let record = introducer.introduction().record;
         let Some(record) = record.filter(|record| record.stage < Stage::Started) else {
             return;
         };
         let known = log.groups();
-        let knows_all = record.groups().all(|group| known.contains(&group));
+        let has_all_groups = record.groups().all(|group| known.contains(&group));
         // The groups' entries must be durable before the cluster record claims that they exist.
-        if knows_all && is_synced(&log).await {
+        if has_all_groups && is_synced(&log).await {
             if let Err(error) = introducer.amend(&store, |record| record.at(Stage::Started)) {
                 // Logging is sufficient here, because a state store failure stops the node.
                 tracing::warn!(%error, "could not record that the node has started");
             }
             return;
         }
-        tokio::time::sleep(KNOWN_PAUSE).await;
+        tokio::time::sleep(GROUPS_POLL_INTERVAL).await;
     }
 }
 
@@ -118,7 +118,7 @@ async fn is_synced(log: &Log) -> bool {
     true
 }
 
-async fn found_group<O: Send + 'static>(
+async fn initialize_group<O: Send + 'static>(
     group: &Group<O>,
     record: &ClusterRecord,
 ) -> Result<(), NodeError> {
@@ -136,15 +136,15 @@ async fn found_group<O: Send + 'static>(
 ///
 /// Every bootstrap node proposes a bootstrap command. Only the first one to be committed takes
 /// effect.
-pub(super) async fn found_meta<S: Store>(
+pub(super) async fn bootstrap_meta<S: Store>(
     meta: &MetaHandle<S>,
     record: &ClusterRecord,
     membership: &MembershipWatch,
-    first_records: &FirstRecords<'_>,
+    initial_records: &InitialRecords<'_>,
 ) -> Result<Cluster, NodeError> {
     let mut key = [0; 32];
-    first_records.entropy.fill(&mut key);
-    let mut found = Bootstrap {
+    initial_records.entropy.fill(&mut key);
+    let mut command = Bootstrap {
         cluster_id: record.cluster_id,
         shard_count: record.shard_count,
         receipt_handle_key: ReceiptHandleKey(key),
@@ -164,12 +164,12 @@ pub(super) async fn found_meta<S: Store>(
             continue;
         }
         if meta.cluster()?.is_none() {
-            let Ok(records) = Box::pin(first_records.make()).await else {
+            let Ok(records) = Box::pin(initial_records.build()).await else {
                 continue;
             };
-            found.identities = records.map(Box::new);
+            command.identities = records.map(Box::new);
         }
-        match meta.propose(&Command::Bootstrap(found.clone())).await {
+        match meta.propose(&Command::Bootstrap(command.clone())).await {
             Ok(Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(_))) => {}
             Ok(outcome) => {
                 let reason = match outcome {

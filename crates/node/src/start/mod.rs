@@ -4,12 +4,12 @@
 //! its Raft groups, and finally creates the gateway and the background workers.
 
 mod cluster;
-mod first_records;
 mod gateway;
 mod groups;
-mod keepers;
+mod initial_records;
 mod reports;
 mod services;
+mod workers;
 
 use std::sync::Arc;
 
@@ -24,10 +24,10 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use self::cluster::Joined;
-use self::first_records::FirstRecords;
 use self::gateway::new_gateway;
-use self::groups::{Groups, found_meta, is_bootstrap_node, note_started, start_groups};
-use self::keepers::Keepers;
+use self::groups::{Groups, bootstrap_meta, is_bootstrap_node, record_started, start_groups};
+use self::initial_records::InitialRecords;
+use self::workers::Workers;
 use crate::error::NodeError;
 use crate::node::{Inner, Node, NodeParts};
 use crate::operations::{Started, StartingMeta};
@@ -51,7 +51,7 @@ impl<S: Store> Node<S> {
         progress: watch::Sender<Option<String>>,
     ) -> Result<Node<S>, NodeError> {
         let mut starting = Starting::serve(options, parts)?;
-        starting.keep_disk();
+        starting.spawn_disk_worker();
         let joined = starting.join(progress.clone()).await?;
         let parts = starting.group_parts(&joined);
         let groups = starting.start_groups(&parts, &joined).await?;
@@ -60,7 +60,7 @@ impl<S: Store> Node<S> {
         let membership = joined.membership.watch();
         let bootstrapped = async {
             let record = &joined.record;
-            let first_records = FirstRecords {
+            let initial_records = InitialRecords {
                 options: &starting.options,
                 record,
                 view: &joined.view,
@@ -68,7 +68,8 @@ impl<S: Store> Node<S> {
                 entropy: &*starting.entropy,
                 progress: &progress,
             };
-            let cluster = found_meta(&groups.meta, record, &membership, &first_records).await?;
+            let cluster =
+                bootstrap_meta(&groups.meta, record, &membership, &initial_records).await?;
             progress.send_replace(None);
             if is_bootstrap_node(record, parts.node) {
                 found_shards(&groups.shards, record.feature_level).await;
@@ -116,7 +117,7 @@ impl<S: Store> Starting<S> {
             scratch: options.scratch.clone(),
             timings: options.timings,
             apply_on: options.apply_on,
-            log_bytes_kept: options.checkpoint.log_bytes_kept_by_group(&joined.record),
+            log_bytes_kept: options.checkpoint.retained_bytes_per_group(&joined.record),
             clocks: joined.clocks.clone(),
             entropy: Arc::clone(&self.entropy),
             on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),
@@ -138,11 +139,11 @@ impl<S: Store> Starting<S> {
         let groups =
             start_groups(parts, leaders, &self.options, record, &self.shutdown, tasks).await?;
         let (log, introducer) = (self.log.clone(), self.introducer.clone());
-        let noted = note_started(log, introducer, self.store.clone());
+        let recorded = record_started(log, introducer, self.store.clone());
         if is_bootstrap_node(record, parts.node) {
-            noted.await;
+            recorded.await;
         } else {
-            tasks.spawn(until_stopped(noted, self.shutdown.clone()));
+            tasks.spawn(until_stopped(recorded, self.shutdown.clone()));
         }
         Ok(groups)
     }
@@ -167,7 +168,7 @@ impl<S: Store> Starting<S> {
             reporter: self.reporter,
         };
         let gateway = Arc::new(new_gateway(&options, &parts, &self.log, groups, &cluster));
-        let keepers = Keepers {
+        let workers = Workers {
             parts: &parts,
             options: &options,
             log: &self.log,
@@ -176,7 +177,7 @@ impl<S: Store> Starting<S> {
             started: self.started.clone(),
             on_fatal: self.on_fatal,
         };
-        keepers.spawn(&self.shutdown, &mut self.tasks);
+        workers.spawn(&self.shutdown, &mut self.tasks);
         self.started.set(&gateway);
         let inner = Arc::new(Inner {
             members,

@@ -55,7 +55,7 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn usable_bytes(&self) -> Option<u64> {
-        self.started.get()?.disks.own_bytes()
+        self.started.get()?.disks.local_usable_bytes()
     }
 
     fn has_started(&self) -> bool {

@@ -65,17 +65,15 @@ impl<S: Store> Starting<S> {
                 peer_tls: options.peer_tls.clone(),
             }),
         };
+        let gossip = Gossip::service(peers.clone(), reporter.clone(), starts.clone());
         let services = Services::new()
             .with_connections_max(options.peer_connections_max)
             .for_anyone(introducer.service())
             .for_members(transport.service())
-            .for_any_start(Gossip::service(
-                peers.clone(),
-                reporter.clone(),
-                starts.clone(),
-            ))
+            .for_any_start(gossip)
             .for_members(leader_service(&started, &starting_meta));
-        let served = squorum_peer::serve(peers.clone(), parts.incoming, services, ended(&shutdown));
+        let signal = shutdown_signal(&shutdown);
+        let served = squorum_peer::serve(peers.clone(), parts.incoming, services, signal);
         tasks.spawn(served);
         Ok(Starting {
             options,
@@ -98,7 +96,7 @@ impl<S: Store> Starting<S> {
         })
     }
 
-    pub(super) fn keep_disk(&mut self) {
+    pub(super) fn spawn_disk_worker(&mut self) {
         let Some(data_directory) = self.options.data_directory.clone() else {
             return;
         };
@@ -114,7 +112,7 @@ impl<S: Store> Starting<S> {
     }
 }
 
-fn ended(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()> + Send + use<> {
+fn shutdown_signal(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()> + Send + use<> {
     let mut shutdown = shutdown.clone();
     async move { stopped(&mut shutdown).await }
 }

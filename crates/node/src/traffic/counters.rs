@@ -17,7 +17,7 @@ use squorum_types::QueueId;
 use super::QueueActivity;
 
 /// Number of queues that get their own counters as soon as they are first used.
-const NAMED_AT_ONCE: usize = 500;
+const NAMED_ON_FIRST_USE: usize = 500;
 /// Maximum number of queues that have their own counters. The remaining slots are assigned to the
 /// busiest queues when metrics are collected.
 const NAMED_MAX: usize = 1_000;
@@ -51,14 +51,14 @@ pub(super) struct Counters {
 
 impl Counters {
     /// Registers a queue on first use, and gives it its own counters if a slot is available.
-    pub(super) fn begin(&mut self, key: &QueueKey) {
-        if self.named.len() < NAMED_AT_ONCE {
+    pub(super) fn register(&mut self, key: &QueueKey) {
+        if self.named.len() < NAMED_ON_FIRST_USE {
             self.named.entry(key.clone()).or_default();
         }
     }
 
     /// Preserves the counts of a queue whose statistics are being evicted.
-    pub(super) fn keep(&mut self, key: &QueueKey, counts: QueueCounts) {
+    pub(super) fn retain_counts(&mut self, key: &QueueKey, counts: QueueCounts) {
         *self.named.get_mut(key).unwrap_or(&mut self.rest) += counts;
     }
 
@@ -70,9 +70,9 @@ impl Counters {
         self.name_busiest(queues, now);
         let mut named = self.named.clone();
         let mut rest = self.rest;
-        for metrics in queues.values() {
-            let metrics = metrics.lock();
-            *named.get_mut(&metrics.key).unwrap_or(&mut rest) += metrics.counts;
+        for activity in queues.values() {
+            let activity = activity.lock();
+            *named.get_mut(&activity.key).unwrap_or(&mut rest) += activity.counts;
         }
         QueueCounters {
             named: named.into_iter().collect(),
@@ -87,13 +87,13 @@ impl Counters {
         queues: &BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>,
         now: Duration,
     ) {
-        let room = NAMED_MAX - self.named.len();
+        let free_slots = NAMED_MAX - self.named.len();
         let mut busy: BTreeMap<QueueKey, u64> = BTreeMap::new();
-        for metrics in queues.values().take_while(|_| room > 0) {
-            let metrics = metrics.lock();
-            let messages = metrics.messages_last_minute(now);
-            if messages > 0 && !self.named.contains_key(&metrics.key) {
-                *busy.entry(metrics.key.clone()).or_default() += messages;
+        for activity in queues.values().take_while(|_| free_slots > 0) {
+            let activity = activity.lock();
+            let messages = activity.messages_last_minute(now);
+            if messages > 0 && !self.named.contains_key(&activity.key) {
+                *busy.entry(activity.key.clone()).or_default() += messages;
             }
         }
         if busy.is_empty() {
@@ -101,12 +101,12 @@ impl Counters {
         }
         let mut busy: Vec<_> = busy.into_iter().collect();
         busy.sort_by_key(|(_, messages)| Reverse(*messages));
-        let chosen = busy.into_iter().take(room).map(|(key, _)| key);
+        let chosen = busy.into_iter().take(free_slots).map(|(key, _)| key);
         let chosen: BTreeSet<QueueKey> = chosen.collect();
-        for metrics in queues.values() {
-            let mut metrics = metrics.lock();
-            if chosen.contains(&metrics.key) {
-                self.rest += std::mem::take(&mut metrics.counts);
+        for activity in queues.values() {
+            let mut activity = activity.lock();
+            if chosen.contains(&activity.key) {
+                self.rest += std::mem::take(&mut activity.counts);
             }
         }
         let named = chosen.into_iter().map(|key| (key, QueueCounts::default()));

@@ -5,7 +5,7 @@
 //! [`Gateway::queues`](crate::Gateway::queues) combines them with those of the other members.
 
 mod counters;
-mod flow;
+mod sliding_window;
 mod wire;
 
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 use self::counters::Counters;
 pub use self::counters::{QueueCounters, QueueCounts};
-use self::flow::Flow;
+use self::sliding_window::SlidingWindow;
 pub(crate) use self::wire::{message, of_message};
 
 /// Maximum number of queues for which statistics are kept. The least recently used queues are
@@ -30,7 +30,7 @@ const QUEUES_MAX: usize = 16 * 1024;
 
 #[derive(Debug)]
 pub(crate) struct Traffic {
-    began: Instant,
+    started_at: Instant,
     // The write lock is only taken to add or evict queues, so a metrics scrape does not block
     // requests.
     queues: RwLock<Queues>,
@@ -50,14 +50,14 @@ struct QueueActivity {
     sent: Calls,
     received: Calls,
     deleted: Calls,
-    dead_letters: Flow<3_600>,
+    dead_letters: SlidingWindow<3_600>,
     used_at: Duration,
 }
 
 /// Statistics for one type of request: send, receive or delete.
 #[derive(Debug, Default)]
 struct Calls {
-    messages: Flow<60>,
+    messages: SlidingWindow<60>,
     last: Option<Call>,
 }
 
@@ -97,7 +97,7 @@ pub struct LastCall {
 impl Default for Traffic {
     fn default() -> Traffic {
         Traffic {
-            began: Instant::now(),
+            started_at: Instant::now(),
             queues: RwLock::default(),
             counters: Mutex::default(),
         }
@@ -113,87 +113,87 @@ impl Traffic {
         sizes: impl Iterator<Item = usize>,
     ) {
         let (messages, bytes) = sizes.fold((0, 0), |(count, sum), size| (count + 1, sum + size));
-        self.note(queue, |metrics, now| {
-            metrics.counts.sent += messages as u64;
-            metrics.counts.sent_bytes += bytes as u64;
-            metrics.sent.note(caller, messages, now);
+        self.record(queue, |activity, now| {
+            activity.counts.sent += messages as u64;
+            activity.counts.sent_bytes += bytes as u64;
+            activity.sent.record(caller, messages, now);
         });
     }
 
     /// Records a receive. An empty receive is recorded too, because it shows that a consumer is
     /// polling the queue.
     pub(crate) fn received(&self, queue: &QueueInfo, caller: &Caller, messages: usize) {
-        self.note(queue, |metrics, now| {
-            metrics.counts.received += messages as u64;
-            metrics.received.note(caller, messages, now);
+        self.record(queue, |activity, now| {
+            activity.counts.received += messages as u64;
+            activity.received.record(caller, messages, now);
         });
     }
 
     pub(crate) fn deleted(&self, queue: &QueueInfo, caller: &Caller, messages: usize) {
-        self.note(queue, |metrics, now| {
-            metrics.counts.deleted += messages as u64;
-            metrics.deleted.note(caller, messages, now);
+        self.record(queue, |activity, now| {
+            activity.counts.deleted += messages as u64;
+            activity.deleted.record(caller, messages, now);
         });
     }
 
     /// Records that messages were moved from `queue` to its dead-letter queue.
     pub(crate) fn dead_letters(&self, queue: &QueueInfo, messages: usize) {
-        self.note(queue, |metrics, now| {
-            metrics.counts.dead_letters += messages as u64;
-            metrics.dead_letters.add(messages as u64, now);
+        self.record(queue, |activity, now| {
+            activity.counts.dead_letters += messages as u64;
+            activity.dead_letters.add(messages as u64, now);
         });
     }
 
-    fn note(&self, queue: &QueueInfo, change: impl FnOnce(&mut QueueActivity, Duration)) {
-        let now = self.began.elapsed();
+    fn record(&self, queue: &QueueInfo, change: impl FnOnce(&mut QueueActivity, Duration)) {
+        let now = self.started_at.elapsed();
         let known = self.queues.read().get(&queue.id).cloned();
-        let metrics = known.unwrap_or_else(|| self.begin(queue));
-        let mut metrics = metrics.lock();
-        change(&mut metrics, now);
-        metrics.used_at = now;
+        let activity = known.unwrap_or_else(|| self.register(queue));
+        let mut activity = activity.lock();
+        change(&mut activity, now);
+        activity.used_at = now;
     }
 
     /// Returns the statistics of every queue that this node tracks.
     pub(crate) fn read(&self) -> Vec<(QueueId, QueueTraffic)> {
-        let now = self.began.elapsed();
+        let now = self.started_at.elapsed();
         let queues = self.queues.read();
         let queues = queues.iter();
         queues
-            .map(|(queue, metrics)| (*queue, metrics.lock().read(now)))
+            .map(|(queue, activity)| (*queue, activity.lock().read(now)))
             .collect()
     }
 
     /// Returns the per-queue counters that are exported as metrics.
     pub(crate) fn counters(&self) -> QueueCounters {
-        let now = self.began.elapsed();
+        let now = self.started_at.elapsed();
         let queues = self.queues.read();
         self.counters.lock().read(&queues, now)
     }
 
-    fn begin(&self, queue: &QueueInfo) -> Arc<Mutex<QueueActivity>> {
+    fn register(&self, queue: &QueueInfo) -> Arc<Mutex<QueueActivity>> {
         let mut queues = self.queues.write();
         let mut counters = self.counters.lock();
         if queues.len() >= QUEUES_MAX && !queues.contains_key(&queue.id) {
-            forget(&mut queues, &mut counters);
+            evict(&mut queues, &mut counters);
         }
-        let metrics = queues.entry(queue.id).or_insert_with(|| {
+        let activity = queues.entry(queue.id).or_insert_with(|| {
             let key = QueueKey::of(queue);
-            counters.begin(&key);
+            counters.register(&key);
             Arc::new(Mutex::new(QueueActivity::new(key)))
         });
-        Arc::clone(metrics)
+        Arc::clone(activity)
     }
 }
 
 /// Evicts the least recently used quarter of the queues.
-fn forget(queues: &mut Queues, counters: &mut Counters) {
+fn evict(queues: &mut Queues, counters: &mut Counters) {
     let used = queues.iter();
     let mut used: Vec<_> = used.map(|(id, it)| (it.lock().used_at, *id)).collect();
     used.sort_unstable();
     for (_, id) in used.into_iter().take(QUEUES_MAX / 4) {
-        if let Some(metrics) = queues.remove(&id) {
-            let metrics = metrics.lock();
-            counters.keep(&metrics.key, metrics.counts);
+        if let Some(activity) = queues.remove(&id) {
+            let activity = activity.lock();
+            counters.retain_counts(&activity.key, activity.counts);
         }
     }
 }
@@ -206,14 +206,14 @@ impl QueueActivity {
             sent: Calls::default(),
             received: Calls::default(),
             deleted: Calls::default(),
-            dead_letters: Flow::default(),
+            dead_letters: SlidingWindow::default(),
             used_at: Duration::ZERO,
         }
     }
 
     fn messages_last_minute(&self, now: Duration) -> u64 {
         let calls = [&self.sent, &self.received, &self.deleted];
-        calls.iter().map(|calls| calls.messages.lately(now)).sum()
+        calls.iter().map(|calls| calls.messages.estimate(now)).sum()
     }
 
     fn read(&self, now: Duration) -> QueueTraffic {
@@ -221,13 +221,13 @@ impl QueueActivity {
             sent: self.sent.read(now),
             received: self.received.read(now),
             deleted: self.deleted.read(now),
-            dead_letters_last_hour: self.dead_letters.lately(now),
+            dead_letters_last_hour: self.dead_letters.estimate(now),
         }
     }
 }
 
 impl Calls {
-    fn note(&mut self, caller: &Caller, messages: usize, at: Duration) {
+    fn record(&mut self, caller: &Caller, messages: usize, at: Duration) {
         self.messages.add(messages as u64, at);
         match &mut self.last {
             // The caller is usually the same as last time, so avoid allocating a new copy of its
@@ -248,7 +248,7 @@ impl Calls {
 
     fn read(&self, now: Duration) -> RecentCalls {
         RecentCalls {
-            messages_last_minute: self.messages.lately(now),
+            messages_last_minute: self.messages.estimate(now),
             last: self.last.as_ref().map(|last| LastCall {
                 ago: now.saturating_sub(last.at),
                 principal: last.principal.clone(),

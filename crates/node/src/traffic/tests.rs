@@ -46,19 +46,19 @@ fn counted(traffic: &Traffic, name: &str) -> (Option<u64>, u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_was_last_at_any_member() {
-    let (here, there) = (Traffic::default(), Traffic::default());
+async fn merging_keeps_the_most_recent_caller() {
+    let (local, remote) = (Traffic::default(), Traffic::default());
     let jobs = queue(1, "jobs");
-    send(&here, &jobs, 3);
+    send(&local, &jobs, 3);
     tokio::time::advance(Duration::from_secs(5)).await;
-    there.sent(&jobs, &caller("b"), [7].into_iter());
-    here.received(&jobs, &caller("c"), 0);
+    remote.sent(&jobs, &caller("b"), [7].into_iter());
+    local.received(&jobs, &caller("c"), 0);
     tokio::time::advance(Duration::from_secs(2)).await;
-    let (_, mut traffic) = here.read().pop().unwrap();
-    let (id, told) = there.read().pop().unwrap();
-    let (id, told) = of_message(message(id, told));
+    let (_, mut traffic) = local.read().pop().unwrap();
+    let (id, reported) = remote.read().pop().unwrap();
+    let (id, reported) = of_message(message(id, reported));
     assert_eq!(id, jobs.id);
-    traffic.add(told);
+    traffic.add(reported);
     assert_eq!(traffic.sent.messages_last_minute, 4);
     let last = traffic.sent.last.unwrap();
     assert_eq!(
@@ -70,7 +70,7 @@ async fn who_was_last_at_any_member() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn counters_only_rise() {
+async fn counters_never_decrease() {
     let traffic = Traffic::default();
     for number in 0..500 {
         send(&traffic, &queue(number, &format!("first-{number}")), 1);

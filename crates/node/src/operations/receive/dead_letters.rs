@@ -18,13 +18,13 @@ use crate::operations::Gateway;
 const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
 /// Timeout for the RPC to the leader. The leader responds within `ARRIVAL_TIMEOUT` unless it is
 /// hung.
-const ANSWER_TIMEOUT: Duration = Duration::from_millis(250);
+const RPC_TIMEOUT: Duration = Duration::from_millis(250);
 const ARRIVAL_PAUSE: Duration = Duration::from_millis(1);
 
 impl<S: Store> Gateway<S> {
     /// Waits briefly until the messages that have already left `partition` have reached their
     /// target queues.
-    pub(super) async fn arrived(&self, partition: PartitionId) {
+    pub(super) async fn await_dead_letters(&self, partition: PartitionId) {
         let shard = partition.shard(self.cluster.shard_count);
         let Ok(handle) = self.shard_of(partition) else {
             return;
@@ -32,7 +32,7 @@ impl<S: Store> Gateway<S> {
         match handle.group.leadership().leader {
             Some(leader) if leader != handle.group.node() => {
                 let transferred = self.cluster.leaders.transferred(leader, shard);
-                let _ = tokio::time::timeout(ANSWER_TIMEOUT, transferred).await;
+                let _ = tokio::time::timeout(RPC_TIMEOUT, transferred).await;
             }
             _ => self.transferred(shard).await,
         }
@@ -43,15 +43,15 @@ impl<S: Store> Gateway<S> {
     pub(crate) async fn transferred(&self, shard: ShardId) {
         let deadline = Instant::now() + ARRIVAL_TIMEOUT;
         // Read errors can be ignored here, because a state store failure stops the node.
-        let Ok(waited) = read_outbox_targets(&self.groups.store, shard) else {
+        let Ok(initial) = read_outbox_targets(&self.groups.store, shard) else {
             return;
         };
         while Instant::now() < deadline {
-            let Ok(waiting) = read_outbox_targets(&self.groups.store, shard) else {
+            let Ok(pending) = read_outbox_targets(&self.groups.store, shard) else {
                 return;
             };
-            let has_arrived = waited.iter().all(|(target, numbers)| {
-                let first = waiting.get(target).map(|waiting| waiting.start);
+            let has_arrived = initial.iter().all(|(target, numbers)| {
+                let first = pending.get(target).map(|pending| pending.start);
                 first.is_none_or(|first| first >= numbers.end)
             });
             if has_arrived {

@@ -10,8 +10,8 @@ use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError};
 use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, ReceiptHandleKey, Timestamp};
 
-use super::Wanted;
-use crate::encryption::{OpenError, label_of};
+use super::ReceiveParams;
+use crate::encryption::{DecryptError, id_and_group};
 use crate::error::internal;
 use crate::operations::Gateway;
 use crate::operations::send::sequence_number;
@@ -19,13 +19,13 @@ use crate::proposals::{CommandResult, unexpected};
 
 /// The messages of one receive, separated by whether they could be decrypted.
 #[derive(Default)]
-struct Opened {
+struct Decrypted {
     readable: Vec<ReceivedMessage>,
     /// The messages whose key is unavailable. In a FIFO queue, this also includes the later
     /// messages in the same groups.
     unreadable: Vec<proto::DeliveryReference>,
     key_error: Option<ServiceError>,
-    damage: Option<OpenError>,
+    corruption: Option<DecryptError>,
 }
 
 impl<S: Store> Gateway<S> {
@@ -37,7 +37,7 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         applied: CommandResult,
     ) -> Result<Option<Delivery>, ServiceError> {
         let received = match applied.kind {
@@ -58,20 +58,23 @@ impl<S: Store> Gateway<S> {
                 return Err(error);
             }
         };
-        let opened = self.open_all(queue, partition, wanted, delivered, stored, &keys.current);
-        let opened = opened.await;
+        let decrypted =
+            self.decrypt_all(queue, partition, params, delivered, stored, &keys.current);
+        let decrypted = decrypted.await;
         // From this point on, an early return drops `delivery`, which undoes the receive unless it
         // has been confirmed.
-        let delivery = Delivery::new(opened.readable, receive);
-        if let Some(error) = &opened.key_error {
+        let delivery = Delivery::new(decrypted.readable, receive);
+        if let Some(error) = &decrypted.key_error {
             if !self.can_defer() {
                 return Err(error.clone());
             }
             let attempt = received.attempt_hash;
-            Box::pin(self.defer(queue, partition, opened.unreadable, attempt)).await?;
+            Box::pin(self.defer(queue, partition, decrypted.unreadable, attempt)).await?;
         }
-        let damage = opened.damage.map(|error| internal(&error.to_string()));
-        match opened.key_error.or(damage) {
+        let corruption = decrypted
+            .corruption
+            .map(|error| internal(&error.to_string()));
+        match decrypted.key_error.or(corruption) {
             _ if !delivery.messages.is_empty() => Ok(Some(delivery)),
             Some(error) => {
                 delivery.confirm();
@@ -86,24 +89,24 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    async fn open_all(
+    async fn decrypt_all(
         &self,
         queue: &QueueInfo,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deliveries: &[proto::DeliveredMessage],
         stored: Vec<StoredMessage>,
         handle_key: &ReceiptHandleKey,
-    ) -> Opened {
+    ) -> Decrypted {
         let mut stored: BTreeMap<u64, StoredMessage> = stored
             .into_iter()
             .map(|message| (message.seq, message))
             .collect();
         let fifo = queue.attributes.is_fifo();
-        let kms_deadline = self.kms_deadline(queue, wanted);
-        let mut opened = Opened::default();
-        opened.readable.reserve(deliveries.len());
-        let mut waiting_groups = Vec::new();
+        let kms_deadline = self.kms_deadline(queue, params);
+        let mut decrypted = Decrypted::default();
+        decrypted.readable.reserve(deliveries.len());
+        let mut blocked_groups = Vec::new();
         for delivered in deliveries {
             let (seq, delivery_number) = (delivered.seq, delivered.delivery_number);
             // The message may have been deleted in the meantime with an earlier receipt handle.
@@ -114,9 +117,13 @@ impl<S: Store> Gateway<S> {
                 seq,
                 delivery_number,
             };
-            match self.encryptor.open(queue, &message, kms_deadline).await {
-                Ok((envelope, _)) if fifo && waiting_groups.contains(&envelope.group_id) => {
-                    opened.unreadable.push(reference);
+            match self
+                .encryptor
+                .decrypt_message(queue, &message, kms_deadline)
+                .await
+            {
+                Ok((envelope, _)) if fifo && blocked_groups.contains(&envelope.group_id) => {
+                    decrypted.unreadable.push(reference);
                 }
                 Ok((envelope, sent_at)) => {
                     let handle = ReceiptHandle {
@@ -126,22 +133,22 @@ impl<S: Store> Gateway<S> {
                     };
                     let handle = handle.encode(handle_key);
                     let message = received_message(handle, delivered, envelope, sent_at, fifo);
-                    opened.readable.push(message);
+                    decrypted.readable.push(message);
                 }
-                Err(OpenError::Closed(error)) => {
-                    waiting_groups.extend(label_of(&message).map(|(_, group)| group));
-                    opened.unreadable.push(reference);
-                    opened.key_error = Some(error);
+                Err(DecryptError::KeyUnavailable(error)) => {
+                    blocked_groups.extend(id_and_group(&message).map(|(_, group)| group));
+                    decrypted.unreadable.push(reference);
+                    decrypted.key_error = Some(error);
                 }
                 // A corrupt message must not block the rest. It stays in flight, is received again
                 // after its visibility timeout, and eventually moves to the dead-letter queue.
                 Err(error) => {
                     tracing::error!(%error, queue = %queue.name, "could not deliver a corrupt message");
-                    opened.damage = Some(error);
+                    decrypted.corruption = Some(error);
                 }
             }
         }
-        opened
+        decrypted
     }
 }
 

@@ -20,7 +20,7 @@ use squorum_types::service::{
 use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
 
-use super::Wanted;
+use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::proposals::Terms;
 
@@ -37,7 +37,7 @@ pub(super) const SKIP_TIME: Duration = Duration::from_secs(1);
 /// receive of an unreadable message had been undone.
 pub(super) const HOLD_SECONDS: u32 = 10;
 
-pub(super) fn is_about_a_key(error: &ServiceError) -> bool {
+pub(super) fn is_key_error(error: &ServiceError) -> bool {
     matches!(
         error,
         ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }
@@ -52,13 +52,13 @@ impl<S: Store> Gateway<S> {
         shards.all(|shard| Feature::DeferredMessages.is_enabled_at(*shard.feature_level.borrow()))
     }
 
-    pub(super) fn kms_deadline(&self, queue: &QueueInfo, wanted: &Wanted) -> Instant {
-        let service = self.encryptor.service.as_ref();
-        let wait = match service.and_then(|service| service.kms.outage()) {
+    pub(super) fn kms_deadline(&self, queue: &QueueInfo, params: &ReceiveParams) -> Instant {
+        let kms_options = self.encryptor.kms_options.as_ref();
+        let wait = match kms_options.and_then(|kms_options| kms_options.kms.outage()) {
             Some(_) => KMS_WAIT_IN_OUTAGE,
             None => KMS_WAIT,
         };
-        let visibility = Duration::from_secs(wanted.visibility_seconds(queue).into());
+        let visibility = Duration::from_secs(params.visibility_seconds(queue).into());
         Instant::now() + wait.min(visibility / 2)
     }
 
@@ -69,7 +69,7 @@ impl<S: Store> Gateway<S> {
         deliveries: Vec<DeliveryReference>,
         attempt_hash: Bytes,
     ) -> Result<(), ServiceError> {
-        let make = |queue: &QueueInfo| {
+        let build = |queue: &QueueInfo| {
             Operation::Defer(Defer {
                 partition: Some(partition.into()),
                 version: queue.version,
@@ -78,7 +78,8 @@ impl<S: Store> Gateway<S> {
                 attempt_hash: attempt_hash.clone(),
             })
         };
-        self.call(queue, partition, Terms::default(), make).await?;
+        self.execute(queue, partition, Terms::default(), build)
+            .await?;
         Ok(())
     }
 
@@ -102,7 +103,7 @@ impl<S: Store> Gateway<S> {
     /// The receive fails during a KMS outage. As in SQS, it also fails while the queue's current
     /// key is unusable. Messages that were encrypted with any other key do not cause an error,
     /// because they must not disrupt the consumers of an otherwise healthy queue.
-    pub(super) async fn explain_empty(
+    pub(super) async fn check_empty_receive(
         &self,
         queue: &QueueInfo,
         skipped: Option<ServiceError>,
@@ -113,7 +114,7 @@ impl<S: Store> Gateway<S> {
             Some(transient) => return Err(transient),
             None => {}
         }
-        if self.encryptor.service_key_of(queue).is_some() {
+        if self.encryptor.kms_key_id(queue).is_some() {
             self.encryptor.message_key(queue).await?;
         }
         Ok(())

@@ -13,7 +13,7 @@ use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo};
 use tokio::time::timeout;
 
-use super::Wanted;
+use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::routing;
 
@@ -25,10 +25,10 @@ impl<S: Store> Gateway<S> {
     pub(super) async fn fill(
         &self,
         queue: &Arc<QueueInfo>,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         delivery: &mut Delivery,
     ) {
-        let missing = (wanted.messages_max as usize).saturating_sub(delivery.messages.len());
+        let missing = (params.messages_max as usize).saturating_sub(delivery.messages.len());
         if missing == 0 || queue.partition_count <= 1 || !queue.attributes.is_fifo() {
             return;
         }
@@ -40,24 +40,24 @@ impl<S: Store> Gateway<S> {
         let keys = self.cluster_keys.receipt_handle_keys().ok();
         let first =
             keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.groups.meta.wall()));
-        let Some(asked) = first.map(|handle| handle.partition) else {
+        let Some(first_partition) = first.map(|handle| handle.partition) else {
             return;
         };
-        let others = routing::partitions(queue).filter(|partition| *partition != asked);
+        let others = routing::partitions(queue).filter(|partition| *partition != first_partition);
         let groups = others.filter_map(|partition| {
             let readiness = &self.shard_of(partition).ok()?.readiness;
             Some((partition, readiness.status(partition).deliverable))
         });
-        let asked = shares(groups, missing as u64).into_iter();
-        let asked = asked.map(async |(partition, messages_max)| {
-            let wanted = Wanted {
+        let requests = shares(groups, missing as u64).into_iter();
+        let requests = requests.map(async |(partition, messages_max)| {
+            let params = ReceiveParams {
                 messages_max,
-                short: false,
-                ..wanted.clone()
+                is_short_poll: false,
+                ..params.clone()
             };
-            timeout(TIME_MAX, self.ask(queue, partition, &wanted)).await
+            timeout(TIME_MAX, self.try_partition(queue, partition, &params)).await
         });
-        for found in join_all(asked).await {
+        for found in join_all(requests).await {
             // Ignore failures, because those messages remain available to the next receive.
             if let Ok(Ok(Some(more))) = found {
                 delivery.join(more);
@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_asked_for_more_than_is_wanted() {
+    fn shares_never_exceed_the_requested_count() {
         let shares = |groups: &[u64], missing| {
             let partitions = (0..).map(|index| PartitionId {
                 queue: QueueId(1),

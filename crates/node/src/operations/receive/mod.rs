@@ -8,12 +8,12 @@
 //! leader in three cases: when the local index shows available messages, after a short initial wait
 //! (see [`trust`]), and before it returns an empty response.
 
-mod asking;
 mod dead_letters;
 mod delivery;
 mod encrypted;
 mod fill;
-mod flight;
+mod in_flight;
+mod partitions;
 mod trust;
 mod waiting;
 
@@ -26,14 +26,14 @@ use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, PartitionId};
 use tokio::time::Instant;
 
-use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_about_a_key};
+use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_key_error};
 pub(crate) use self::trust::ReadinessTrust;
 use crate::operations::Gateway;
 use crate::routing;
 
 /// The parameters of a receive, apart from its deadline.
 #[derive(Clone)]
-struct Wanted {
+struct ReceiveParams {
     messages_max: u32,
     /// The requested visibility timeout, or `None` to use the queue's setting at the time of the
     /// receive.
@@ -42,10 +42,10 @@ struct Wanted {
     attempt_hash: Bytes,
     /// Whether this is a short poll. A short poll does not wait, and it returns an error at the
     /// in-flight limit.
-    short: bool,
+    is_short_poll: bool,
 }
 
-impl Wanted {
+impl ReceiveParams {
     fn visibility_seconds(&self, queue: &QueueInfo) -> u32 {
         self.visibility_timeout_seconds
             .unwrap_or(queue.attributes.visibility_timeout_seconds)
@@ -58,8 +58,8 @@ impl<S: Store> Gateway<S> {
         queue: &Arc<QueueInfo>,
         request: ReceiveRequest,
     ) -> Result<Delivery, ServiceError> {
-        let room = Arc::clone(&self.limits.receives);
-        let _permit = room.try_acquire_owned().map_err(|_| {
+        let semaphore = Arc::clone(&self.limits.receives);
+        let _permit = semaphore.try_acquire_owned().map_err(|_| {
             self.activity.metrics.receives_refused.increment();
             ServiceError::Throttled
         })?;
@@ -71,20 +71,20 @@ impl<S: Store> Gateway<S> {
         let wait_seconds =
             wait_seconds.unwrap_or(queue.attributes.receive_message_wait_time_seconds);
         let deadline = Instant::now() + Duration::from_secs(wait_seconds.into());
-        let mut wanted = Wanted {
+        let mut params = ReceiveParams {
             messages_max: u32::try_from(request.messages_max).unwrap_or(u32::MAX),
             visibility_timeout_seconds: request.visibility_timeout_seconds,
             attempt_hash: attempt_hash(queue, &request.attempt_id),
-            short: wait_seconds == 0,
+            is_short_poll: wait_seconds == 0,
         };
-        let is_held = self.encryptor.service.is_some() && wanted.visibility_seconds(queue) == 0;
+        let is_held = self.encryptor.kms_options.is_some() && params.visibility_seconds(queue) == 0;
         if is_held {
-            wanted.visibility_timeout_seconds = Some(HOLD_SECONDS);
+            params.visibility_timeout_seconds = Some(HOLD_SECONDS);
             // A receive with a visibility timeout of 0 is never replayed, so do not record its
             // attempt ID.
-            wanted.attempt_hash = Bytes::new();
+            params.attempt_hash = Bytes::new();
         }
-        let delivery = self.receive_readable(queue, &wanted, deadline).await?;
+        let delivery = self.receive_readable(queue, &params, deadline).await?;
         if is_held && !delivery.messages.is_empty() {
             Box::pin(self.end_hold(queue, &delivery.messages)).await;
         }
@@ -95,14 +95,14 @@ impl<S: Store> Gateway<S> {
     async fn receive_readable(
         &self,
         queue: &Arc<QueueInfo>,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
         let mut skipped = None;
         let mut skip_until = None;
         let delivery = loop {
-            match self.receive_once(queue, wanted, deadline).await {
-                Err(error) if is_about_a_key(&error) && self.can_defer() => skipped = Some(error),
+            match self.receive_once(queue, params, deadline).await {
+                Err(error) if is_key_error(&error) && self.can_defer() => skipped = Some(error),
                 received => break received?,
             }
             let now = Instant::now();
@@ -112,7 +112,7 @@ impl<S: Store> Gateway<S> {
         };
         let unreadable = &self.encryptor.data_keys.unreadable;
         if delivery.messages.is_empty() && (skipped.is_some() || unreadable.has_any_in(queue.id)) {
-            Box::pin(self.explain_empty(queue, skipped)).await?;
+            Box::pin(self.check_empty_receive(queue, skipped)).await?;
         }
         Ok(delivery)
     }
@@ -120,14 +120,14 @@ impl<S: Store> Gateway<S> {
     async fn receive_once(
         &self,
         queue: &Arc<QueueInfo>,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
-        if let Some(delivery) = self.replay(queue, wanted).await? {
+        if let Some(delivery) = self.replay(queue, params).await? {
             return Ok(delivery);
         }
-        let mut delivery = self.poll(queue, wanted, deadline).await?;
-        self.fill(queue, wanted, &mut delivery).await;
+        let mut delivery = self.poll(queue, params, deadline).await?;
+        self.fill(queue, params, &mut delivery).await;
         Ok(delivery)
     }
 
@@ -136,14 +136,14 @@ impl<S: Store> Gateway<S> {
     async fn replay(
         &self,
         queue: &Arc<QueueInfo>,
-        wanted: &Wanted,
+        params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
-        if wanted.attempt_hash.is_empty() {
+        if params.attempt_hash.is_empty() {
             return Ok(None);
         }
         let mut replayed: Option<Delivery> = None;
         for partition in routing::partitions(queue) {
-            let found = self.receive_from(queue, partition, wanted, true).await?;
+            let found = self.receive_from(queue, partition, params, true).await?;
             match (&mut replayed, found) {
                 (Some(replayed), Some(more)) => replayed.join(more),
                 (_, None) => {}
@@ -156,34 +156,40 @@ impl<S: Store> Gateway<S> {
     async fn poll(
         &self,
         queue: &Arc<QueueInfo>,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
         let partitions = &self.partitions_for_receive(queue);
-        if wanted.short {
-            let found = self.ask_all(queue, partitions, wanted, true).await?;
+        if params.is_short_poll {
+            let found = self.try_partitions(queue, partitions, params, true).await?;
             return found.map_or_else(|| self.check_majority().map(|()| Delivery::empty()), Ok);
         }
         if self.disks.standby.is_on() {
-            return Box::pin(self.poll_leaders(queue, partitions, wanted, deadline)).await;
+            return Box::pin(self.poll_leaders(queue, partitions, params, deadline)).await;
         }
-        let ask_at = self.dispatch.readiness_trust.ask_at(Instant::now());
-        if let Some(ask_at) = ask_at {
-            let offering = self.offering(partitions);
-            if let Some(delivery) = self.ask_all(queue, &offering, wanted, false).await? {
+        let query_at = self.dispatch.readiness_trust.query_at(Instant::now());
+        if let Some(query_at) = query_at {
+            let partitions_with_messages = self.partitions_with_messages(partitions);
+            if let Some(delivery) = self
+                .try_partitions(queue, &partitions_with_messages, params, false)
+                .await?
+            {
                 return Ok(delivery);
             }
-            if let Some(delivery) = self.wait(queue, partitions, wanted, ask_at).await? {
+            if let Some(delivery) = self.wait(queue, partitions, params, query_at).await? {
                 return Ok(delivery);
             }
         }
-        if let Some(delivery) = self.ask_all(queue, partitions, wanted, false).await? {
-            if ask_at.is_some() {
-                self.dispatch.readiness_trust.missed(Instant::now());
+        if let Some(delivery) = self
+            .try_partitions(queue, partitions, params, false)
+            .await?
+        {
+            if query_at.is_some() {
+                self.dispatch.readiness_trust.record_miss(Instant::now());
             }
             return Ok(delivery);
         }
-        if let Some(delivery) = self.wait(queue, partitions, wanted, deadline).await? {
+        if let Some(delivery) = self.wait(queue, partitions, params, deadline).await? {
             return Ok(delivery);
         }
         if *self.dispatch.draining.borrow() {
@@ -191,18 +197,18 @@ impl<S: Store> Gateway<S> {
         }
         // Query the leaders once more before returning an empty response. The local replica may be
         // missing messages, especially if a shard had no leader when the poll started.
-        let last = self.ask_all(queue, partitions, wanted, true).await?;
+        let last = self.try_partitions(queue, partitions, params, true).await?;
         Ok(last.unwrap_or_else(Delivery::empty))
     }
 
     /// Returns the partitions that have deliverable messages according to the local readiness
     /// indexes.
-    fn offering(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
-        let offers = |partition: &PartitionId| {
+    fn partitions_with_messages(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
+        let has_messages = |partition: &PartitionId| {
             let shard = self.shard_of(*partition);
             shard.is_ok_and(|shard| shard.readiness.status(*partition).deliverable > 0)
         };
-        partitions.iter().copied().filter(offers).collect()
+        partitions.iter().copied().filter(has_messages).collect()
     }
 }
 

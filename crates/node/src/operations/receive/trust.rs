@@ -9,10 +9,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-const TRUST: Duration = Duration::from_millis(100);
+const INITIAL_WAIT: Duration = Duration::from_millis(100);
 /// Time for which polls query the leaders immediately after the local indexes have missed a
 /// message.
-const DOUBT: Duration = Duration::from_secs(1);
+const DISTRUST_PERIOD: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 pub(crate) struct ReadinessTrust {
@@ -22,13 +22,16 @@ pub(crate) struct ReadinessTrust {
 impl ReadinessTrust {
     /// Returns the time at which a poll that starts at `now` should query the leaders, or `None` if
     /// it should query them immediately.
-    pub(super) fn ask_at(&self, now: Instant) -> Option<Instant> {
-        let is_trusted = self.missed_at.lock().is_none_or(|at| at + DOUBT <= now);
-        is_trusted.then_some(now + TRUST)
+    pub(super) fn query_at(&self, now: Instant) -> Option<Instant> {
+        let is_trusted = self
+            .missed_at
+            .lock()
+            .is_none_or(|at| at + DISTRUST_PERIOD <= now);
+        is_trusted.then_some(now + INITIAL_WAIT)
     }
 
     /// Records that a leader had a message that the local readiness indexes did not show.
-    pub(super) fn missed(&self, now: Instant) {
+    pub(super) fn record_miss(&self, now: Instant) {
         *self.missed_at.lock() = Some(now);
     }
 }
@@ -38,11 +41,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn polls_ask_at_once_for_a_while_after_a_miss() {
+    fn polls_query_leaders_immediately_after_a_miss() {
         let (trust, now) = (ReadinessTrust::default(), Instant::now());
-        assert_eq!(trust.ask_at(now), Some(now + TRUST));
-        trust.missed(now);
-        assert_eq!(trust.ask_at(now + DOUBT / 2), None);
-        assert_eq!(trust.ask_at(now + DOUBT), Some(now + DOUBT + TRUST));
+        assert_eq!(trust.query_at(now), Some(now + INITIAL_WAIT));
+        trust.record_miss(now);
+        assert_eq!(trust.query_at(now + DISTRUST_PERIOD / 2), None);
+        assert_eq!(
+            trust.query_at(now + DISTRUST_PERIOD),
+            Some(now + DISTRUST_PERIOD + INITIAL_WAIT)
+        );
     }
 }

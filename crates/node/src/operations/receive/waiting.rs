@@ -11,7 +11,7 @@ use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::Wanted;
+use super::ReceiveParams;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::replicas::{ReadinessIndex, ReceivePermit};
@@ -19,11 +19,11 @@ use crate::replicas::{ReadinessIndex, ReceivePermit};
 /// Initial backoff after a receive permit yields no messages. This happens if a poll on another
 /// node received them first, or if the in-flight limit has been reached. The backoff doubles each
 /// time.
-const EMPTY_PAUSE_MIN: Duration = Duration::from_millis(10);
-const EMPTY_PAUSE_MAX: Duration = Duration::from_millis(50);
+const BACKOFF_MIN: Duration = Duration::from_millis(10);
+const BACKOFF_MAX: Duration = Duration::from_millis(50);
 /// Interval between queries to the leaders when the local readiness indexes cannot be used.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
-const CUT_OFF: &str = "this node cannot reach a majority of the cluster";
+const NO_MAJORITY: &str = "this node cannot reach a majority of the cluster";
 
 impl<S: Store> Gateway<S> {
     /// Waits until a local readiness index shows available messages, then receives them.
@@ -33,29 +33,29 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &Arc<QueueInfo>,
         partitions: &[PartitionId],
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deadline: Instant,
     ) -> Result<Option<Delivery>, ServiceError> {
         let mut draining = self.dispatch.draining.subscribe();
-        let mut pause = EMPTY_PAUSE_MIN;
+        let mut pause = BACKOFF_MIN;
         while Instant::now() < deadline {
-            let mut waiting = Waiting::new(self, partitions)?;
-            let claim = tokio::select! {
-                claim = tokio::time::timeout_at(deadline, waiting.claim()) => claim,
-                () = self.cluster.view.cut_off() => return Err(unavailable(CUT_OFF)),
+            let mut waiting = Registration::new(self, partitions)?;
+            let permit = tokio::select! {
+                permit = tokio::time::timeout_at(deadline, waiting.next_permit()) => permit,
+                () = self.cluster.view.cut_off() => return Err(unavailable(NO_MAJORITY)),
                 () = stopped(&mut draining) => break,
             };
-            let Ok(claim) = claim else { break };
+            let Ok(permit) = permit else { break };
             drop(waiting);
-            let Some(claim) = claim else { continue };
-            if let Some(delivery) = self.use_claim(queue, claim, wanted).await? {
+            let Some(permit) = permit else { continue };
+            if let Some(delivery) = self.receive_with_permit(queue, permit, params).await? {
                 return Ok(Some(delivery));
             }
             tokio::time::sleep(pause).await;
-            pause = (2 * pause).min(EMPTY_PAUSE_MAX);
+            pause = (2 * pause).min(BACKOFF_MAX);
             // Messages may have arrived in any partition during the backoff.
             for partition in partitions {
-                if let Some(delivery) = self.look(queue, *partition, wanted).await? {
+                if let Some(delivery) = self.try_local_index(queue, *partition, params).await? {
                     return Ok(Some(delivery));
                 }
             }
@@ -69,12 +69,12 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &Arc<QueueInfo>,
         partitions: &[PartitionId],
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
         let _waiting = self.activity.metrics.polls_waiting.enter();
         loop {
-            if let Some(delivery) = self.ask_all(queue, partitions, wanted, true).await? {
+            if let Some(delivery) = self.try_partitions(queue, partitions, params, true).await? {
                 return Ok(delivery);
             }
             self.check_majority()?;
@@ -89,25 +89,25 @@ impl<S: Store> Gateway<S> {
     /// is empty, because its replicas may be stale.
     pub(super) fn check_majority(&self) -> Result<(), ServiceError> {
         match self.cluster.view.is_cut_off() {
-            true => Err(unavailable(CUT_OFF)),
+            true => Err(unavailable(NO_MAJORITY)),
             false => Ok(()),
         }
     }
 }
 
 /// The registration of a long poll with the readiness indexes of its partitions.
-struct Waiting<'a> {
-    claims: mpsc::Receiver<ReceivePermit>,
+struct Registration<'a> {
+    permits: mpsc::Receiver<ReceivePermit>,
     parked: Vec<(&'a ReadinessIndex, PartitionId)>,
     _counted: Entered<'a>,
 }
 
-impl<'a> Waiting<'a> {
+impl<'a> Registration<'a> {
     fn new<S: Store>(
         gateway: &'a Gateway<S>,
         partitions: &[PartitionId],
-    ) -> Result<Waiting<'a>, ServiceError> {
-        let (waiter, claims) = mpsc::channel(1);
+    ) -> Result<Registration<'a>, ServiceError> {
+        let (waiter, permits) = mpsc::channel(1);
         let mut parked = Vec::with_capacity(partitions.len());
         for partition in partitions {
             parked.push((&gateway.shard_of(*partition)?.readiness, *partition));
@@ -115,24 +115,24 @@ impl<'a> Waiting<'a> {
         for (readiness, partition) in &parked {
             readiness.wait(*partition, waiter.clone());
         }
-        Ok(Waiting {
-            claims,
+        Ok(Registration {
+            permits,
             parked,
             _counted: gateway.activity.metrics.polls_waiting.enter(),
         })
     }
 
-    async fn claim(&mut self) -> Option<ReceivePermit> {
-        self.claims.recv().await
+    async fn next_permit(&mut self) -> Option<ReceivePermit> {
+        self.permits.recv().await
     }
 }
 
-impl Drop for Waiting<'_> {
+impl Drop for Registration<'_> {
     fn drop(&mut self) {
-        self.claims.close();
+        self.permits.close();
         // Drop any permit that arrived too late to be used, so that another waiting poll is woken.
-        while let Ok(claim) = self.claims.try_recv() {
-            drop(claim);
+        while let Ok(permit) = self.permits.try_recv() {
+            drop(permit);
         }
         for (readiness, partition) in &self.parked {
             readiness.forget_waiters(*partition);

@@ -15,7 +15,7 @@ use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, Se
 use squorum_types::{Caller, MessageId, PartitionId, QueueId};
 
 use self::prepared::Prepared;
-use super::call::message_error;
+use super::execute::message_error;
 use crate::encryption::MessageKey;
 use crate::error::internal;
 use crate::operations::Gateway;
@@ -54,12 +54,12 @@ impl<S: Store> Gateway<S> {
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
         // If the queue was deleted and recreated during the request, retry once with the new queue
         // of the same name.
-        for round in 0.. {
+        for attempt in 0.. {
             let failed = self
                 .send_prepared(&queue, &admission, &prepared, &mut results)
                 .await;
             match failed {
-                Some(ServiceError::QueueDoesNotExist) if round == 0 => {
+                Some(ServiceError::QueueDoesNotExist) if attempt == 0 => {
                     // The local replica may not contain the new queue yet.
                     Box::pin(self.groups.meta.confirm()).await?;
                     let found = self.groups.meta.find(&QueueKey::of(&queue)).await?;
@@ -81,8 +81,8 @@ impl<S: Store> Gateway<S> {
     }
 
     pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
-        let has_room = self.disks.admit(queue, bytes as u64);
-        has_room.inspect_err(|_| self.activity.metrics.sends_refused_by_disk.increment())
+        let admitted = self.disks.admit(queue, bytes as u64);
+        admitted.inspect_err(|_| self.activity.metrics.sends_refused_by_disk.increment())
     }
 
     pub(super) fn admit_to_memory(
@@ -91,8 +91,9 @@ impl<S: Store> Gateway<S> {
         bytes: usize,
     ) -> Result<Admission, ServiceError> {
         let kibibytes = u32::try_from(bytes / 1024 + messages).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.limits.send_kibibytes);
-        room.try_acquire_many_owned(kibibytes)
+        let semaphore = Arc::clone(&self.limits.send_kibibytes);
+        semaphore
+            .try_acquire_many_owned(kibibytes)
             .map(Arc::new)
             .map_err(|_| {
                 self.activity.metrics.sends_refused.increment();
@@ -188,13 +189,13 @@ impl<S: Store> Gateway<S> {
         let key = self
             .cluster_keys
             .deduplication_key(queue.deduplication_key)?;
-        let make = |queue: &QueueInfo| {
-            let taken = prepared.iter();
-            let taken = taken.filter(|message| message.check(queue, now).is_ok());
+        let build = |queue: &QueueInfo| {
+            let accepted = prepared.iter();
+            let accepted = accepted.filter(|message| message.check(queue, now).is_ok());
             Operation::Send(proto::Send {
                 partition: Some(partition.into()),
                 version: queue.version,
-                messages: taken
+                messages: accepted
                     .map(|message| message.message(queue, key.as_deref()))
                     .collect(),
             })
@@ -203,7 +204,7 @@ impl<S: Store> Gateway<S> {
             admission: Some(Arc::clone(admission)),
             fresh: None,
         };
-        let (applied, queue) = self.call(queue, partition, terms, make).await?;
+        let (applied, queue) = self.execute(queue, partition, terms, build).await?;
         let Kind::Sent(sent) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
@@ -213,9 +214,9 @@ impl<S: Store> Gateway<S> {
         for message in prepared {
             results.push(match message.check(&queue, now) {
                 Ok(()) => {
-                    let sent = sent.next().ok_or_else(answered_for_others)?;
+                    let sent = sent.next().ok_or_else(result_count_mismatch)?;
                     Ok(SentMessage {
-                        id: answered_id(message.id, sent)?,
+                        id: reported_id(message.id, sent)?,
                         sequence_number: fifo.then(|| sequence_number(sent.seq)),
                     })
                 }
@@ -224,18 +225,18 @@ impl<S: Store> Gateway<S> {
         }
         match sent.next() {
             None => Ok(results),
-            Some(_) => Err(answered_for_others()),
+            Some(_) => Err(result_count_mismatch()),
         }
     }
 }
 
-fn answered_for_others() -> ServiceError {
+fn result_count_mismatch() -> ServiceError {
     internal("the shard returned the wrong number of results for a send")
 }
 
 /// Returns the message ID to report to the client. For a duplicate, this is the ID of the original
 /// message.
-pub(super) fn answered_id(
+pub(super) fn reported_id(
     id: MessageId,
     sent: &proto::SentMessage,
 ) -> Result<MessageId, ServiceError> {

@@ -24,30 +24,30 @@ impl<S: Store> Gateway<S> {
     ///
     /// `local` is tried first. If it reports that another node is the leader, `remote` is called
     /// with that node's ID.
-    pub(super) async fn ask_leader<T, Here, There>(
+    pub(super) async fn query_leader<T, Local, Remote>(
         &self,
         partition: PartitionId,
         deadline: Instant,
-        here: impl Fn() -> Here,
-        there: impl Fn(NodeId) -> There,
+        local: impl Fn() -> Local,
+        remote: impl Fn(NodeId) -> Remote,
     ) -> Result<T, ServiceError>
     where
-        Here: Future<Output = Result<T, Option<NodeId>>>,
-        There: Future<Output = Result<T, SubmitError>>,
+        Local: Future<Output = Result<T, Option<NodeId>>>,
+        Remote: Future<Output = Result<T, SubmitError>>,
     {
         let shard = self.shard_of(partition)?;
         loop {
-            let leader = match here().await {
-                Ok(answer) => return Ok(answer),
+            let leader = match local().await {
+                Ok(response) => return Ok(response),
                 Err(leader) => leader,
             };
             if let Some(leader) = leader.filter(|leader| *leader != shard.group.node()) {
-                let answer = tokio::select! {
-                    answer = there(leader) => answer,
+                let response = tokio::select! {
+                    response = remote(leader) => response,
                     () = self.cluster.view.cut_off() => Err(SubmitError::OutcomeUnknown),
                 };
-                if let Ok(answer) = answer {
-                    return Ok(answer);
+                if let Ok(response) = response {
+                    return Ok(response);
                 }
             }
             if self.cluster.view.is_cut_off() || Instant::now() >= deadline {
@@ -61,12 +61,12 @@ impl<S: Store> Gateway<S> {
     ///
     /// Fails if this node is not the leader of the shard. The error contains the current leader, if
     /// known.
-    pub(super) async fn let_due_happen(
+    pub(super) async fn process_due_timers(
         &self,
         shard: &ShardHandle,
         partition: PartitionId,
     ) -> Result<(), Option<NodeId>> {
-        leads(shard)?;
+        check_leader(shard)?;
         let due = shard.readiness.status(partition).next_due;
         if due.is_some_and(|due| due <= shard.log_clock.now()) {
             let tick = Tick {
@@ -74,7 +74,7 @@ impl<S: Store> Gateway<S> {
             };
             let ticked = shard.session.propose(Operation::Tick(tick)).await;
             ticked.map_err(|_| None)?;
-            leads(shard)?;
+            check_leader(shard)?;
         }
         Ok(())
     }
@@ -82,7 +82,7 @@ impl<S: Store> Gateway<S> {
 
 /// Checks that this node is the shard's leader and may serve reads from its local state. The error
 /// contains the current leader, if known.
-pub(super) fn leads(shard: &ShardHandle) -> Result<(), Option<NodeId>> {
+pub(super) fn check_leader(shard: &ShardHandle) -> Result<(), Option<NodeId>> {
     if shard.group.can_serve_locally() {
         Ok(())
     } else {

@@ -13,16 +13,16 @@ use crate::routing;
 
 /// One in every `FAIR_POLL_INTERVAL` polls does not prefer local partitions. Otherwise a partition
 /// would starve if no consumers were connected to its leader.
-const FAIR_TURN: u64 = 4;
+const FAIR_POLL_INTERVAL: u64 = 4;
 
 /// The cost of reaching a partition's leader from this node. Variants are ordered from best to
 /// worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Distance {
     /// This node is the leader of the shard.
-    Here,
+    Local,
     /// Another node is the leader of the shard.
-    OneHop,
+    Remote,
     /// The shard has no known leader.
     Leaderless,
 }
@@ -30,7 +30,7 @@ enum Distance {
 /// The messages that a partition has available for delivery. Variants are ordered from best to
 /// worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Offer {
+enum Availability {
     Messages,
     /// Only noisy tenants have messages. Messages from quiet tenants are delivered first, even if
     /// they are in a remote partition.
@@ -38,33 +38,35 @@ enum Offer {
     Nothing,
 }
 
-impl Offer {
-    fn of(status: &PartitionStatus) -> Offer {
+impl Availability {
+    fn from_status(status: &PartitionStatus) -> Availability {
         match status.deliverable {
-            0 => Offer::Nothing,
-            _ if status.noisy_only => Offer::NoisyOnly,
-            _ => Offer::Messages,
+            0 => Availability::Nothing,
+            _ if status.noisy_only => Availability::NoisyOnly,
+            _ => Availability::Messages,
         }
     }
 }
 
 /// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
-fn lateness(offer: Offer, distance: Distance, fair: bool) -> impl Ord {
-    let remote = distance > Distance::Here;
+fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl Ord {
+    let remote = distance > Distance::Local;
     // Checking the local readiness index is nearly free, so an empty local partition can be tried
     // early without delaying the others.
-    let hop = match offer {
-        Offer::Nothing if !remote && !fair => Offer::Messages,
-        offer => offer,
+    let rank = match availability {
+        Availability::Nothing if !remote && !fair => Availability::Messages,
+        availability => availability,
     };
-    (hop, remote && !fair, offer, remote, distance)
+    (rank, remote && !fair, availability, remote, distance)
 }
 
 fn distance(shard: &ShardHandle) -> Distance {
     let leadership = shard.group.leadership();
     match leadership.leader {
-        Some(leader) if leader == shard.group.node() && leadership.ready_to_serve => Distance::Here,
-        Some(_) => Distance::OneHop,
+        Some(leader) if leader == shard.group.node() && leadership.ready_to_serve => {
+            Distance::Local
+        }
+        Some(_) => Distance::Remote,
         None => Distance::Leaderless,
     }
 }
@@ -76,14 +78,14 @@ impl<S: Store> Gateway<S> {
     /// entries. A gateway moves on to the next partition when it already has many sends pending for
     /// the previous one. If all partitions are busy, it rotates among the nearest ones.
     pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
-        let has_room = |partition: &PartitionId| {
+        let has_capacity = |partition: &PartitionId| {
             self.shard_of(*partition)
                 .is_ok_and(|shard| distance(shard) < Distance::Leaderless && shard.sends.has_room())
         };
-        if let Some(partition) = routing::partitions(queue).find(has_room) {
+        if let Some(partition) = routing::partitions(queue).find(has_capacity) {
             return partition;
         }
-        let partitions = self.in_turn(
+        let partitions = self.rotated(
             queue,
             self.dispatch.rotation.fetch_add(1, Ordering::Relaxed),
         );
@@ -97,14 +99,14 @@ impl<S: Store> Gateway<S> {
     /// ones. Partitions that only have messages from noisy tenants come after those with other
     /// messages. Ties are broken in round-robin order.
     pub(super) fn partitions_for_receive(&self, queue: &QueueInfo) -> Vec<PartitionId> {
-        let turn = self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
-        let mut partitions: Vec<_> = self.in_turn(queue, turn / FAIR_TURN).collect();
-        let fair = turn.is_multiple_of(FAIR_TURN);
+        let rotation = self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
+        let mut partitions: Vec<_> = self.rotated(queue, rotation / FAIR_POLL_INTERVAL).collect();
+        let fair = rotation.is_multiple_of(FAIR_POLL_INTERVAL);
         partitions.sort_by_cached_key(|partition| {
             let shard = self.shard_of(*partition);
             let status = shard.map(|shard| shard.readiness.status(*partition));
-            let offer = Offer::of(&status.unwrap_or_default());
-            lateness(offer, self.distance(*partition), fair)
+            let availability = Availability::from_status(&status.unwrap_or_default());
+            sort_key(availability, self.distance(*partition), fair)
         });
         partitions
     }
@@ -114,9 +116,13 @@ impl<S: Store> Gateway<S> {
             .map_or(Distance::Leaderless, distance)
     }
 
-    fn in_turn(&self, queue: &QueueInfo, turn: u64) -> impl Iterator<Item = PartitionId> + use<S> {
+    fn rotated(
+        &self,
+        queue: &QueueInfo,
+        rotation: u64,
+    ) -> impl Iterator<Item = PartitionId> + use<S> {
         let count = u64::from(queue.partition_count.max(1));
-        let start = (turn % count) as usize;
+        let start = (rotation % count) as usize;
         let partitions = routing::partitions(queue);
         let first = partitions.clone().skip(start);
         first.chain(partitions.take(start))
@@ -125,54 +131,56 @@ impl<S: Store> Gateway<S> {
 
 #[cfg(test)]
 mod tests {
-    use Distance::{Here, Leaderless, OneHop};
-    use Offer::{Messages, NoisyOnly, Nothing};
+    use Availability::{Messages, NoisyOnly, Nothing};
+    use Distance::{Leaderless, Local, Remote};
 
     use super::*;
 
     /// Returns every combination of distance and availability, in the order in which a poll tries
     /// them.
-    fn asked(fair: bool) -> Vec<(Distance, Offer)> {
-        let distances = [Leaderless, OneHop, Here];
-        let offers = [Nothing, NoisyOnly, Messages];
+    fn poll_order(fair: bool) -> Vec<(Distance, Availability)> {
+        let distances = [Leaderless, Remote, Local];
+        let availabilities = [Nothing, NoisyOnly, Messages];
         let pairs = distances.into_iter().flat_map(|distance| {
-            let pair = move |offer| (distance, offer);
-            offers.into_iter().map(pair)
+            let pair = move |availability| (distance, availability);
+            availabilities.into_iter().map(pair)
         });
         let mut pairs: Vec<_> = pairs.collect();
-        pairs.sort_by_cached_key(|(distance, offer)| lateness(*offer, *distance, fair));
+        pairs.sort_by_cached_key(|(distance, availability)| {
+            sort_key(*availability, *distance, fair)
+        });
         pairs
     }
 
     #[test]
-    fn near_ones_go_first_and_noisy_ones_behind_others() {
+    fn local_partitions_come_first_and_noisy_ones_later() {
         let expected = [
-            (Here, Messages),
-            (Here, Nothing),
-            (OneHop, Messages),
+            (Local, Messages),
+            (Local, Nothing),
+            (Remote, Messages),
             (Leaderless, Messages),
-            (Here, NoisyOnly),
-            (OneHop, NoisyOnly),
+            (Local, NoisyOnly),
+            (Remote, NoisyOnly),
             (Leaderless, NoisyOnly),
-            (OneHop, Nothing),
+            (Remote, Nothing),
             (Leaderless, Nothing),
         ];
-        assert_eq!(asked(false), expected);
+        assert_eq!(poll_order(false), expected);
     }
 
     #[test]
-    fn a_fair_turn_goes_where_messages_are() {
+    fn a_fair_poll_prefers_partitions_with_messages() {
         let expected = [
-            (Here, Messages),
-            (OneHop, Messages),
+            (Local, Messages),
+            (Remote, Messages),
             (Leaderless, Messages),
-            (Here, NoisyOnly),
-            (OneHop, NoisyOnly),
+            (Local, NoisyOnly),
+            (Remote, NoisyOnly),
             (Leaderless, NoisyOnly),
-            (Here, Nothing),
-            (OneHop, Nothing),
+            (Local, Nothing),
+            (Remote, Nothing),
             (Leaderless, Nothing),
         ];
-        assert_eq!(asked(true), expected);
+        assert_eq!(poll_order(true), expected);
     }
 }

@@ -14,7 +14,7 @@ use super::Encryptor;
 use super::keys::{MessageKey, reuse_period};
 
 /// The alias of the AWS managed key for SQS. Squorum uses the account key in its place.
-const OWN_ALIAS: &str = "alias/aws/sqs";
+const AWS_MANAGED_ALIAS: &str = "alias/aws/sqs";
 /// Maximum number of queues with an unknown KMS key that `squorum status` lists.
 const UNKNOWN_MAX: usize = 16;
 
@@ -29,10 +29,10 @@ pub struct KmsOptions {
 #[derive(Debug, Default)]
 pub(super) struct QueueKeys {
     /// Data keys, indexed by KMS key ID.
-    encryption: KeyCache<Arc<MessageKey>>,
+    by_key_id: KeyCache<Arc<MessageKey>>,
     /// Data keys for queues that were created before the cluster started using a KMS. A value of
     /// `None` means that the KMS key does not exist.
-    inherited: KeyCache<Option<Arc<MessageKey>>>,
+    legacy: KeyCache<Option<Arc<MessageKey>>>,
     /// The queues whose KMS key does not exist, each with the key ID that it specifies.
     // This lock is only held for a single lookup or insertion.
     unknown: Mutex<BTreeMap<QueueId, String>>,
@@ -41,10 +41,10 @@ pub(super) struct QueueKeys {
 impl<S: Store> Encryptor<S> {
     /// Returns the ID of the KMS key that `queue` selects. Returns `None` if the queue uses the
     /// account key or no KMS is configured.
-    pub(crate) fn service_key_of<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
-        self.service.as_ref()?;
+    pub(crate) fn kms_key_id<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
+        self.kms_options.as_ref()?;
         let key_id = queue.attributes.kms_master_key_id.as_deref()?;
-        (!key_id.is_empty() && key_id != OWN_ALIAS).then_some(key_id)
+        (!key_id.is_empty() && key_id != AWS_MANAGED_ALIAS).then_some(key_id)
     }
 
     /// Returns a KMS data key for encrypting new messages in `queue`.
@@ -59,13 +59,13 @@ impl<S: Store> Encryptor<S> {
     ) -> Result<Option<Arc<MessageKey>>, KmsError> {
         let (keys, age_max) = (&self.queue_keys, reuse_period(queue));
         let key = if queue.created_at < kms_since {
-            let ask = || async {
+            let generate = || async {
                 match self.generate(key_id).await {
                     Err(KmsError::Rejected(it)) if it.kind == KeyDenial::NotFound => Ok(None),
                     generated => generated.map(Some),
                 }
             };
-            let key = keys.inherited.get(key_id, age_max, ask).await?;
+            let key = keys.legacy.get(key_id, age_max, generate).await?;
             let mut unknown = keys.unknown.lock();
             unknown.remove(&queue.id);
             if key.is_none() && unknown.len() < UNKNOWN_MAX {
@@ -73,12 +73,12 @@ impl<S: Store> Encryptor<S> {
             }
             key
         } else {
-            let ask = || self.generate(key_id);
-            Some(keys.encryption.get(key_id, age_max, ask).await?)
+            let generate = || self.generate(key_id);
+            Some(keys.by_key_id.get(key_id, age_max, generate).await?)
         };
         if key.as_ref().is_some_and(|key| key.key.is_used_up()) {
-            keys.encryption.remove(key_id);
-            keys.inherited.remove(key_id);
+            keys.by_key_id.remove(key_id);
+            keys.legacy.remove(key_id);
         }
         Ok(key)
     }
@@ -88,7 +88,7 @@ impl<S: Store> Encryptor<S> {
         let mut queues = Vec::new();
         self.queue_keys.unknown.lock().retain(|id, key_id| {
             let queue = self.records.meta.queue(*id).ok().flatten();
-            let queue = queue.filter(|queue| self.service_key_of(queue) == Some(key_id));
+            let queue = queue.filter(|queue| self.kms_key_id(queue) == Some(key_id));
             let is_unchanged = queue.is_some();
             queues.extend(queue);
             is_unchanged
@@ -103,7 +103,7 @@ impl<S: Store> Encryptor<S> {
         Ok(Arc::new(MessageKey {
             name,
             key: generated.key.data_key(salt),
-            made_at: Instant::now(),
+            created_at: Instant::now(),
         }))
     }
 }
@@ -112,7 +112,7 @@ impl<S: Store> Encryptor<S> {
 ///
 /// The details of an outage are omitted. Operators can find them in the log and in
 /// `squorum status`.
-pub(super) fn service_failed(error: KmsError) -> ServiceError {
+pub(super) fn kms_error(error: KmsError) -> ServiceError {
     match error {
         KmsError::Rejected(rejection) => ServiceError::KeyDenied {
             rejection: rejection.kind,

@@ -8,7 +8,7 @@
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 
-use super::Wanted;
+use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::routing;
 
@@ -17,26 +17,28 @@ impl<S: Store> Gateway<S> {
     ///
     /// Returns `None` if the limit has been reached. A short poll on a standard queue fails with
     /// [`ServiceError::OverLimit`] instead.
-    pub(super) fn within_flight(
+    pub(super) fn apply_in_flight_limit(
         &self,
         queue: &QueueInfo,
-        wanted: &Wanted,
-    ) -> Result<Option<Wanted>, ServiceError> {
+        params: &ReceiveParams,
+    ) -> Result<Option<ReceiveParams>, ServiceError> {
         if queue.partition_count <= 1 {
-            return Ok(Some(wanted.clone()));
+            return Ok(Some(params.clone()));
         }
         let mut in_flight = 0;
         for partition in routing::partitions(queue) {
             let readiness = &self.shard_of(partition)?.readiness;
             in_flight += readiness.status(partition).in_flight;
         }
-        let room = self.limits.in_flight_max.saturating_sub(in_flight);
-        match u32::try_from(room).unwrap_or(u32::MAX) {
-            0 if wanted.short && !queue.attributes.is_fifo() => Err(ServiceError::OverLimit),
+        let remaining = self.limits.in_flight_max.saturating_sub(in_flight);
+        match u32::try_from(remaining).unwrap_or(u32::MAX) {
+            0 if params.is_short_poll && !queue.attributes.is_fifo() => {
+                Err(ServiceError::OverLimit)
+            }
             0 => Ok(None),
-            room => Ok(Some(Wanted {
-                messages_max: wanted.messages_max.min(room),
-                ..wanted.clone()
+            remaining => Ok(Some(ReceiveParams {
+                messages_max: params.messages_max.min(remaining),
+                ..params.clone()
             })),
         }
     }

@@ -16,7 +16,7 @@ use crate::workers::{
 };
 
 /// Spawns the background workers after the Raft groups have started.
-pub(super) struct Keepers<'a, S> {
+pub(super) struct Workers<'a, S> {
     pub(super) parts: &'a GroupParts<S>,
     pub(super) options: &'a NodeOptions,
     pub(super) log: &'a Log,
@@ -26,7 +26,7 @@ pub(super) struct Keepers<'a, S> {
     pub(super) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-impl<S: Store> Keepers<'_, S> {
+impl<S: Store> Workers<'_, S> {
     pub(super) fn spawn(self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let balancer = Balancer {
@@ -63,8 +63,8 @@ impl<S: Store> Keepers<'_, S> {
             work: self.gateway.groups.work.clone(),
         };
         tasks.spawn(controller.run(shutdown.clone()));
-        self.look_after_identities(shutdown, tasks);
-        self.move_messages(shutdown, tasks);
+        self.spawn_security_workers(shutdown, tasks);
+        self.spawn_transfer_workers(shutdown, tasks);
         let checkpointer = Checkpointer {
             options: self.options.checkpoint,
             apply_on: self.parts.apply_on,
@@ -87,7 +87,7 @@ impl<S: Store> Keepers<'_, S> {
         tasks.spawn(watchdog.run(shutdown.clone()));
     }
 
-    fn move_messages(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+    fn spawn_transfer_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let quotas = Arc::clone(&self.parts.quotas);
         let mover = Mover::new(meta.clone(), Arc::clone(shards), quotas);
@@ -104,7 +104,7 @@ impl<S: Store> Keepers<'_, S> {
         }
     }
 
-    fn look_after_identities(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+    fn spawn_security_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let meta = &self.gateway.groups.meta;
         let confirmer = Confirmer { meta: meta.clone() };
         tasks.spawn(confirmer.run(shutdown.clone()));

@@ -21,63 +21,63 @@ use crate::disk_budget::room_to_leave;
 
 /// Number of disk space checks that it can take for an admitted message to be fully reflected in
 /// the free space. Each message is written twice, to the log and to the state store.
-const LOOKS: u64 = 4;
+const CHECKS_UNTIL_VISIBLE: u64 = 4;
 
 /// The free and usable space on a member's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct MemberRoom {
+pub(crate) struct MemberDisk {
     pub(crate) node: NodeId,
     pub(crate) usable_bytes: u64,
     pub(crate) space: Space,
 }
 
-impl MemberRoom {
+impl MemberDisk {
     /// Returns `true` if this disk lacks the headroom that a queue of `held_bytes` requires.
-    pub(super) fn is_too_little_for(&self, held_bytes: u64) -> bool {
+    pub(super) fn lacks_headroom_for(&self, held_bytes: u64) -> bool {
         self.usable_bytes < room_to_leave(held_bytes, self.space)
     }
 }
 
 #[derive(Debug)]
-pub(crate) struct Scarcity {
-    fullest: MemberRoom,
+pub(crate) struct Allowance {
+    fullest: MemberDisk,
     /// The estimated sizes of the largest queues, in bytes.
     queue_bytes: Arc<BTreeMap<QueueId, u64>>,
     /// Number of bytes that this gateway may still admit before the next disk space check.
-    left_bytes: AtomicU64,
+    remaining_bytes: AtomicU64,
 }
 
-impl Scarcity {
+impl Allowance {
     /// Creates an allowance. `gateways` is the number of gateways that may be admitting messages
     /// concurrently.
     pub(crate) fn new(
-        fullest: MemberRoom,
+        fullest: MemberDisk,
         gateways: usize,
         queue_bytes: Arc<BTreeMap<QueueId, u64>>,
-    ) -> Scarcity {
-        let left_bytes = fullest.usable_bytes / LOOKS / gateways.max(1) as u64;
-        Scarcity {
+    ) -> Allowance {
+        let remaining_bytes = fullest.usable_bytes / CHECKS_UNTIL_VISIBLE / gateways.max(1) as u64;
+        Allowance {
             fullest,
             queue_bytes,
-            left_bytes: AtomicU64::new(left_bytes),
+            remaining_bytes: AtomicU64::new(remaining_bytes),
         }
     }
 
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
         let held_bytes = self.queue_bytes.get(&queue).copied().unwrap_or(0);
-        if self.fullest.is_too_little_for(held_bytes) {
+        if self.fullest.lacks_headroom_for(held_bytes) {
             return Err(self.rejection(Some(held_bytes)));
         }
-        let taken = self
-            .left_bytes
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
-                left.checked_sub(bytes)
-            });
+        let taken =
+            self.remaining_bytes
+                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
+                    left.checked_sub(bytes)
+                });
         taken.map(|_| ()).map_err(|_| self.rejection(None))
     }
 
     fn rejection(&self, held_bytes: Option<u64>) -> ServiceError {
-        let MemberRoom { node, space, .. } = self.fullest;
+        let MemberDisk { node, space, .. } = self.fullest;
         let (free, total) = (space.free_bytes >> 20, space.total_bytes >> 20);
         let queue = held_bytes.map(|bytes| format!(", and this queue holds {} MiB", bytes >> 20));
         ServiceError::DiskFull {
@@ -95,8 +95,8 @@ mod tests {
 
     const MIB: u64 = 1 << 20;
 
-    fn scarcity(usable_bytes: u64) -> Scarcity {
-        let fullest = MemberRoom {
+    fn allowance(usable_bytes: u64) -> Allowance {
+        let fullest = MemberDisk {
             node: NodeId(7),
             usable_bytes,
             space: Space {
@@ -109,18 +109,18 @@ mod tests {
             (QueueId(2), 32 * MIB),
             (QueueId(3), MIB),
         ];
-        Scarcity::new(fullest, 3, Arc::new(queues.into()))
+        Allowance::new(fullest, 3, Arc::new(queues.into()))
     }
 
     #[test]
-    fn the_largest_queue_is_refused_first() {
+    fn the_largest_queue_is_rejected_first() {
         // The largest queue requires 42 MiB of headroom: 1/32 of its 320 MiB, plus 1/16 of the
         // disk.
-        let plenty = scarcity(42 * MIB);
+        let plenty = allowance(42 * MIB);
         for queue in [1, 2, 3, 4].map(QueueId) {
             assert_eq!(plenty.admit(queue, 1_000), Ok(()));
         }
-        let less = scarcity(41 * MIB);
+        let less = allowance(41 * MIB);
         let Err(ServiceError::DiskFull { reason }) = less.admit(QueueId(1), 1_000) else {
             panic!("a send to the largest queue should be rejected");
         };
@@ -133,22 +133,22 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_to_the_disk_by_itself_leaves_room_for_small_queues() {
-        let little = scarcity(32 * MIB);
+    fn small_queues_are_admitted_when_space_is_low() {
+        let little = allowance(32 * MIB);
         assert!(little.admit(QueueId(2), 1_000).is_err());
         assert_eq!(little.admit(QueueId(3), 1_000), Ok(()));
-        assert_eq!(scarcity(2 * MIB).admit(QueueId(3), 1_000), Ok(()));
+        assert_eq!(allowance(2 * MIB).admit(QueueId(3), 1_000), Ok(()));
     }
 
     #[test]
-    fn what_all_gateways_let_in_between_two_looks_has_room() {
-        let scarcity = scarcity(12 * MIB);
-        assert_eq!(scarcity.admit(QueueId(4), MIB), Ok(()));
-        assert!(scarcity.admit(QueueId(4), 1).is_err());
+    fn a_gateway_admits_only_its_share_between_checks() {
+        let allowance = allowance(12 * MIB);
+        assert_eq!(allowance.admit(QueueId(4), MIB), Ok(()));
+        assert!(allowance.admit(QueueId(4), 1).is_err());
     }
 
     #[test]
-    fn nobody_sends_to_a_full_disk() {
-        assert!(scarcity(0).admit(QueueId(4), 1).is_err());
+    fn a_full_disk_rejects_all_sends() {
+        assert!(allowance(0).admit(QueueId(4), 1).is_err());
     }
 }

@@ -4,33 +4,33 @@ use std::time::Duration;
 
 /// Counts events in the current and the previous fixed-length window.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Flow<const WINDOW_SECONDS: u64> {
+pub(super) struct SlidingWindow<const WINDOW_SECONDS: u64> {
     window: u64,
     count: u64,
     count_before: u64,
 }
 
-impl<const WINDOW_SECONDS: u64> Flow<WINDOW_SECONDS> {
+impl<const WINDOW_SECONDS: u64> SlidingWindow<WINDOW_SECONDS> {
     const WINDOW_MS: u128 = WINDOW_SECONDS as u128 * 1000;
 
     /// Adds `count` events at time `at`. Because threads race, `at` may be slightly earlier than in
     /// the previous call.
     pub(super) fn add(&mut self, count: u64, at: Duration) {
-        self.turn(at);
+        self.advance(at);
         self.count += count;
     }
 
     /// Returns the approximate number of events in the last `WINDOW_SECONDS` seconds.
-    pub(super) fn lately(&self, at: Duration) -> u64 {
-        let mut flow = *self;
-        flow.turn(at);
+    pub(super) fn estimate(&self, at: Duration) -> u64 {
+        let mut counter = *self;
+        counter.advance(at);
         let left_ms = Self::WINDOW_MS - at.as_millis() % Self::WINDOW_MS;
-        let before = u128::from(flow.count_before) * left_ms;
+        let before = u128::from(counter.count_before) * left_ms;
         let before = (before + Self::WINDOW_MS / 2) / Self::WINDOW_MS;
-        flow.count + u64::try_from(before).unwrap_or(u64::MAX)
+        counter.count + u64::try_from(before).unwrap_or(u64::MAX)
     }
 
-    fn turn(&mut self, at: Duration) {
+    fn advance(&mut self, at: Duration) {
         let window = at.as_secs() / WINDOW_SECONDS;
         if window <= self.window {
             return;
@@ -47,17 +47,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_a_minute_old_fades() {
+    fn old_events_fade_out() {
         let at = Duration::from_secs;
-        let mut flow = Flow::<60>::default();
-        flow.add(60, at(30));
-        assert_eq!(flow.lately(at(59)), 60);
-        assert_eq!(flow.lately(at(60)), 60);
-        assert_eq!(flow.lately(at(90)), 30);
-        flow.add(5, at(90));
-        assert_eq!(flow.lately(at(105)), 20);
-        assert_eq!(flow.lately(at(120)), 5);
-        assert_eq!(flow.lately(at(180)), 0);
-        assert_eq!(flow.lately(at(100_000)), 0);
+        let mut counter = SlidingWindow::<60>::default();
+        counter.add(60, at(30));
+        assert_eq!(counter.estimate(at(59)), 60);
+        assert_eq!(counter.estimate(at(60)), 60);
+        assert_eq!(counter.estimate(at(90)), 30);
+        counter.add(5, at(90));
+        assert_eq!(counter.estimate(at(105)), 20);
+        assert_eq!(counter.estimate(at(120)), 5);
+        assert_eq!(counter.estimate(at(180)), 0);
+        assert_eq!(counter.estimate(at(100_000)), 0);
     }
 }

@@ -27,7 +27,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const REPORTS_TIMEOUT: Duration = Duration::from_secs(1);
 const REPORTS_PAUSE: Duration = Duration::from_millis(10);
 
-pub(super) struct FirstRecords<'a> {
+pub(super) struct InitialRecords<'a> {
     pub(super) options: &'a NodeOptions,
     pub(super) record: &'a ClusterRecord,
     pub(super) view: &'a ClusterView,
@@ -42,15 +42,15 @@ pub(super) struct FirstRecords<'a> {
 /// elapsed.
 pub(super) struct NotYet;
 
-impl FirstRecords<'_> {
-    pub(super) async fn make(&self) -> Result<Option<ChangeIdentities>, NotYet> {
+impl InitialRecords<'_> {
+    pub(super) async fn build(&self) -> Result<Option<ChangeIdentities>, NotYet> {
         let root_keys = self.options.bootstrap_keys.as_ref();
         let root_keys = root_keys.map(|keys| keys.change.clone());
-        let made = match &self.options.master_keys {
-            Some(ring) => self.encrypted(root_keys, ring).await.map(Some),
+        let built = match &self.options.master_keys {
+            Some(ring) => self.build_encrypted(root_keys, ring).await.map(Some),
             None => self.check_others().await.map(|()| root_keys),
         };
-        let reason = match made {
+        let reason = match built {
             Ok(records) => {
                 self.progress.send_replace(None);
                 return Ok(records);
@@ -82,7 +82,7 @@ impl FirstRecords<'_> {
         }
     }
 
-    async fn encrypted(
+    async fn build_encrypted(
         &self,
         root_keys: Option<ChangeIdentities>,
         ring: &MasterKeyRing,
@@ -107,11 +107,11 @@ impl FirstRecords<'_> {
         // A very large credentials file leaves no space in the command for the key rings. In that
         // case the deduplication key is created later, and `squorum keys` reports the
         // receipt-handle key as exposed.
-        let room = IDENTITY_ROWS_MAX.saturating_sub(records.puts.len() + change.puts.len());
+        let free_rows = IDENTITY_ROWS_MAX.saturating_sub(records.puts.len() + change.puts.len());
         let added = change
             .puts
             .into_iter()
-            .chain(rings.puts.into_iter().take(room));
+            .chain(rings.puts.into_iter().take(free_rows));
         records
             .puts
             .extend(added.map(|(key, value)| (key, value.0)));

@@ -12,15 +12,15 @@ use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::time::Instant;
 
-use super::Wanted;
+use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms};
 use crate::replicas::ReceivePermit;
 
 /// Maximum time to wait for the local replica to catch up after an empty receive. If the replica
 /// lags by more than this, the only cost is an unnecessary query to the leader.
-const SEEN_TIMEOUT: Duration = Duration::from_millis(100);
-const SEEN_PAUSE: Duration = Duration::from_millis(1);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(100);
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
 
 impl<S: Store> Gateway<S> {
     /// Tries each partition in order, and returns the first delivery.
@@ -29,14 +29,14 @@ impl<S: Store> Gateway<S> {
     /// Partitions without a leader are tried last. If the other partitions are empty and
     /// `wait_for_leader` is set, the call waits for an election, because those partitions may
     /// contain messages.
-    pub(super) async fn ask_all(
+    pub(super) async fn try_partitions(
         &self,
         queue: &Arc<QueueInfo>,
         partitions: &[PartitionId],
-        wanted: &Wanted,
-        hold: bool,
+        params: &ReceiveParams,
+        wait_for_leader: bool,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let Some(wanted) = &self.within_flight(queue, wanted)? else {
+        let Some(params) = &self.apply_in_flight_limit(queue, params)? else {
             return Ok(None);
         };
         let mut tally = Tally::default();
@@ -52,51 +52,51 @@ impl<S: Store> Gateway<S> {
                 leaderless.push(*partition);
                 continue;
             }
-            let result = self.ask(queue, *partition, wanted).await;
-            if let Some(delivery) = tally.count(result)? {
+            let result = self.try_partition(queue, *partition, params).await;
+            if let Some(delivery) = tally.record(result)? {
                 return Ok(Some(delivery));
             }
         }
         for partition in leaderless {
-            if tally.failure.is_some() || (tally.answered && !hold) {
+            if tally.failure.is_some() || (tally.any_empty && !wait_for_leader) {
                 break;
             }
-            let result = self.receive_fresh(queue, partition, wanted).await;
-            if let Some(delivery) = tally.count(result)? {
+            let result = self.receive_via_leader(queue, partition, params).await;
+            if let Some(delivery) = tally.record(result)? {
                 return Ok(Some(delivery));
             }
         }
         match tally.failure {
-            Some(error) if !tally.answered => Err(error),
+            Some(error) if !tally.any_empty => Err(error),
             _ => Ok(None),
         }
     }
 
     /// Receives from a partition if its leader has messages available.
-    pub(super) async fn ask(
+    pub(super) async fn try_partition(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
         if self.shard_of(partition)?.group.can_serve_locally() {
-            self.look(queue, partition, wanted).await
+            self.try_local_index(queue, partition, params).await
         } else {
-            self.receive_fresh(queue, partition, wanted).await
+            self.receive_via_leader(queue, partition, params).await
         }
     }
 
     /// Receives from a partition if the local readiness index indicates that messages are
     /// available.
-    pub(super) async fn look(
+    pub(super) async fn try_local_index(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
         let shard = self.shard_of(partition)?;
         match shard.readiness.claim(partition, shard.log_clock.now()) {
-            Some(claim) => self.use_claim(queue, claim, wanted).await,
+            Some(permit) => self.receive_with_permit(queue, permit, params).await,
             None => Ok(None),
         }
     }
@@ -105,45 +105,45 @@ impl<S: Store> Gateway<S> {
     ///
     /// The index is authoritative only on the leader. On a follower, the leader checks again before
     /// it proposes the receive.
-    pub(super) async fn use_claim(
+    pub(super) async fn receive_with_permit(
         &self,
         queue: &Arc<QueueInfo>,
-        claim: ReceivePermit,
-        wanted: &Wanted,
+        permit: ReceivePermit,
+        params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let Some(wanted) = &self.within_flight(queue, wanted)? else {
+        let Some(params) = &self.apply_in_flight_limit(queue, params)? else {
             return Ok(None);
         };
-        let partition = claim.partition;
+        let partition = permit.partition;
         if self.shard_of(partition)?.group.can_serve_locally() {
-            let received = self.receive_from(queue, partition, wanted, false).await;
-            at_limit(received, wanted.short)
+            let received = self.receive_from(queue, partition, params, false).await;
+            ignore_limit_if_long_poll(received, params.is_short_poll)
         } else {
-            self.receive_fresh(queue, partition, wanted).await
+            self.receive_via_leader(queue, partition, params).await
         }
     }
 
     /// Submits a receive that the leader proposes only if the partition has messages available.
-    async fn receive_fresh(
+    async fn receive_via_leader(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let make = |queue: &QueueInfo| operation(queue, partition, wanted, false);
+        let build = |queue: &QueueInfo| operation(queue, partition, params, false);
         let terms = Terms {
             admission: None,
             fresh: Some(partition),
         };
-        match self.call(queue, partition, terms, make).await {
-            Ok((applied, _)) => self.answered(queue, partition, wanted, applied).await,
+        match self.execute(queue, partition, terms, build).await {
+            Ok((applied, _)) => self.finish_receive(queue, partition, params, applied).await,
             Err(OperationError::NothingThere { log_index }) => {
                 if !self.disks.standby.is_on() {
-                    seen(self.shard_of(partition)?, log_index).await;
+                    await_applied(self.shard_of(partition)?, log_index).await;
                 }
                 Ok(None)
             }
-            Err(error) => at_limit(Err(error.into()), wanted.short),
+            Err(error) => ignore_limit_if_long_poll(Err(error.into()), params.is_short_poll),
         }
     }
 
@@ -151,27 +151,29 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         replay_only: bool,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let make = |queue: &QueueInfo| operation(queue, partition, wanted, replay_only);
-        let (applied, _) = self.call(queue, partition, Terms::default(), make).await?;
-        self.answered(queue, partition, wanted, applied).await
+        let build = |queue: &QueueInfo| operation(queue, partition, params, replay_only);
+        let (applied, _) = self
+            .execute(queue, partition, Terms::default(), build)
+            .await?;
+        self.finish_receive(queue, partition, params, applied).await
     }
 
     /// Converts an applied receive into a delivery. If the receive moved messages to a dead-letter
     /// queue, this waits briefly for them to arrive.
-    async fn answered(
+    async fn finish_receive(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         applied: CommandResult,
     ) -> Result<Option<Delivery>, ServiceError> {
         let moved = applied.moved;
-        let delivery = self.delivery(queue, partition, wanted, applied).await?;
+        let delivery = self.delivery(queue, partition, params, applied).await?;
         if moved {
-            Box::pin(self.arrived(partition)).await;
+            Box::pin(self.await_dead_letters(partition)).await;
         }
         Ok(delivery)
     }
@@ -179,10 +181,10 @@ impl<S: Store> Gateway<S> {
 
 /// Waits briefly for the local replica to apply `log_index`, so that its readiness index agrees
 /// with the leader's.
-async fn seen(shard: &ShardHandle, log_index: u64) {
-    let deadline = Instant::now() + SEEN_TIMEOUT;
+async fn await_applied(shard: &ShardHandle, log_index: u64) {
+    let deadline = Instant::now() + CATCH_UP_TIMEOUT;
     while shard.group.applied_index() < Some(log_index) && Instant::now() < deadline {
-        tokio::time::sleep(SEEN_PAUSE).await;
+        tokio::time::sleep(CATCH_UP_PAUSE).await;
     }
 }
 
@@ -190,20 +192,20 @@ async fn seen(shard: &ShardHandle, log_index: u64) {
 #[derive(Default)]
 struct Tally {
     /// Whether at least one partition has reported that it is empty.
-    answered: bool,
+    any_empty: bool,
     failure: Option<ServiceError>,
 }
 
 impl Tally {
     /// Records the result from one partition. Returns a delivery, or an error other than
     /// unavailability, so that the caller can stop.
-    fn count(
+    fn record(
         &mut self,
         result: Result<Option<Delivery>, ServiceError>,
     ) -> Result<Option<Delivery>, ServiceError> {
         match result {
             Ok(Some(delivery)) => return Ok(Some(delivery)),
-            Ok(None) => self.answered = true,
+            Ok(None) => self.any_empty = true,
             Err(error @ ServiceError::Unavailable { .. }) => self.failure = Some(error),
             Err(error) => return Err(error),
         }
@@ -214,28 +216,28 @@ impl Tally {
 fn operation(
     queue: &QueueInfo,
     partition: PartitionId,
-    wanted: &Wanted,
+    params: &ReceiveParams,
     replay_only: bool,
 ) -> Operation {
-    let visibility_seconds = wanted.visibility_seconds(queue);
+    let visibility_seconds = params.visibility_seconds(queue);
     Operation::Receive(proto::Receive {
         partition: Some(partition.into()),
         version: queue.version,
-        messages_max: wanted.messages_max,
+        messages_max: params.messages_max,
         visibility_timeout_ms: u64::from(visibility_seconds) * 1000,
-        attempt_hash: wanted.attempt_hash.clone(),
+        attempt_hash: params.attempt_hash.clone(),
         replay_only,
     })
 }
 
 /// Converts an in-flight limit error into an empty result for long polls. Only short polls report
 /// that error to the client.
-fn at_limit<T>(
+fn ignore_limit_if_long_poll<T>(
     result: Result<Option<T>, ServiceError>,
-    short: bool,
+    is_short_poll: bool,
 ) -> Result<Option<T>, ServiceError> {
     match result {
-        Err(ServiceError::OverLimit) if !short => Ok(None),
+        Err(ServiceError::OverLimit) if !is_short_poll => Ok(None),
         result => result,
     }
 }

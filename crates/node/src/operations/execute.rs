@@ -16,7 +16,7 @@ use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms, unexpe
 
 /// Maximum number of attempts for one operation. Each recoverable rejection is normally resolved
 /// within a few attempts.
-const ROUNDS_MAX: usize = 16;
+const ATTEMPTS_MAX: usize = 16;
 const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
 
 impl<S: Store> Gateway<S> {
@@ -27,19 +27,19 @@ impl<S: Store> Gateway<S> {
     /// `build` is called again, so it must read all queue attributes from its argument.
     ///
     /// Returns the result, together with the version of the queue that the shard used.
-    pub(super) async fn call(
+    pub(super) async fn execute(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
         terms: Terms,
-        make: impl Fn(&QueueInfo) -> Operation + Send + Sync,
+        build: impl Fn(&QueueInfo) -> Operation + Send + Sync,
     ) -> Result<(CommandResult, Arc<QueueInfo>), OperationError> {
         let session = &self.shard_of(partition)?.session;
         let mut queue = Arc::clone(queue);
-        for _ in 0..ROUNDS_MAX {
-            let rejection = match session.propose_with(make(&queue), terms.clone()).await {
+        for _ in 0..ATTEMPTS_MAX {
+            let rejection = match session.propose_with(build(&queue), terms.clone()).await {
                 Err(OperationError::Rejected(rejection)) => rejection,
-                answer => return Ok((answer?, queue)),
+                result => return Ok((result?, queue)),
             };
             match rejection {
                 RejectionReason::VersionUnknown => {
@@ -51,7 +51,9 @@ impl<S: Store> Gateway<S> {
                 }
                 // Box this rarely used future so that it does not increase the size of every
                 // request's future.
-                RejectionReason::VersionOld => queue = Box::pin(self.newer(&queue)).await?,
+                RejectionReason::VersionOld => {
+                    queue = Box::pin(self.load_newer_version(&queue)).await?
+                }
                 RejectionReason::WindowFull => tokio::time::sleep(WINDOW_FULL_PAUSE).await,
                 _ => return Err(OperationError::Rejected(rejection)),
             }
@@ -60,7 +62,7 @@ impl<S: Store> Gateway<S> {
     }
 
     /// Loads the current version of a queue after a shard has rejected `queue` as outdated.
-    async fn newer(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
+    async fn load_newer_version(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
         let known = self.groups.meta.queue(queue.id)?;
         let found = match known {
             Some(found) if found.version > queue.version => Some(found),
@@ -84,10 +86,10 @@ impl<S: Store> Gateway<S> {
 
 /// Extracts the per-message results from the outcome of a delete or a visibility change.
 pub(super) fn entry_results(
-    answer: Result<(CommandResult, Arc<QueueInfo>), OperationError>,
+    result: Result<(CommandResult, Arc<QueueInfo>), OperationError>,
     expired: MessageError,
 ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
-    let (applied, _) = answer?;
+    let (applied, _) = result?;
     let Kind::Results(results) = applied.kind else {
         return Err(unexpected(&applied.kind));
     };
