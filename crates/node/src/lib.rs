@@ -1,25 +1,30 @@
-//! The runtime of a node.
+//! The runtime of a Squorum node.
 //!
-//! A [`Node`] hosts the groups, and is the gateway for clients that happen to talk to it:
+//! A [`Node`] hosts replicas of the Raft groups and acts as the [`Gateway`] for the clients that
+//! connect to it. Requests flow through the modules as follows:
 //!
 //! ```text
-//!  QueueService ──► operations: one file a call
-//!                     │ find the queue        │ operation                 ▲ claim
+//!  QueueService ──► operations
+//!                     │ queue lookup          │ command                   ▲ receive permit
 //!                     ▼                       ▼                           │
-//!              proposals::meta          proposals::session          replicas::board
+//!              proposals::meta          proposals::session          replicas::readiness
 //!                     │                       │ batches                   ▲
-//!                     ▼ work                  ▼                           │
-//!                  workers    leader ◄── proposals::route                 │ statuses
+//!                     ▼ work items            ▼                           │
+//!                  workers    leader ◄── proposals::route                 │ partition status
 //!                               │             ▼ if this node leads        │
 //!    other nodes' gateways ──►  └───►  proposals::proposer ──► group ──► replicas::shard_state
 //!                                                       entries   applied
 //! ```
 //!
-//! Decisions are made in `queue` and `meta`, which are pure; here bytes and time are moved.
+//! The queue and metadata logic is implemented by the deterministic state machines in
+//! `squorum_queue` and `squorum_meta`. This crate provides the I/O and timers around them.
 
 mod administration;
 mod ballast;
+mod cluster_keys;
+mod disk_admission;
 mod disk_budget;
+mod encryption;
 mod error;
 mod health;
 mod metrics;
@@ -29,6 +34,7 @@ mod operations;
 mod options;
 mod proposals;
 mod quotas;
+mod records;
 mod replicas;
 mod routing;
 mod start;
@@ -51,6 +57,7 @@ pub use self::administration::{
     NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
 };
 pub use self::ballast::Ballast;
+pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;
 pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
@@ -59,10 +66,8 @@ pub use self::observe::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
-pub use self::operations::{
-    Gateway, KmsOptions, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview,
-    is_bootstrapped, speaks_only_tls,
-};
+pub use self::operations::{Gateway, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
+pub use self::records::{is_bootstrapped, speaks_only_tls};
 pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

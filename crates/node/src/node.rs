@@ -1,10 +1,10 @@
-//! A node as its users see it.
+//! The public handle to a running node.
 
 use std::fmt;
 use std::sync::Arc;
 
 use futures::stream::BoxStream;
-use squorum_cluster::{ClusterHealth, ClusterStatus, Disk, Members};
+use squorum_cluster::{Disk, Members};
 use squorum_consensus::{Group, RaftTransport};
 use squorum_identities::AccessState;
 use squorum_log::Log;
@@ -15,37 +15,36 @@ use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::administration::access_finding;
 use crate::health::Health;
 use crate::operations::Gateway;
-use crate::proposals::feature_levels;
 use crate::workers::{SYNC_SLOW, hand_over_all};
 
-/// What a node is made of: its seams to the world.
+/// The external dependencies of a node: storage, network, clock and randomness.
 pub struct NodeParts<S> {
     pub store: S,
     pub log: Log,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// How other nodes are reached.
+    /// Opens connections to other nodes.
     pub dialer: Arc<dyn Dialer>,
-    /// Connections of other nodes to this one; none come to a node that is alone.
+    /// Incoming connections from other nodes. The stream yields nothing for a standalone node.
     pub incoming: BoxStream<'static, std::io::Result<BoxedIo>>,
     pub disk: Arc<dyn Disk>,
-    /// Called with the reason when the node cannot go on; should end the process.
+    /// Called with a description of the error when the node cannot continue. The callback should
+    /// terminate the process.
     pub on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-/// How it came that a node is no member any more.
+/// The circumstances in which a node was removed from its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expulsion {
-    /// The node was a member, and was taken out while it ran.
+    /// The node was removed while it was running.
     Left,
-    /// It was taken out while it was away.
+    /// The node was removed while it was offline.
     Ghost,
 }
 
-/// A running node. Cheap to clone.
+/// A handle to a running node. Cloning the handle is cheap.
 pub struct Node<S> {
     pub(crate) inner: Arc<Inner<S>>,
 }
@@ -55,7 +54,7 @@ pub(crate) struct Inner<S> {
     pub(crate) gateway: Arc<Gateway<S>>,
     pub(crate) log: Log,
     pub(crate) transport: Arc<RaftTransport>,
-    /// The highest feature level that this program has.
+    /// The highest feature level that this binary supports.
     pub(crate) feature_level: u32,
     pub(crate) encryption: Option<Encryption>,
     pub(crate) stop: watch::Sender<bool>,
@@ -63,12 +62,12 @@ pub(crate) struct Inner<S> {
 }
 
 impl<S: Store> Node<S> {
-    /// What the node does for clients.
+    /// Returns the gateway, which executes client requests.
     pub fn gateway(&self) -> &Arc<Gateway<S>> {
         &self.inner.gateway
     }
 
-    /// Whether the node can serve reads and writes now.
+    /// Returns whether the node is ready to serve reads and writes and, if it is not, the reason.
     pub fn health(&self) -> Health {
         let Inner {
             members,
@@ -81,17 +80,21 @@ impl<S: Store> Node<S> {
             return Health::not_ready(error.to_string());
         }
         if log.sync_in_progress.is_some_and(|time| time > SYNC_SLOW) {
-            return Health::not_ready("the disk does not answer".to_owned());
+            return Health::not_ready("the disk is not responding".to_owned());
         }
         if log.no_room_for.is_some_and(|time| time > SYNC_SLOW) {
-            return Health::not_ready("the disk is full, and the log waits for space".to_owned());
+            return Health::not_ready(
+                "the disk is full and the write-ahead log is waiting for space".to_owned(),
+            );
         }
-        // On a full disk the state stays in memory, and consumers must still be routed here.
-        if let Some(error) = gateway.store.failure().filter(|it| !it.is_no_space()) {
-            return Health::not_ready(format!("the state cannot be written: {error}"));
+        // A full disk does not make the node unready. Unflushed state stays in memory, and load
+        // balancers must keep sending consumers to this node.
+        let failure = gateway.groups.store.failure();
+        if let Some(error) = failure.filter(|it| !it.is_no_space()) {
+            return Health::not_ready(format!("could not write to the state store: {error}"));
         }
-        if *gateway.draining.borrow() {
-            return Health::not_ready("the node is stopping".to_owned());
+        if *gateway.dispatch.draining.borrow() {
+            return Health::not_ready("the node is shutting down".to_owned());
         }
         let membership = members.membership.get();
         let own = membership.member(members.own());
@@ -104,50 +107,32 @@ impl<S: Store> Node<S> {
         if members.view.is_cut_off() {
             let rejection = members.starts.admissions.rejection();
             let reason = rejection
-                .unwrap_or_else(|| "this node reaches no majority of the cluster".to_owned());
+                .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
             return Health::not_ready(reason);
         }
-        if let Some(reason) = gateway.master_key_problem() {
+        if let Some(reason) = gateway.encryptor.master_key_problem() {
             return Health::not_ready(reason);
         }
-        if !is_led(&gateway.meta.group) {
-            return Health::not_ready("meta has no leader".to_owned());
+        if !has_usable_leader(&gateway.groups.meta.group) {
+            return Health::not_ready("the metadata group has no leader".to_owned());
         }
-        let mut shards = gateway.shards.iter();
-        match shards.find(|shard| !is_led(&shard.group)) {
+        let mut shards = gateway.groups.shards.iter();
+        match shards.find(|shard| !has_usable_leader(&shard.group)) {
             Some(shard) => Health::not_ready(format!("{} has no leader", shard.group.id())),
             None => Health::READY,
         }
     }
 
-    /// How the cluster is, as this node sees it.
-    pub fn status(&self) -> ClusterStatus {
-        let (gateway, known) = (&self.inner.gateway, self.inner.feature_level);
-        let levels = feature_levels(known, &gateway.meta, &gateway.shards);
-        let mut status = self.inner.members.status(levels);
-        // The commands that this finding recommends need a majority.
-        if let Ok(access) = gateway.access_now()
-            && status.health != ClusterHealth::NoQuorum
-        {
-            let finding = access_finding(access.state, &self.open_sides());
-            finding.into_iter().for_each(|finding| status.add(finding));
-        }
-        let findings = self.encryption_findings().into_iter();
-        for finding in findings.chain(self.disk_findings()) {
-            status.add(finding);
-        }
-        status
-    }
-
-    /// How callers are taken, as far as this node knows.
+    /// Returns the cluster's authentication state according to the local replica.
     pub fn access(&self) -> AccessState {
         let access = self.inner.gateway.access_now();
-        // Without the key that opens the record: there is one, so somebody has made access keys.
+        // The read fails if this node lacks the key that decrypts the record. The record exists in
+        // that case, which means that access keys have been created.
         access.map_or(AccessState::Closed, |access| access.state)
     }
 
-    /// Returns when this node is no member of its cluster any more, as another member says. Nothing of
-    /// it counts from then on.
+    /// Waits until another member reports that this node has been removed from the cluster. The
+    /// cluster ignores the node from then on.
     pub async fn expelled(&self) -> Expulsion {
         self.inner.members.view.expelled().await;
         if self.inner.members.view.has_heard_any() {
@@ -157,8 +142,8 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Returns when this node has taken the place of a member that is lost: it votes in every group,
-    /// and `lost` in none.
+    /// Waits until this node has replaced the member `lost`. The replacement is complete when this
+    /// node is a voter in every group and `lost` is no longer a voter in any.
     pub async fn replaced(&self, lost: NodeId) {
         let mut membership = self.inner.members.membership.clone();
         let node = self.inner.members.own();
@@ -171,30 +156,41 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Ends waiting polls and gives every leadership to another member, while the node goes on
-    /// serving. Call it before [`shutdown`](Self::shutdown).
+    /// Completes all waiting long polls and transfers leadership of every group to another member.
+    /// The node continues to serve requests.
+    ///
+    /// Call this before [`shutdown`](Self::shutdown).
     pub async fn hand_over(&self) {
         let gateway = &self.inner.gateway;
-        gateway.draining.send_replace(true);
-        hand_over_all(&gateway.meta, &gateway.shards, &gateway.view).await;
+        gateway.dispatch.draining.send_replace(true);
+        hand_over_all(
+            &gateway.groups.meta,
+            &gateway.groups.shards,
+            &gateway.cluster.view,
+        )
+        .await;
     }
 
-    /// Ends everything that runs, in order. Nothing acknowledged is lost, whether or not this is
-    /// called.
+    /// Stops the background tasks, then the shards, and finally the metadata group.
+    ///
+    /// Acknowledged writes are durable even if this method is never called.
     pub async fn shutdown(&self) {
-        // Fails only without receivers, when nothing runs any more.
+        // Sending fails only if there are no receivers, in which case all tasks have already
+        // stopped.
         let _ = self.inner.stop.send(true);
         let mut tasks = self.inner.tasks.lock().await;
         while tasks.join_next().await.is_some() {}
-        for shard in self.inner.gateway.shards.iter() {
+        let groups = &self.inner.gateway.groups;
+        for shard in groups.shards.iter() {
             shard.group.clone().shutdown().await;
         }
-        self.inner.gateway.meta.group.clone().shutdown().await;
+        groups.meta.group.clone().shutdown().await;
     }
 }
 
-/// Whether somebody leads the group, and serves if it is this node.
-fn is_led<O: Send + 'static>(group: &Group<O>) -> bool {
+/// Returns `true` if the group has a leader. If the leader is this node, it must also be ready to
+/// serve.
+fn has_usable_leader<O: Send + 'static>(group: &Group<O>) -> bool {
     let leadership = group.leadership();
     let leader = leadership.leader;
     leader.is_some_and(|leader| leader != group.node() || leadership.ready_to_serve)

@@ -1,4 +1,4 @@
-//! Queues that deserve names of their own in an observation.
+//! Selects the queues that are reported individually in metrics.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,31 +10,35 @@ use squorum_types::service::Page;
 
 use super::collect::leads;
 use super::observation::{NamedQueue, QueuesByName};
-use crate::operations::{Gateway, QueueMessages};
+use crate::node::Inner;
+use crate::operations::QueueMessages;
 
-/// So many queues with the most messages have names, and so many with the oldest ones.
-const CONSPICUOUS: usize = 200;
+/// Number of queues selected by message count. The same number is selected by the age of their
+/// oldest message.
+const TOP_QUEUES: usize = 200;
 
-impl<S: Store> Gateway<S> {
+impl<S: Store> Inner<S> {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
-        let counters = self.traffic.counters();
-        let led = self.queue_messages(leads);
+        let counters = self.gateway.activity.traffic.counters();
+        let led = self.gateway.queue_messages(leads);
         let mut named = BTreeMap::new();
-        // All members choose by what the whole queue holds, so that its parts add up.
-        for queue in conspicuous(&self.queue_messages(|_| true)) {
-            if let Ok(Some(info)) = self.meta.live_queue(queue) {
+        // Rank queues by all of their partitions, not just the ones that this node leads. Every
+        // member then selects the same queues, so their per-node values can be summed.
+        for queue in top_queues(&self.gateway.queue_messages(|_| true)) {
+            if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
                 named.insert(QueueKey::of(&info), queue);
             }
         }
-        // Empty queues are reported, too, or their curves would end.
+        // Report queues that have their own counters even when they are empty. Otherwise their time
+        // series would have gaps.
         for (key, _) in &counters.named {
-            if let Ok(Some(info)) = self.meta.find_locally(key) {
+            if let Ok(Some(info)) = self.gateway.groups.meta.find_locally(key) {
                 named.insert(key.clone(), info.id);
             }
         }
         let queues = named.into_iter().map(|(key, queue)| NamedQueue {
             messages: led.get(&queue).copied().unwrap_or_default(),
-            takes_dead_letters: self.takes_dead_letters(&key),
+            takes_dead_letters: self.is_dead_letter_queue(&key),
             key,
         });
         QueuesByName {
@@ -43,17 +47,21 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    fn takes_dead_letters(&self, queue: &QueueKey) -> bool {
+    fn is_dead_letter_queue(&self, queue: &QueueKey) -> bool {
         let first = Page {
             after: None,
             count_max: 1,
         };
-        let sources = self.meta.list_dead_letter_sources(queue, &first);
+        let sources = self
+            .gateway
+            .groups
+            .meta
+            .list_dead_letter_sources(queue, &first);
         sources.is_ok_and(|sources| !sources.queues.is_empty())
     }
 }
 
-fn conspicuous(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
+fn top_queues(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
     let mut largest: Vec<_> = queues.iter().collect();
     let mut oldest = largest.clone();
     largest.sort_by_key(|(_, messages)| Reverse(messages.total()));
@@ -61,7 +69,7 @@ fn conspicuous(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
     let chosen = [largest, oldest];
     let chosen = chosen
         .iter()
-        .flat_map(|queues| queues.iter().take(CONSPICUOUS));
+        .flat_map(|queues| queues.iter().take(TOP_QUEUES));
     chosen.map(|(queue, _)| **queue).collect()
 }
 
@@ -72,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_largest_and_the_oldest() {
+    fn selects_the_largest_and_the_oldest_queues() {
         let queue = |number: u64| {
             let messages = QueueMessages {
                 visible: number,
@@ -81,7 +89,7 @@ mod tests {
             };
             (QueueId(number), messages)
         };
-        let chosen = conspicuous(&(0..1_000).map(queue).collect());
+        let chosen = top_queues(&(0..1_000).map(queue).collect());
         let expected = (0..200).chain(800..1_000).map(QueueId);
         assert_eq!(chosen, expected.collect());
     }

@@ -1,4 +1,5 @@
-//! Attempts whose queue is not there: an earlier attempt of the same call may have deleted it.
+//! Handles a retried request whose queue no longer exists, possibly because an earlier attempt of
+//! the same request deleted it.
 
 use squorum_meta::command::{
     CancelMoveOutcome, DeleteQueue, DeleteQueueOutcome, PermissionOutcome, PurgeOutcome,
@@ -9,25 +10,27 @@ use squorum_store::Store;
 use squorum_types::service::{Effect, ServiceError};
 use squorum_types::{Caller, QueueId};
 
-use super::queues::unexpected;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-/// No queue has this id: a command about it does nothing, but counts as an attempt.
+/// An ID that is never assigned to a queue. A command that refers to it has no effect, but is still
+/// recorded as an attempt.
 const NO_QUEUE: QueueId = QueueId(0);
 
 impl<S: Store> Gateway<S> {
-    /// What others of the caller's attempts have done.
+    /// Returns the effect of another attempt of the caller's request, or `None` if no other attempt
+    /// has had an effect.
     pub(crate) async fn effect_of_attempts(
         &self,
         caller: &Caller,
     ) -> Result<Option<Effect>, ServiceError> {
-        if !self.meta.may_have_others(caller)? {
+        if !self.groups.meta.may_have_others(caller)? {
             return Ok(None);
         }
         let nothing = Command::DeleteQueue(DeleteQueue { queue: NO_QUEUE });
-        let task = match self.meta.propose_for(caller, &nothing).await? {
+        let task = match self.groups.meta.propose_for(caller, &nothing).await? {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-                self.work.drive(queue, WorkKind::Drop).await?;
+                self.groups.work.drive(queue, WorkKind::Drop).await?;
                 None
             }
             Outcome::DeleteQueue(_) => return Ok(None),
@@ -37,7 +40,7 @@ impl<S: Store> Gateway<S> {
             | Outcome::Purge(PurgeOutcome::Purging { .. })
             | Outcome::Permission(PermissionOutcome::Changed)
             | Outcome::Tags(TagsOutcome::Changed) => None,
-            other => return Err(unexpected(&other)),
+            other => return Err(unexpected_outcome(&other)),
         };
         Ok(Some(Effect { task }))
     }

@@ -1,4 +1,5 @@
-//! DeleteMessage and DeleteMessageBatch; also what they share with ChangeMessageVisibility: handles.
+//! Implements `DeleteMessage` and `DeleteMessageBatch`. The code that decodes receipt handles is
+//! also used by `ChangeMessageVisibility`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,13 +11,14 @@ use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, QueueId, ReceiptHandle};
 
-use super::call::{entry_results, message_error};
+use super::execute::{entry_results, message_error};
 use crate::operations::Gateway;
 use crate::proposals::Terms;
 
 type Results = Vec<Result<(), MessageError>>;
 
-/// The entries of a call by the partition that their handles name, each with its position.
+/// The entries of a request, grouped by partition. Each entry is paired with its index in the
+/// request.
 pub(super) type ByPartition = BTreeMap<PartitionId, Vec<(usize, DeliveryReference)>>;
 
 impl<S: Store> Gateway<S> {
@@ -26,11 +28,11 @@ impl<S: Store> Gateway<S> {
         handles: &[String],
     ) -> Result<Results, ServiceError> {
         let handles = handles.iter().map(String::as_str);
-        let (by_partition, results) = self.sort_handles(queue, handles)?;
+        let (by_partition, results) = self.group_handles(queue, handles)?;
         let calls = by_partition
             .into_iter()
             .map(|(partition, entries)| async move {
-                let make = |queue: &QueueInfo| {
+                let build = |queue: &QueueInfo| {
                     let deliveries = entries.iter().map(|(_, delivery)| *delivery).collect();
                     let partition = Some(partition.into());
                     Operation::Delete(Delete {
@@ -39,25 +41,30 @@ impl<S: Store> Gateway<S> {
                         deliveries,
                     })
                 };
-                let answer = self.call(queue, partition, Terms::default(), make).await;
+                let outcome = self
+                    .execute(queue, partition, Terms::default(), build)
+                    .await;
                 let expired = MessageError::ReceiptHandleExpired;
-                let result = entry_results(answer, expired);
+                let result = entry_results(outcome, expired);
                 (entries, result)
             });
         merge(results, join_all(calls).await)
     }
 
-    /// Reads handles; those that are none of this queue's are answered at once.
-    pub(super) fn sort_handles<'a>(
+    /// Decodes receipt handles and groups them by partition.
+    ///
+    /// The returned results already contain an error for each handle that is invalid or belongs to
+    /// another queue.
+    pub(super) fn group_handles<'a>(
         &self,
         queue: &QueueInfo,
         handles: impl Iterator<Item = &'a str>,
     ) -> Result<(ByPartition, Results), ServiceError> {
-        let keys = self.receipt_handle_keys()?;
+        let keys = self.cluster_keys.receipt_handle_keys()?;
         let mut by_partition = ByPartition::new();
         let mut results = Vec::new();
         for (position, text) in handles.enumerate() {
-            match keys.decode(text, || self.meta.wall()) {
+            match keys.decode(text, || self.groups.meta.wall()) {
                 Some(handle) if handle.partition.queue == queue.id => {
                     let ReceiptHandle {
                         partition,
@@ -75,7 +82,7 @@ impl<S: Store> Gateway<S> {
                     results.push(Ok(()));
                 }
                 Some(handle) => {
-                    results.push(Err(self.foreign_handle(queue, handle.partition.queue)))
+                    results.push(Err(self.foreign_handle_error(queue, handle.partition.queue)))
                 }
                 None => results.push(Err(MessageError::ReceiptHandleInvalid)),
             }
@@ -83,10 +90,12 @@ impl<S: Store> Gateway<S> {
         Ok((by_partition, results))
     }
 
-    /// Returns the error for a receipt handle that `issuer` issued instead of `queue`.
-    fn foreign_handle(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
-        // Ids increase, so a replica that knows `queue` has seen every earlier queue created.
-        if issuer < queue.id && matches!(self.meta.live_queue(issuer), Ok(None)) {
+    /// Returns the error for a receipt handle that was issued by the queue `issuer` but used with
+    /// `queue`.
+    fn foreign_handle_error(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
+        // Queue IDs are assigned in increasing order. The local replica contains `queue`, so a
+        // missing queue with a lower ID must have been deleted.
+        if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
             MessageError::ReceiptHandleOfDeletedQueue
         } else {
             MessageError::ReceiptHandleOfAnotherQueue
@@ -94,24 +103,25 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// What a partition answered for its entries.
+/// The entries that were sent to one partition, and their results.
 pub(super) type PartitionResults = (
     Vec<(usize, DeliveryReference)>,
     Result<Results, ServiceError>,
 );
 
-/// Puts the partitions' answers in the order of the call's entries. A failure is the whole call's
-/// only if no entry has an answer of its own.
+/// Merges the results from all partitions in the order of the request's entries.
+///
+/// The request as a whole fails only if every entry belongs to a partition that failed.
 pub(super) fn merge(
     mut results: Results,
-    answers: Vec<PartitionResults>,
+    outcomes: Vec<PartitionResults>,
 ) -> Result<Results, ServiceError> {
     let mut failed = 0;
     let mut failure = None;
-    for (entries, answer) in answers {
-        match answer {
-            Ok(answer) => {
-                for ((position, _), result) in entries.iter().zip(answer) {
+    for (entries, outcome) in outcomes {
+        match outcome {
+            Ok(outcome) => {
+                for ((position, _), result) in entries.iter().zip(outcome) {
                     results[*position] = result;
                 }
             }

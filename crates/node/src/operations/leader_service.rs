@@ -1,4 +1,4 @@
-//! Answers other nodes' gateways.
+//! Handles RPCs from the gateways of other nodes.
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -18,30 +18,33 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::denials;
-use super::peek::NO_ROOM;
+use super::peek::TOO_MANY_PEEKS;
 use super::{Gateway, Started};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
 use crate::traffic;
 
-/// Time limit of calls for which the caller sets none.
+/// Timeout for RPCs that do not specify their own deadline.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The service of the peers' port; see `gateway.proto`.
+/// The server for the `Gateway` service that is defined in `gateway.proto`. It runs on the peer
+/// port.
 pub(crate) struct LeaderService<S> {
     pub(crate) started: Started<S>,
     pub(crate) starting_meta: StartingMeta<S>,
 }
 
-/// Meta's handle while the node is starting. Meta's leader must accept the command that creates the
-/// cluster from another founder, because it may be unable to make that command itself.
+/// The handle to the metadata group while the node is still starting.
+///
+/// The leader of the metadata group may be unable to build the bootstrap command itself. It must
+/// therefore accept that command from another bootstrap node before its own gateway exists.
 pub(crate) type StartingMeta<S> = Arc<OnceLock<Weak<MetaHandle<S>>>>;
 
 impl<S: Store> LeaderService<S> {
     fn gateway(&self) -> Result<Arc<Gateway<S>>, Status> {
         let gateway = self.started.get();
-        gateway.ok_or_else(|| Status::unavailable("the node has not started yet"))
+        gateway.ok_or_else(|| Status::unavailable("the node is still starting"))
     }
 }
 
@@ -57,16 +60,16 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         if batch.after_transfers {
             gateway.transferred(shard).await;
         }
-        let shard = gateway.shards.get(usize::from(shard.0));
+        let shard = gateway.groups.shards.get(usize::from(shard.0));
         let shard = shard.ok_or(malformed("shard"))?;
         let leadership = shard.group.leadership();
-        let answers = if leadership.leader == Some(shard.group.node()) {
+        let outcomes = if leadership.leader == Some(shard.group.node()) {
             shard.proposer.submit(batch).await
         } else {
             let leader = leadership.leader;
             Err(SubmitError::NotLeader { leader })
         };
-        Ok(Response::new(convert::submit_response(answers)))
+        Ok(Response::new(convert::submit_response(outcomes)))
     }
 
     async fn count(
@@ -78,7 +81,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
             .partition
             .ok_or(malformed("partition"))?;
         let partition = PartitionId::try_from(&partition).map_err(|_| malformed("partition"))?;
-        let result = match self.gateway()?.count_here(partition).await {
+        let result = match self.gateway()?.count_locally(partition).await {
             Ok(counts) => count_response::Result::Counts(counts),
             Err(leader) => count_response::Result::NotLeader(not_leader_message(leader)),
         };
@@ -88,11 +91,11 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     }
 
     async fn peek(&self, request: Request<PeekRequest>) -> Result<Response<PeekResponse>, Status> {
-        let question = peek::question(&request.into_inner()).map_err(malformed)?;
+        let query = peek::question(&request.into_inner()).map_err(malformed)?;
         let deadline = Instant::now() + TIMEOUT;
-        let result = match self.gateway()?.peek_here(question, deadline).await {
+        let result = match self.gateway()?.peek_locally(query, deadline).await {
             Ok(Some(peeked)) => peek_response::Result::Messages(peek::answer(peeked)),
-            Ok(None) => return Err(Status::resource_exhausted(NO_ROOM)),
+            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
             Err(leader) => peek_response::Result::NotLeader(not_leader_message(leader)),
         };
         Ok(Response::new(PeekResponse {
@@ -108,7 +111,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         let command = command.map_err(|_| malformed("command"))?;
         let proposed = match self.starting_meta.get().and_then(Weak::upgrade) {
             Some(meta) => meta.propose_here(command).await,
-            None => self.gateway()?.meta.propose_here(command).await,
+            None => self.gateway()?.groups.meta.propose_here(command).await,
         };
         let result = match proposed {
             Ok(applied) => propose_meta_response::Result::LogIndex(applied.index),
@@ -133,7 +136,13 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     ) -> Result<Response<ConfirmMetaResponse>, Status> {
         let deadline = Instant::now() + TIMEOUT;
         let request = request.into_inner();
-        let result = match self.gateway()?.meta.confirm_here(request, deadline).await {
+        let result = match self
+            .gateway()?
+            .groups
+            .meta
+            .confirm_here(request, deadline)
+            .await
+        {
             Ok(index) => confirm_meta_response::Result::LogIndex(index),
             Err(leader) => confirm_meta_response::Result::NotLeader(not_leader_message(leader)),
         };
@@ -146,7 +155,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         _request: Request<ReadTrafficRequest>,
     ) -> Result<Response<ReadTrafficResponse>, Status> {
-        let queues = self.gateway()?.traffic.read().into_iter();
+        let queues = self.gateway()?.activity.traffic.read().into_iter();
         let queues = queues.map(|(queue, traffic)| traffic::message(queue, traffic));
         Ok(Response::new(ReadTrafficResponse {
             queues: queues.collect(),
@@ -157,13 +166,13 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         _request: Request<ReadRefusalsRequest>,
     ) -> Result<Response<ReadRefusalsResponse>, Status> {
-        let denials = self.gateway()?.denials.read().into_iter();
+        let denials = self.gateway()?.activity.denials.read().into_iter();
         Ok(Response::new(ReadRefusalsResponse {
             denials: denials.map(denials::message).collect(),
         }))
     }
 }
 
-fn malformed(what: &'static str) -> Status {
-    Status::invalid_argument(format!("malformed {what}"))
+fn malformed(field: &'static str) -> Status {
+    Status::invalid_argument(format!("malformed {field}"))
 }

@@ -1,48 +1,42 @@
-//! What a gateway does for clients: one file a call, or a few that belong together.
+//! The client operations that the [`Gateway`] executes. Each file implements one API action or a
+//! few related actions.
 //!
-//! ```text
-//!  QueueService ──► queues, tags, permissions, moves: meta decides, shards hear of it
-//!               ──► send, receive, delete, change_visibility ──► call: one operation of one partition
-//!  Topics       ──► publish: one operation of the topic's shard
-//! ```
+//! - Queue management (`queues`, `tags`, `permissions`, `moves`) proposes a command to the metadata
+//!   group, and then propagates the change to the shards if they are affected.
+//! - Message operations (`send`, `receive`, `delete`, `change_visibility`) use `execute` to run one
+//!   operation on each partition involved.
+//! - `publish` proposes a single operation to the topic's shard.
 
 mod attempts;
-mod call;
-mod capacity;
 mod change_visibility;
-mod cluster_keys;
+mod delegation;
 mod delete;
 mod denials;
-pub(crate) mod encryption;
+mod execute;
 mod gateway;
-mod identities;
-mod labels;
+mod leader_reads;
 mod leader_service;
-mod leading;
+mod limits;
 mod locate;
 mod moves;
 mod overview;
+mod partition_order;
 mod peek;
 mod permissions;
-mod preference;
 mod publish;
 mod queue_service;
 mod queues;
 mod quotas;
 mod receive;
-mod records;
 mod send;
 mod started;
 mod tags;
 mod topic_service;
 
-pub(crate) use self::capacity::Capacity;
-pub use self::encryption::KmsOptions;
 pub use self::gateway::Gateway;
+pub(crate) use self::gateway::{Activity, ClusterContext, Dispatch, LocalGroups};
 pub(crate) use self::leader_service::{LeaderService, StartingMeta};
+pub(crate) use self::limits::Limits;
 pub use self::locate::PartitionPlace;
 pub use self::overview::{QueueMessages, QueueOverview, QueuesOverview};
-pub use self::records::{is_bootstrapped, speaks_only_tls};
-pub(crate) use self::records::{read_error, service_error};
-pub(crate) use self::send::DiskRoom;
 pub(crate) use self::started::Started;

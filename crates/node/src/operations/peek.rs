@@ -1,4 +1,4 @@
-//! Looks at the messages of a queue without receiving them.
+//! Reads the messages in a queue without receiving them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,25 +12,25 @@ use squorum_types::service::{
 use squorum_types::{AccountId, NodeId, QueueName, Region};
 use tokio::time::{Instant, timeout_at};
 
-use super::leading::leads;
+use super::leader_reads::check_leader;
 use super::send::sequence_number;
+use crate::encryption::{DecryptError, id_and_group};
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::operations::encryption::{OpenError, label_of};
 use crate::proposals::{HOLD, PeekQuestion};
 use crate::routing;
 
-/// Rows that one look reads in one partition: that takes some milliseconds, and the answer fits into a
-/// message between nodes.
+/// Maximum number of rows that one peek scans. The limit keeps the scan to a few milliseconds and,
+/// together with `BYTES_MAX`, ensures that the response fits in one RPC message.
 const ROWS_MAX: usize = 2_000;
 const BYTES_MAX: usize = 2 << 20;
-/// The time that one page waits for the KMS.
+/// Maximum time to wait for the KMS while decrypting one page of messages.
 const KMS_WAIT: Duration = Duration::from_secs(2);
-/// The reason given while other looks take all the room that there is for looks.
-pub(crate) const NO_ROOM: &str = "too many others look at messages";
+/// The error message returned when the limit on concurrent peeks has been reached.
+pub(crate) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
 
 impl<S: Store> Gateway<S> {
-    /// A queue as every acknowledged change left it.
+    /// Looks up a queue. The result reflects every change that was acknowledged before the call.
     pub async fn confirmed_queue(
         &self,
         account: AccountId,
@@ -42,16 +42,18 @@ impl<S: Store> Gateway<S> {
             region,
             name,
         };
-        let meta = &self.meta;
+        let meta = &self.groups.meta;
         let found = meta.find(&key).await?;
         meta.confirm().await?;
         let current = meta.queue(found.id)?;
         current.ok_or(ServiceError::QueueDoesNotExist)
     }
 
-    /// Up to `count_max` messages of one state from a position on, partition by partition, in each in
-    /// the order of the message table. A page is bounded by what it looks at, too: it may be short, or
-    /// empty, and yet not the last one. Nothing of the queue changes by it.
+    /// Returns up to `count_max` messages in the given state, starting at `position`. The queue is
+    /// not modified.
+    ///
+    /// Partitions are read one after another, each in the order of its message table. The number of
+    /// rows scanned is also limited, so a page may be short or empty even if more pages follow.
     pub async fn peek(
         &self,
         queue: &QueueInfo,
@@ -59,20 +61,22 @@ impl<S: Store> Gateway<S> {
         position: PeekPosition,
         count_max: usize,
     ) -> Result<PeekPage, ServiceError> {
-        if self.missing_master_key().is_some() {
-            return Err(unavailable("this node lacks the master key that is in use"));
+        if self.encryptor.missing_master_key().is_some() {
+            return Err(unavailable(
+                "this node does not have the cluster's current master key",
+            ));
         }
         let mut partitions = routing::partitions(queue).skip(position.partition.into());
         let Some(partition) = partitions.next() else {
             return Ok(PeekPage::default());
         };
-        let question = PeekQuestion {
+        let query = PeekQuestion {
             partition,
             state,
             from: position.place,
             count_max,
         };
-        let peeked = self.peek_partition(question).await?;
+        let peeked = self.peek_partition(query).await?;
         let next = match peeked.next {
             Some(place) => Some(PeekPosition {
                 partition: partition.index,
@@ -95,7 +99,7 @@ impl<S: Store> Gateway<S> {
             match message.await {
                 Ok(message) => messages.push(message),
                 Err(error) => unreadable.push(UnreadableMessage {
-                    id: label_of(&row.message).map(|(id, _)| id),
+                    id: id_and_group(&row.message).map(|(id, _)| id),
                     position,
                     reason: error.to_string(),
                 }),
@@ -111,49 +115,52 @@ impl<S: Store> Gateway<S> {
 }
 
 impl<S: Store> Gateway<S> {
-    async fn peek_partition(&self, question: PeekQuestion) -> Result<Peeked, ServiceError> {
+    async fn peek_partition(&self, query: PeekQuestion) -> Result<Peeked, ServiceError> {
         let deadline = Instant::now() + HOLD;
-        let here = || self.peek_here(question, deadline);
-        let there = async |leader| {
-            let peeked = self.leaders.peek(leader, question, deadline).await;
+        let local = || self.peek_locally(query, deadline);
+        let remote = async |leader| {
+            let peeked = self.cluster.leaders.peek(leader, query, deadline).await;
             peeked.map(Some)
         };
-        let asked = self.ask_leader(question.partition, deadline, here, there);
-        asked.await?.ok_or(unavailable(NO_ROOM))
+        let result = self.query_leader(query.partition, deadline, local, remote);
+        result.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
 
-    /// Looks at a partition, after what is due has happened. `None` if others look at messages for so
-    /// long that the deadline passes. `Err` names the leader instead, if another node is known to lead.
-    pub(crate) async fn peek_here(
+    /// Processes the expired timers of a partition, then reads its messages from the local replica.
+    ///
+    /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
+    /// this node is not the leader. The error contains the current leader, if known.
+    pub(crate) async fn peek_locally(
         &self,
-        question: PeekQuestion,
+        query: PeekQuestion,
         deadline: Instant,
     ) -> Result<Option<Peeked>, Option<NodeId>> {
-        let partition = question.partition;
+        let partition = query.partition;
         let shard = self.shard_of(partition).map_err(|_| None)?;
-        // What waits here holds nothing.
-        let Ok(room) = timeout_at(deadline, self.capacity.peeks.acquire()).await else {
+        // Acquire the permit first, so that a waiting request does not hold any resources.
+        let Ok(permit) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
             return Ok(None);
         };
-        let _room = room.map_err(|_| None)?;
-        self.let_due_happen(shard, partition).await?;
-        let store = self.store.clone();
+        let _permit = permit.map_err(|_| None)?;
+        self.process_due_timers(shard, partition).await?;
+        let store = self.groups.store.clone();
         let id = partition.shard(self.cluster.shard_count);
         let bounds = PeekBounds {
-            messages: question.count_max.min(ROWS_MAX),
+            messages: query.count_max.min(ROWS_MAX),
             rows: ROWS_MAX,
             bytes: BYTES_MAX,
         };
-        // It may read much from the disk, and a runtime's thread has heartbeats to send.
+        // Use a blocking thread, because a large disk read on a runtime thread would delay
+        // heartbeats.
         let read = tokio::task::spawn_blocking(move || {
-            let PeekQuestion { state, from, .. } = question;
+            let PeekQuestion { state, from, .. } = query;
             peek(&store.snapshot(), id, partition, state, from, bounds)
         });
         match read.await {
-            Ok(Ok(peeked)) => leads(shard).map(|()| Some(peeked)),
+            Ok(Ok(peeked)) => check_leader(shard).map(|()| Some(peeked)),
             Ok(Err(error)) => {
-                // The store's failures end the node by themselves.
-                tracing::warn!(%error, %partition, "messages cannot be looked at");
+                // Logging is sufficient here, because a state store failure stops the node.
+                tracing::warn!(%error, %partition, "could not read messages for a peek request");
                 Err(None)
             }
             Err(_) => Err(None),
@@ -168,9 +175,12 @@ impl<S: Store> Gateway<S> {
         position: PeekPosition,
         row: &PeekedRow,
         kms_deadline: Instant,
-    ) -> Result<PeekedMessage, OpenError> {
+    ) -> Result<PeekedMessage, DecryptError> {
         let fifo = queue.attributes.is_fifo();
-        let (envelope, sent_at) = self.open(queue, &row.message, kms_deadline).await?;
+        let (envelope, sent_at) = self
+            .encryptor
+            .decrypt_message(queue, &row.message, kms_deadline)
+            .await?;
         Ok(PeekedMessage {
             id: envelope.id,
             position,

@@ -1,5 +1,8 @@
-//! Statements of a queue's policy. The policy is an attribute like others, so shards hear of the
-//! queue's new version before the client is answered.
+//! Implements `AddPermission` and `RemovePermission`, which edit the statements of a queue's
+//! policy.
+//!
+//! The policy is an ordinary queue attribute, so the new version of the queue is propagated to the
+//! shards before the response is sent.
 
 use squorum_meta::command::{AddPermission, PermissionOutcome, RemovePermission};
 use squorum_meta::{Command, Outcome, WorkKind};
@@ -7,7 +10,7 @@ use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, Permission};
 
-use super::queues::unexpected;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {
@@ -47,9 +50,9 @@ impl<S: Store> Gateway<S> {
         command: &Command,
         label: String,
     ) -> Result<(), ServiceError> {
-        match self.meta.propose_for(caller, command).await? {
+        match self.groups.meta.propose_for(caller, command).await? {
             Outcome::Permission(PermissionOutcome::Changed) => {
-                self.work.drive(queue.id, WorkKind::Configure).await
+                self.groups.work.drive(queue.id, WorkKind::Configure).await
             }
             Outcome::Permission(PermissionOutcome::Rejected(rejection)) => {
                 Err(ServiceError::PermissionRejected { label, rejection })
@@ -57,7 +60,7 @@ impl<S: Store> Gateway<S> {
             Outcome::Permission(PermissionOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
             }
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 }

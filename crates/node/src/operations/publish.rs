@@ -1,4 +1,7 @@
-//! Publish and PublishBatch: one command at the topic's shard, whose pump does the rest.
+//! Implements `Publish` and `PublishBatch`.
+//!
+//! The gateway proposes a single command to the topic's shard. That shard's outbox relay then
+//! delivers the copies to the subscribed queues.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,17 +17,19 @@ use squorum_types::service::{SentMessage, ServiceError};
 use squorum_types::{Feature, PartitionId, tenant_of};
 use tokio::time::timeout;
 
-use super::encryption::MessageKey;
-use super::send::answered_id;
+use super::send::reported_id;
+use crate::encryption::MessageKey;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::proposals::{Terms, unexpected};
 use crate::quotas::Reservation;
 use crate::routing;
 
-/// A publish waits so long for its copies to arrive: longer than an election takes. They arrive all the same.
+/// Maximum time that a publish waits for its copies to reach their queues. This is long enough to
+/// cover a leader election. The copies are still delivered if the wait times out.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
-/// A command holds a body once for each key of its recipients, and has to fit between nodes.
+/// Maximum size of a publish command, which must fit in one RPC message. The command contains a
+/// copy of the body for each distinct encryption key among the subscribed queues.
 const COMMAND_BYTES_MAX: usize = 8 << 20;
 
 impl<S: Store> Gateway<S> {
@@ -33,16 +38,19 @@ impl<S: Store> Gateway<S> {
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
         if self
+            .groups
             .shards
             .iter()
             .any(|shard| !Feature::Topics.is_enabled_at(*shard.feature_level.borrow()))
         {
             return Err(unavailable(
-                "the update of the cluster has not reached every shard",
+                "topics are not available until the upgrade has reached every shard",
             ));
         }
-        let home = self.home(publish);
-        let key = self.deduplication_key(publish.deduplication_key)?;
+        let topic_shard = self.topic_shard(publish);
+        let key = self
+            .cluster_keys
+            .deduplication_key(publish.deduplication_key)?;
         let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
         let (mut command, mut reservations) = (proto::Publish::default(), Vec::new());
         for publication in &publish.publications {
@@ -51,7 +59,7 @@ impl<S: Store> Gateway<S> {
                 id: Bytes::copy_from_slice(&publication.id.0),
                 deduplication_hash: hash.map_or_else(Bytes::new, stored),
                 fan_out_batches: self
-                    .fan_out_batches(publication, home, &mut reservations)
+                    .fan_out_batches(publication, topic_shard, &mut reservations)
                     .await?,
             });
         }
@@ -61,31 +69,40 @@ impl<S: Store> Gateway<S> {
             admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
             fresh: None,
         };
-        let home = &self.shards[home];
-        let applied = home
+        let topic_shard = &self.groups.shards[topic_shard];
+        let applied = topic_shard
             .publish_session
             .propose_with(Operation::Publish(command), terms)
             .await?;
         let Kind::Published(published) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
-        // Programs look into queues at once. A node in standby would never see the copies arrive.
+        // Applications often read from a subscribed queue right after publishing, so wait for the
+        // copies to arrive. A node in standby skips the wait because it does not apply shard
+        // entries and would never observe the arrival.
         if !self.disks.standby.is_on() {
-            let _ = timeout(ARRIVAL_TIMEOUT, home.arrivals.of(&published.transfers)).await;
+            let _ = timeout(
+                ARRIVAL_TIMEOUT,
+                topic_shard.arrivals.of(&published.transfers),
+            )
+            .await;
         }
         let sent = publish.publications.iter().zip(&published.messages);
         let sent = sent.map(|(publication, sent)| {
             Ok(SentMessage {
-                id: answered_id(publication.id, sent)?,
+                id: reported_id(publication.id, sent)?,
                 sequence_number: notification::sequence_number(sent.seq),
             })
         });
         sent.collect()
     }
 
-    /// The shard that takes the command. A standard topic remembers nothing, and so chooses the one that has
-    /// most of its recipients.
-    fn home(&self, publish: &Publish) -> usize {
+    /// Returns the index of the shard to which the publish command is proposed.
+    ///
+    /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard
+    /// topic has no state, so it uses the shard that hosts the most partitions of its subscribed
+    /// queues.
+    fn topic_shard(&self, publish: &Publish) -> usize {
         let Publish {
             topic_id,
             publications,
@@ -95,25 +112,26 @@ impl<S: Store> Gateway<S> {
             .iter()
             .any(|it| it.deduplication_hash.is_some())
         {
-            // Part of the persisted format: never change.
-            return (topic_id % self.shards.len() as u128) as usize;
+            // This mapping is part of the on-disk format and must not change.
+            return (topic_id % self.groups.shards.len() as u128) as usize;
         }
-        let mut recipients = vec![0; self.shards.len()];
+        let mut recipients = vec![0; self.groups.shards.len()];
         for recipient in publications.iter().flat_map(|it| &it.recipients) {
             for partition in routing::partitions(&recipient.queue) {
                 recipients[usize::from(partition.shard(self.cluster.shard_count).0)] += 1;
             }
         }
-        (0..self.shards.len())
+        (0..self.groups.shards.len())
             .max_by_key(|shard| recipients[*shard])
             .unwrap_or_default()
     }
 
-    /// One for each key: a queue's copy is sealed as a message that is sent to it.
+    /// Builds one fan-out batch for each distinct encryption key. Each queue's copy is encrypted in
+    /// the same way as a message that is sent directly to that queue.
     async fn fan_out_batches(
         &self,
         publication: &Publication,
-        home: usize,
+        topic_shard: usize,
         reservations: &mut Vec<Reservation>,
     ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
         let envelope = notification::stored(publication);
@@ -121,10 +139,10 @@ impl<S: Store> Gateway<S> {
         let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
             let account = &recipient.queue.account;
-            reservations.extend(self.quotas.reserve(&self.store, account, bytes)?);
+            reservations.extend(self.quotas.reserve(&self.groups.store, account, bytes)?);
             self.admit_to_disks(recipient.queue.id, bytes)?;
-            let key = self.message_key(&recipient.queue).await?;
-            let recipient = self.address(publication, recipient, home)?;
+            let key = self.encryptor.message_key(&recipient.queue).await?;
+            let recipient = self.address_copy(publication, recipient, topic_shard)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
                 .iter_mut()
@@ -154,11 +172,11 @@ impl<S: Store> Gateway<S> {
         Ok(fan_out_batches.collect())
     }
 
-    fn address(
+    fn address_copy(
         &self,
         publication: &Publication,
         recipient: &Recipient,
-        home: usize,
+        topic_shard: usize,
     ) -> Result<proto::Recipient, ServiceError> {
         let Publication {
             id,
@@ -170,11 +188,13 @@ impl<S: Store> Gateway<S> {
         let partition = if queue.attributes.is_fifo() {
             PartitionId::of_group(queue.id, queue.partition_count, group_id)
         } else {
-            // The n partitions of a queue lie on shards in a row. All queues choose among every n-th shard
-            // from the topic's, so that a body crosses to few.
+            // The n partitions of a queue are placed on consecutive shards. Prefer a shard whose
+            // distance from the topic's shard is a multiple of n. Different queues then tend to
+            // pick the same shards, so the body is transferred fewer times.
             let offset = |partition: &PartitionId| {
                 let shard = usize::from(partition.shard(shard_count).0);
-                let distance = (shard + self.shards.len() - home) % self.shards.len();
+                let distance =
+                    (shard + self.groups.shards.len() - topic_shard) % self.groups.shards.len();
                 (
                     distance % usize::from(queue.partition_count.max(1)),
                     distance,
@@ -183,7 +203,9 @@ impl<S: Store> Gateway<S> {
             let chosen = routing::partitions(queue).min_by_key(offset);
             chosen.expect("a queue has at least one partition")
         };
-        let key = self.deduplication_key(queue.deduplication_key)?;
+        let key = self
+            .cluster_keys
+            .deduplication_key(queue.deduplication_key)?;
         let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
         Ok(proto::Recipient {
             partition: Some(partition.into()),
@@ -200,9 +222,9 @@ fn check_size(bytes: usize) -> Result<(), ServiceError> {
     match bytes {
         ..=COMMAND_BYTES_MAX => Ok(()),
         _ => Err(ServiceError::Unsupported {
-            reason:
-                "Message too long: its copies for the keys of the subscribed queues exceed 8 MiB"
-                    .to_owned(),
+            reason: "Message too long: the encrypted copies for the subscribed queues exceed 8 \
+                 MiB in total"
+                .to_owned(),
         }),
     }
 }

@@ -1,4 +1,5 @@
-//! The border to front ends. Each call has a file of its own in this folder.
+//! Implements the service traits that the API front ends call. Each method delegates to the module
+//! for its action.
 
 use std::sync::Arc;
 
@@ -111,7 +112,7 @@ impl<S: Store> Queues for Gateway<S> {
     }
 
     fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
-        Ok(self.meta.tags(queue.id)?.unwrap_or_default())
+        Ok(self.groups.meta.tags(queue.id)?.unwrap_or_default())
     }
 
     async fn add_permission(
@@ -142,10 +143,10 @@ impl<S: Store> Messages for Gateway<S> {
     ) -> Result<Vec<Result<SentMessage, MessageError>>, ServiceError> {
         let sizes: Vec<usize> = entries.iter().map(|entry| entry.size_bytes).collect();
         let results = self.send(caller, queue, entries).await?;
-        let taken = sizes.into_iter().zip(&results);
-        let taken = taken.filter(|(_, result)| result.is_ok());
-        let traffic = &self.traffic;
-        traffic.sent(queue, caller, taken.map(|(size, _)| size));
+        let accepted = sizes.into_iter().zip(&results);
+        let accepted = accepted.filter(|(_, result)| result.is_ok());
+        let traffic = &self.activity.traffic;
+        traffic.sent(queue, caller, accepted.map(|(size, _)| size));
         Ok(results)
     }
 
@@ -157,7 +158,7 @@ impl<S: Store> Messages for Gateway<S> {
     ) -> Result<Delivery, ServiceError> {
         let delivery = self.receive(queue, request).await?;
         let count = delivery.messages.len();
-        self.traffic.received(queue, caller, count);
+        self.activity.traffic.received(queue, caller, count);
         Ok(delivery)
     }
 
@@ -169,7 +170,7 @@ impl<S: Store> Messages for Gateway<S> {
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
         let results = self.delete(queue, &handles).await?;
         let count = results.iter().filter(|result| result.is_ok()).count();
-        self.traffic.deleted(queue, caller, count);
+        self.activity.traffic.deleted(queue, caller, count);
         Ok(results)
     }
 

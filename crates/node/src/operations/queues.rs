@@ -1,4 +1,7 @@
-//! Queues themselves: meta decides, the shards hear of it, then the client is answered.
+//! Creates, configures, describes, purges and deletes queues.
+//!
+//! Each change is committed by the metadata group first. It is then propagated to the shards before
+//! the response is sent.
 
 use std::sync::Arc;
 
@@ -21,12 +24,12 @@ use squorum_types::{
 };
 use tokio::time::Instant;
 
-use crate::error::internal;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 use crate::proposals::HOLD;
 use crate::routing;
 
-/// Maximum number of dead-letter sources that one call configures concurrently.
+/// Maximum number of dead-letter source queues that one request reconfigures concurrently.
 const CONCURRENT_SOURCES_MAX: usize = 32;
 
 impl<S: Store> Gateway<S> {
@@ -44,12 +47,12 @@ impl<S: Store> Gateway<S> {
         let policy = attributes.redrive_policy.clone();
         let (account, region) = (caller.account.clone(), caller.region.clone());
         let shard_count = self.cluster.shard_count;
-        let node_count = self.membership.get().active().count();
+        let node_count = self.cluster.membership.get().active().count();
         let node_count = u16::try_from(node_count).unwrap_or(u16::MAX);
         let partition_count =
-            plan::partition_count(&attributes, shard_count, node_count, self.cores);
+            plan::partition_count(&attributes, shard_count, node_count, self.cluster.cores);
         let deduplication_key = match attributes.is_fifo() {
-            true => self.current_deduplication_key().await?,
+            true => self.cluster_keys.current_deduplication_key().await?,
             false => 0,
         };
         let command = Command::CreateQueue(Box::new(CreateQueueCommand {
@@ -63,12 +66,12 @@ impl<S: Store> Gateway<S> {
             partition_count,
             request_id: self.request_id(),
             tags,
-            allows_recent_deletion: self.immediate_recreate_and_purge,
+            allows_recent_deletion: self.limits.immediate_recreate_and_purge,
             deduplication_key,
         }));
-        let outcome = match self.meta.propose_for(caller, &command).await? {
+        let outcome = match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::CreateQueue(outcome) => outcome,
-            other => return Err(unexpected(&other)),
+            other => return Err(unexpected_outcome(&other)),
         };
         match outcome {
             CreateQueueOutcome::Created(record) | CreateQueueOutcome::Exists(record) => {
@@ -90,7 +93,8 @@ impl<S: Store> Gateway<S> {
         name: &QueueName,
     ) -> Result<Arc<QueueInfo>, ServiceError> {
         let (account, region, name) = (account.clone(), caller.region.clone(), name.clone());
-        self.meta
+        self.groups
+            .meta
             .find(&QueueKey {
                 account,
                 region,
@@ -104,8 +108,10 @@ impl<S: Store> Gateway<S> {
         caller: &Caller,
         request: &ListQueues,
     ) -> Result<QueueList, ServiceError> {
-        self.meta.confirm().await?;
-        self.meta.list(&caller.account, &caller.region, request)
+        self.groups.meta.confirm().await?;
+        self.groups
+            .meta
+            .list(&caller.account, &caller.region, request)
     }
 
     pub(crate) async fn list_dead_letter_sources(
@@ -113,9 +119,9 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
         page: &Page,
     ) -> Result<QueueList, ServiceError> {
-        self.meta.confirm().await?;
+        self.groups.meta.confirm().await?;
         let key = QueueKey::of(queue);
-        self.meta.list_dead_letter_sources(&key, page)
+        self.groups.meta.list_dead_letter_sources(&key, page)
     }
 
     pub(crate) async fn delete_queue(
@@ -124,13 +130,14 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
     ) -> Result<(), ServiceError> {
         let command = Command::DeleteQueue(DeleteQueue { queue: queue.id });
-        match self.meta.propose_for(caller, &command).await? {
-            // Not this queue, if its name is that of one which another attempt has deleted.
+        match self.groups.meta.propose_for(caller, &command).await? {
+            // Use the ID from the outcome. If an earlier attempt of this request deleted a queue
+            // with the same name, the outcome refers to that queue.
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-                self.work.drive(queue, WorkKind::Drop).await
+                self.groups.work.drive(queue, WorkKind::Drop).await
             }
             Outcome::DeleteQueue(_) => Err(ServiceError::QueueDoesNotExist),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -150,9 +157,12 @@ impl<S: Store> Gateway<S> {
             rejects_conflicts: true,
         };
         let command = Command::SetAttributes(Box::new(set));
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::SetAttributes(SetAttributesOutcome::Set) => {
-                self.work.drive(queue.id, WorkKind::Configure).await?;
+                self.groups
+                    .work
+                    .drive(queue.id, WorkKind::Configure)
+                    .await?;
                 if affects_sources {
                     Box::pin(self.configure_sources(queue)).await?;
                 }
@@ -167,24 +177,27 @@ impl<S: Store> Gateway<S> {
             Outcome::SetAttributes(SetAttributesOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
             }
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
-    /// Waits until the sources of a dead-letter queue have applied its `RedriveAllowPolicy`. The
-    /// controller configures any sources beyond the first page.
+    /// Waits until the source queues of a dead-letter queue have applied its `RedriveAllowPolicy`.
+    ///
+    /// Only the first page of source queues is handled here. The controller configures the rest in
+    /// the background.
     async fn configure_sources(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
         let page = Page {
             after: None,
             count_max: LIST_QUEUES_MAX,
         };
         let sources = self
+            .groups
             .meta
             .list_dead_letter_sources(&QueueKey::of(queue), &page)?;
         for sources in sources.queues.chunks(CONCURRENT_SOURCES_MAX) {
             let configured = sources
                 .iter()
-                .map(|source| self.work.drive(source.id, WorkKind::Configure));
+                .map(|source| self.groups.work.drive(source.id, WorkKind::Configure));
             try_join_all(configured).await?;
         }
         Ok(())
@@ -198,28 +211,29 @@ impl<S: Store> Gateway<S> {
         let purge = Purge {
             queue: queue.id,
             request_id: self.request_id(),
-            allows_recent_purge: self.immediate_recreate_and_purge,
+            allows_recent_purge: self.limits.immediate_recreate_and_purge,
         };
         let command = Command::Purge(purge);
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::Purge(PurgeOutcome::Purging { .. }) => {
-                self.work.drive(queue.id, WorkKind::Purge).await
+                self.groups.work.drive(queue.id, WorkKind::Purge).await
             }
             Outcome::Purge(PurgeOutcome::InProgress) => Err(ServiceError::PurgeInProgress {
                 queue: queue.name.clone(),
             }),
             Outcome::Purge(PurgeOutcome::NoSuchQueue) => Err(ServiceError::QueueDoesNotExist),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
-    /// The queue as every acknowledged change left it, with its counters.
+    /// Returns the attributes and message counts of a queue. The attributes reflect every change
+    /// that was acknowledged before the call.
     pub(crate) async fn describe_queue(
         &self,
         queue: &Arc<QueueInfo>,
     ) -> Result<QueueDescription, ServiceError> {
-        self.meta.confirm().await?;
-        let current = self.meta.queue(queue.id)?;
+        self.groups.meta.confirm().await?;
+        let current = self.groups.meta.queue(queue.id)?;
         let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
         let deadline = Instant::now() + HOLD;
         let counts = routing::partitions(&queue).map(|partition| self.count(partition, deadline));
@@ -235,25 +249,27 @@ impl<S: Store> Gateway<S> {
         })
     }
 
-    /// A partition's counters, from whoever leads its shard.
+    /// Fetches the message counts of a partition from the leader of its shard.
     async fn count(
         &self,
         partition: PartitionId,
         deadline: Instant,
     ) -> Result<Counts, ServiceError> {
-        let here = || self.count_here(partition);
-        let there = |leader| self.leaders.count(leader, partition, deadline);
-        self.ask_leader(partition, deadline, here, there).await
+        let local = || self.count_locally(partition);
+        let remote = |leader| self.cluster.leaders.count(leader, partition, deadline);
+        self.query_leader(partition, deadline, local, remote).await
     }
 
-    /// A partition's counters, after what is due has happened. `Err` names the leader instead, if
-    /// another node is known to lead.
-    pub(crate) async fn count_here(
+    /// Processes the expired timers of a partition, then returns its message counts from the local
+    /// replica.
+    ///
+    /// Fails if this node is not the leader. The error contains the current leader, if known.
+    pub(crate) async fn count_locally(
         &self,
         partition: PartitionId,
     ) -> Result<Counts, Option<NodeId>> {
         let shard = self.shard_of(partition).map_err(|_| None)?;
-        self.let_due_happen(shard, partition).await?;
+        self.process_due_timers(shard, partition).await?;
         let status = shard.readiness.status(partition);
         Ok(Counts {
             visible: status.visible,
@@ -272,8 +288,4 @@ impl<S: Store> Gateway<S> {
 fn rejected(policy: Option<RedrivePolicy>, rejection: RedriveError) -> ServiceError {
     let text = policy.map(|policy| policy.text).unwrap_or_default();
     ServiceError::RedrivePolicyRejected { text, rejection }
-}
-
-pub(super) fn unexpected(outcome: &Outcome) -> ServiceError {
-    internal(&format!("meta answered {outcome:?}"))
 }

@@ -1,4 +1,5 @@
-//! Reports to the ledger what one shard stores. A meter exists only if there is a limit.
+//! Reports the stored bytes of one shard to the ledger. Meters are created only if a storage quota
+//! is configured.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, Weak};
@@ -10,7 +11,7 @@ use tokio::runtime::Handle;
 
 use super::StoredBytes;
 
-/// The initial scan reports its progress after this many bytes.
+/// Number of bytes that the initial scan counts between updates to the ledger.
 const SCAN_STEP_BYTES: i64 = 4 << 20;
 
 #[derive(Debug)]
@@ -18,7 +19,7 @@ pub(crate) struct Meter {
     stored: Arc<StoredBytes>,
     shard: ShardId,
     runtime: Handle,
-    /// The initial scan stops when this is dropped.
+    /// A cancellation token. Dropping it stops the initial scan.
     scan: Arc<()>,
 }
 
@@ -38,8 +39,10 @@ impl Meter {
         Ok(meter)
     }
 
-    /// Measures the shard anew, in the background. No entry may be applied during this call, so that
-    /// the scan and [`record`](Self::record) together see every message exactly once.
+    /// Resets the shard's totals and starts a background scan to recompute them.
+    ///
+    /// The caller must not apply entries during this call. This ensures that each message is
+    /// counted exactly once, either by the scan or by [`record`](Self::record).
     pub(crate) fn restart<S: Store>(&mut self, store: &S) -> Result<(), StoreError> {
         self.scan = Arc::default();
         let snapshot = store.snapshot();
@@ -54,18 +57,18 @@ impl Meter {
         let scan = Scan {
             stored: Arc::clone(&self.stored),
             shard: self.shard,
-            is_wanted: Arc::downgrade(&self.scan),
+            token: Arc::downgrade(&self.scan),
         };
-        let (turn, store) = (Arc::clone(&self.stored.scan_turn), store.clone());
+        let (scan_lock, store) = (Arc::clone(&self.stored.scan_lock), store.clone());
         self.runtime.spawn(async move {
-            let turn = turn.lock_owned().await;
+            let scan_lock = scan_lock.lock_owned().await;
             tokio::task::spawn_blocking(move || {
                 let mut generations = generations.into_iter();
                 let scanned = generations.try_for_each(|(it, _)| scan.run(&snapshot, &store, it));
                 if let Err(error) = scanned {
-                    tracing::error!(%error, "cannot measure the stored messages of a shard");
+                    tracing::error!(%error, "could not measure the stored messages of a shard");
                 }
-                drop(turn);
+                drop(scan_lock);
             });
         });
         Ok(())
@@ -79,16 +82,16 @@ impl Meter {
             ledger.record(self.shard, change);
         }
         drop(ledger);
-        drop(self.stored.assigned(txn.base()));
+        drop(self.stored.lock_ledger(txn.base()));
         Ok(())
     }
 }
 
-/// Measures the messages that a shard held when its meter started.
+/// A background scan of the messages that a shard contained when its meter was started.
 struct Scan {
     stored: Arc<StoredBytes>,
     shard: ShardId,
-    is_wanted: Weak<()>,
+    token: Weak<()>,
 }
 
 impl Scan {
@@ -98,7 +101,7 @@ impl Scan {
         meta: &impl View,
         generation: Generation,
     ) -> Result<(), StoreError> {
-        if self.is_wanted.strong_count() == 0 {
+        if self.token.strong_count() == 0 {
             return Ok(());
         }
         let mut bytes = 0;
@@ -114,9 +117,10 @@ impl Scan {
     }
 
     fn report(&self, meta: &impl View, generation: Generation, bytes: i64) -> ControlFlow<()> {
-        let mut ledger = self.stored.assigned(meta);
-        // This is checked under the lock, so that nothing is added after a restart has reset the shard.
-        if self.is_wanted.strong_count() == 0 {
+        let mut ledger = self.stored.lock_ledger(meta);
+        // Check for cancellation while holding the lock, so that an old scan cannot add bytes after
+        // a restart has reset the shard's totals.
+        if self.token.strong_count() == 0 {
             return ControlFlow::Break(());
         }
         ledger.record(self.shard, SizeChange::Bytes(generation, bytes));

@@ -1,4 +1,4 @@
-//! Admits messages while their account is within its limit of stored bytes.
+//! Enforces the quota on the number of bytes that an account stores.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,20 +12,21 @@ use squorum_types::service::QuotaError;
 
 use super::ledger::{Ledger, add};
 
-/// Maximum number of accounts that metrics name.
+/// Maximum number of accounts that are reported in metrics.
 const OBSERVED_MAX: usize = 1_000;
 
 #[derive(Debug)]
 pub(crate) struct StoredBytes {
     bytes_max: u64,
     pub(super) ledger: Mutex<Ledger>,
-    /// The bytes of sends that this node has admitted and not finished. Locked after `ledger`.
+    /// The size of the pending sends that this node has admitted, by account. To avoid deadlock,
+    /// lock `ledger` first.
     reserved: Mutex<BTreeMap<AccountId, i64>>,
-    /// Held during the initial scan of a shard, so that shards are read one at a time.
-    pub(super) scan_turn: Arc<tokio::sync::Mutex<()>>,
+    /// Held during the initial scan of a shard, so that only one shard is scanned at a time.
+    pub(super) scan_lock: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// Counts the bytes of a send until it is dropped.
+/// A guard that counts a pending send against the account's quota until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Reservation {
     stored: Arc<StoredBytes>,
@@ -39,12 +40,13 @@ impl StoredBytes {
             bytes_max,
             ledger: Mutex::default(),
             reserved: Mutex::default(),
-            scan_turn: Arc::default(),
+            scan_lock: Arc::default(),
         })
     }
 
-    /// Returns the ledger after looking up missing owners. A failed lookup is repeated next time.
-    pub(super) fn assigned(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
+    /// Locks the ledger and looks up the accounts of unassigned partitions. Failed lookups are
+    /// retried on the next call.
+    pub(super) fn lock_ledger(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
         let mut ledger = self.ledger.lock();
         ledger.assign(|queue| Some(read::queue(meta, queue).ok()??.info.account));
         ledger
@@ -56,7 +58,7 @@ impl StoredBytes {
         account: &AccountId,
         bytes: u64,
     ) -> Result<Reservation, QuotaError> {
-        let (ledger, mut reserved) = (self.assigned(meta), self.reserved.lock());
+        let (ledger, mut reserved) = (self.lock_ledger(meta), self.reserved.lock());
         let pending = reserved.get(account).map_or(0, |sum| sum.unsigned_abs());
         let account = account.clone();
         if ledger.bytes_of(&account) + pending + bytes > self.bytes_max {
@@ -71,13 +73,13 @@ impl StoredBytes {
         })
     }
 
-    /// Returns true if the account has reached its limit.
+    /// Returns `true` if the account has reached its storage quota.
     pub(crate) fn is_full(&self, account: &AccountId) -> bool {
         self.ledger.lock().bytes_of(account) >= self.bytes_max
     }
 
     pub(super) fn largest(&self, meta: &impl View) -> Vec<(AccountId, u64)> {
-        let mut accounts: Vec<_> = self.assigned(meta).accounts().collect();
+        let mut accounts: Vec<_> = self.lock_ledger(meta).accounts().collect();
         accounts.sort_by_key(|(_, bytes)| Reverse(*bytes));
         accounts.truncate(OBSERVED_MAX);
         accounts

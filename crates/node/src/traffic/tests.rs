@@ -36,7 +36,8 @@ fn send(traffic: &Traffic, queue: &QueueInfo, messages: usize) {
     traffic.sent(queue, &caller("a"), std::iter::repeat_n(10, messages));
 }
 
-/// Counts of a name, and of the rest.
+/// Returns the sent count of the named queue, if it has its own counters, and the shared sent
+/// count.
 fn counted(traffic: &Traffic, name: &str) -> (Option<u64>, u64) {
     let counters = traffic.counters();
     let mut named = counters.named.iter();
@@ -45,19 +46,19 @@ fn counted(traffic: &Traffic, name: &str) -> (Option<u64>, u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_was_last_at_any_member() {
-    let (here, there) = (Traffic::default(), Traffic::default());
+async fn merging_keeps_the_most_recent_caller() {
+    let (local, remote) = (Traffic::default(), Traffic::default());
     let jobs = queue(1, "jobs");
-    send(&here, &jobs, 3);
+    send(&local, &jobs, 3);
     tokio::time::advance(Duration::from_secs(5)).await;
-    there.sent(&jobs, &caller("b"), [7].into_iter());
-    here.received(&jobs, &caller("c"), 0);
+    remote.sent(&jobs, &caller("b"), [7].into_iter());
+    local.received(&jobs, &caller("c"), 0);
     tokio::time::advance(Duration::from_secs(2)).await;
-    let (_, mut traffic) = here.read().pop().unwrap();
-    let (id, told) = there.read().pop().unwrap();
-    let (id, told) = of_message(message(id, told));
+    let (_, mut traffic) = local.read().pop().unwrap();
+    let (id, reported) = remote.read().pop().unwrap();
+    let (id, reported) = of_message(message(id, reported));
     assert_eq!(id, jobs.id);
-    traffic.add(told);
+    traffic.add(reported);
     assert_eq!(traffic.sent.messages_last_minute, 4);
     let last = traffic.sent.last.unwrap();
     assert_eq!(
@@ -69,18 +70,18 @@ async fn who_was_last_at_any_member() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn counters_only_rise() {
+async fn counters_never_decrease() {
     let traffic = Traffic::default();
     for number in 0..500 {
         send(&traffic, &queue(number, &format!("first-{number}")), 1);
     }
     let late = queue(1_000, "late");
     send(&traffic, &late, 5);
-    // Named now, from here on.
+    // Reading the counters gives the queue its own counter, which starts at zero.
     assert_eq!(counted(&traffic, "late"), (Some(0), 5));
     send(&traffic, &late, 2);
     assert_eq!(counted(&traffic, "late"), (Some(2), 5));
-    // Made again under another id.
+    // Recreate the queue with the same name and a different ID.
     send(&traffic, &queue(1_001, "late"), 3);
     assert_eq!(counted(&traffic, "late"), (Some(5), 5));
     for number in 0..QUEUES_MAX as u64 {

@@ -1,3 +1,4 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, MembershipWatch, stopped};
@@ -8,7 +9,7 @@ use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations::Started;
+use crate::records::RecordStore;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Time for which all members must have been connected over TLS before plaintext connections are
@@ -18,7 +19,7 @@ const STABLE_PERIOD: Duration = Duration::from_secs(10);
 /// Disables plaintext connections between nodes once every member uses TLS.
 pub(crate) struct Encrypter<S> {
     pub(crate) encryption: Encryption,
-    pub(crate) gateway: Started<S>,
+    pub(crate) records: Arc<RecordStore<S>>,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
@@ -42,11 +43,9 @@ impl<S: Store> Encrypter<S> {
     }
 
     async fn round(&self, stable_since: &mut Option<Instant>) -> Result<(), RecordError> {
-        let Some(gateway) = self.gateway.get() else {
-            return Ok(());
-        };
+        let records = &self.records;
         let record = RecordKey::peer_encryption();
-        if gateway.get::<PeerEncryption>(&record)?.is_some() {
+        if records.get::<PeerEncryption>(&record)?.is_some() {
             tracing::info!("TLS is now required for all connections between nodes");
             self.encryption.require();
             return Ok(());
@@ -57,15 +56,15 @@ impl<S: Store> Encrypter<S> {
         }
         // Every node runs the timer, so that an election or an expired lease does not restart it.
         let is_due = stable_since.get_or_insert_with(Instant::now).elapsed() >= STABLE_PERIOD;
-        if !is_due || !gateway.meta.group.can_serve_locally() {
+        if !is_due || !records.meta.group.can_serve_locally() {
             return Ok(());
         }
         let begun = Record::new(PeerEncryption {
-            begun_at_ms: gateway.meta.wall().0,
+            begun_at_ms: records.meta.wall().0,
         });
         // A conflict is harmless, because it means that another node has already written the
         // record.
-        let _ = gateway.commit(Change::default().put(&record, &begun)).await;
+        let _ = records.commit(Change::default().put(&record, &begun)).await;
         Ok(())
     }
 

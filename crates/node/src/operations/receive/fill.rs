@@ -1,7 +1,8 @@
-//! Several message groups in one answer.
+//! Fills a FIFO receive with messages from additional partitions.
 //!
-//! The groups of a FIFO queue are spread over its partitions, and an answer begins with those of one. Who
-//! asks for more than that has gets what other partitions have, too.
+//! The message groups of a FIFO queue are spread across its partitions, and a receive starts with a
+//! single partition. If that partition returns fewer messages than the client requested, the
+//! gateway receives the remainder from the other partitions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,50 +13,52 @@ use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo};
 use tokio::time::timeout;
 
-use super::Wanted;
+use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::routing;
 
-/// The messages in hand do not wait for longer.
+/// Maximum time by which the additional receives may delay the messages that have already been
+/// received.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
 impl<S: Store> Gateway<S> {
     pub(super) async fn fill(
         &self,
         queue: &Arc<QueueInfo>,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         delivery: &mut Delivery,
     ) {
-        let missing = (wanted.messages_max as usize).saturating_sub(delivery.messages.len());
+        let missing = (params.messages_max as usize).saturating_sub(delivery.messages.len());
         if missing == 0 || queue.partition_count <= 1 || !queue.attributes.is_fifo() {
             return;
         }
         let Some(first) = delivery.messages.first() else {
             return;
         };
-        // The partition that was asked has given what it had, and with a visibility timeout of zero
-        // would give it again.
-        let keys = self.receipt_handle_keys().ok();
-        let first = keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.meta.wall()));
-        let Some(asked) = first.map(|handle| handle.partition) else {
+        // Skip the first partition. It has already returned all of its available messages, and with
+        // a visibility timeout of 0 it would return them again.
+        let keys = self.cluster_keys.receipt_handle_keys().ok();
+        let first =
+            keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.groups.meta.wall()));
+        let Some(first_partition) = first.map(|handle| handle.partition) else {
             return;
         };
-        let others = routing::partitions(queue).filter(|partition| *partition != asked);
+        let others = routing::partitions(queue).filter(|partition| *partition != first_partition);
         let groups = others.filter_map(|partition| {
             let readiness = &self.shard_of(partition).ok()?.readiness;
             Some((partition, readiness.status(partition).deliverable))
         });
-        let asked = shares(groups, missing as u64).into_iter();
-        let asked = asked.map(async |(partition, messages_max)| {
-            let wanted = Wanted {
+        let requests = shares(groups, missing as u64).into_iter();
+        let requests = requests.map(async |(partition, messages_max)| {
+            let params = ReceiveParams {
                 messages_max,
-                short: false,
-                ..wanted.clone()
+                is_short_poll: false,
+                ..params.clone()
             };
-            timeout(TIME_MAX, self.ask(queue, partition, &wanted)).await
+            timeout(TIME_MAX, self.try_partition(queue, partition, &params)).await
         });
-        for found in join_all(asked).await {
-            // What fails here is there for the next receive.
+        for found in join_all(requests).await {
+            // Ignore failures, because those messages remain available to the next receive.
             if let Ok(Ok(Some(more))) = found {
                 delivery.join(more);
             }
@@ -63,7 +66,8 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// How many messages to ask each partition for, by the groups that have some: all together `missing`.
+/// Divides `missing` messages among the partitions, based on the number of deliverable message
+/// groups in each.
 fn shares(
     groups: impl Iterator<Item = (PartitionId, u64)>,
     mut missing: u64,
@@ -78,7 +82,8 @@ fn shares(
         shares.push((partition, share as u32));
     }
     if let Some((_, first)) = shares.first_mut() {
-        // A group may have several.
+        // A group can contain more than one message, so request the remainder from the first
+        // partition.
         *first += missing as u32;
     }
     shares
@@ -91,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_asked_for_more_than_is_wanted() {
+    fn shares_never_exceed_the_requested_count() {
         let shares = |groups: &[u64], missing| {
             let partitions = (0..).map(|index| PartitionId {
                 queue: QueueId(1),

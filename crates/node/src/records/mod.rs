@@ -1,8 +1,14 @@
-//! The record store, implemented on the metadata group.
+//! The record store, which keeps users, roles, topics and keys in the metadata group.
 
+mod identities;
+mod rows;
+
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_encryption::MasterKeyRing;
 use squorum_identities::AccessState;
 use squorum_meta::command::{ChangeIdentities, IdentitiesOutcome};
 use squorum_meta::{Command, Outcome, read};
@@ -13,34 +19,47 @@ use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, Feature, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
 
-use super::queues::unexpected;
-use crate::error::failed_read;
-use crate::operations::Gateway;
-use crate::operations::encryption::is_secret;
+pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
+use crate::error::{failed_read, unexpected_outcome};
+use crate::proposals::MetaHandle;
 
-/// The feature level from which on meta keeps identities.
+/// The lowest feature level at which the metadata group can store records.
 const LEVEL: u32 = 3;
-/// Maximum age of the metadata with which a node authorizes requests.
+/// Maximum staleness of the metadata that a node uses to authorize requests.
 const AGE_MAX: Duration = Duration::from_secs(1);
-/// The same while anybody may do anything: only a cluster that is closed meanwhile would make a difference.
-const AGE_MAX_OPEN: Duration = Duration::from_secs(10);
-const PAUSE: Duration = Duration::from_millis(20);
+/// Maximum staleness of the metadata while authentication is disabled. The limit is higher because
+/// the only change that matters in that state is enabling authentication.
+const AGE_MAX_WITHOUT_AUTHENTICATION: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-pub(super) fn age_max(state: AccessState) -> Duration {
+fn age_max(state: AccessState) -> Duration {
     match state {
-        AccessState::Open => AGE_MAX_OPEN,
+        AccessState::Open => AGE_MAX_WITHOUT_AUTHENTICATION,
         AccessState::Prepared | AccessState::Closed => AGE_MAX,
     }
 }
 
-impl<S: Store> Records for Gateway<S> {
+/// Reads records from the local replica of the metadata group, and writes them through its leader.
+///
+/// Records that contain secrets are encrypted on write and decrypted on read.
+pub(crate) struct RecordStore<S> {
+    pub(crate) meta: MetaHandle<S>,
+    pub(crate) store: S,
+    pub(crate) membership: MembershipWatch,
+    pub(crate) view: ClusterView,
+    pub(crate) entropy: Arc<dyn Entropy>,
+    /// This node's master keys, or `None` if encryption at rest is not configured.
+    pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
+}
+
+impl<S: Store> Records for RecordStore<S> {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         let row = read::identity(&self.store, key.as_bytes()).map_err(read_error)?;
-        let open = |(revision, value)| {
-            let value = self.encryptor.decrypt_row(key.as_bytes(), value)?;
+        let decrypt = |(revision, value)| {
+            let value = self.decrypt_row(key.as_bytes(), value)?;
             Ok((revision, value))
         };
-        row.map(open).transpose()
+        row.map(decrypt).transpose()
     }
 
     fn scan(
@@ -52,11 +71,11 @@ impl<S: Store> Records for Gateway<S> {
         let start = after.map_or_else(|| prefix.as_bytes().clone(), RecordKey::next);
         let end = prefix.end();
         let rows = read::identities(&self.store, &start..&end, count_max).map_err(read_error)?;
-        let opened = rows.into_iter().map(|row| {
-            let value = self.encryptor.decrypt_row(&row.key, row.value)?;
+        let decrypted = rows.into_iter().map(|row| {
+            let value = self.decrypt_row(&row.key, row.value)?;
             Ok((row.revision, value))
         });
-        opened.collect()
+        decrypted.collect()
     }
 
     async fn commit(&self, change: Change) -> Result<(), ChangeError> {
@@ -69,14 +88,15 @@ impl<S: Store> Records for Gateway<S> {
         if !self.stores_records() {
             return Err(ChangeError::NotYet);
         }
-        // A member that misses the end of an open cluster takes anybody for longer.
+        // While authentication is disabled, members tolerate older metadata. A change to the
+        // authentication state therefore has to wait longer for a lagging member.
         let access = RecordKey::access();
         let age = match change.puts.iter().any(|(key, _)| key == access.as_bytes()) {
             true => age_max(self.access_now()?.state),
             false => AGE_MAX,
         };
         self.change_records(change).await?;
-        self.every_member_knows(age).await;
+        self.await_members(age).await;
         Ok(())
     }
 
@@ -93,36 +113,37 @@ impl<S: Store> Records for Gateway<S> {
     }
 }
 
-/// Returns whether this node's state store already belongs to a cluster.
+/// Returns `true` if this node's state store already belongs to a cluster.
 pub fn is_bootstrapped(store: &impl Store) -> Result<bool, StoreError> {
     Ok(read::cluster(store)?.is_some())
 }
 
-/// Whether the nodes of a cluster speak only TLS to each other, as this node's disk has it.
+/// Returns `true` if the local state store records that the cluster requires TLS between nodes.
 pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
     let record = RecordKey::peer_encryption();
     Ok(read::identity(store, record.as_bytes())?.is_some())
 }
 
-impl<S: Store> Gateway<S> {
-    /// Returns false until the feature level lets the metadata group store records.
+impl<S: Store> RecordStore<S> {
+    /// Returns `true` if the feature level allows the metadata group to store records.
     pub(crate) fn stores_records(&self) -> bool {
         *self.meta.feature_level.borrow() >= LEVEL
     }
 
-    /// Returns when this node's replica has the change.
+    /// Proposes a change and waits until the local replica has applied it.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
-        let command = Command::ChangeIdentities(Box::new(self.encrypted(change)?));
+        let command = Command::ChangeIdentities(Box::new(self.to_stored(change)?));
         match self.meta.propose(&command).await.map_err(record_error)? {
             Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
             Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Conflict),
             Outcome::Identities(IdentitiesOutcome::NotYet) => Err(ChangeError::NotYet),
-            other => Err(record_error(unexpected(&other)).into()),
+            other => Err(record_error(unexpected_outcome(&other)).into()),
         }
     }
 
-    /// The change as it is stored: with its secrets sealed, if the cluster has a master key.
-    fn encrypted(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
+    /// Converts a change into its stored form. Secrets are encrypted if the cluster has a master
+    /// key.
+    fn to_stored(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
         let puts = change.puts.into_iter();
         let mut stored = ChangeIdentities {
             expected: change.expected,
@@ -134,7 +155,8 @@ impl<S: Store> Gateway<S> {
         }
         let record = RecordKey::encryption();
         let encryption = self.get::<identity::EncryptionRecord>(&record)?;
-        // Whoever does not know yet that secrets are sealed may not write readable ones.
+        // Make the change conditional on the encryption record. Otherwise a lagging node could
+        // write plaintext secrets after encryption has been enabled.
         let revision = encryption
             .as_ref()
             .map_or(0, |encryption| encryption.revision);
@@ -148,29 +170,29 @@ impl<S: Store> Gateway<S> {
         let Some(encryption) = encryption else {
             return Ok(stored);
         };
-        let (encryptor, entropy) = (&self.encryptor, &*self.entropy);
         for (key, value) in &mut stored.puts {
             if is_secret(key) {
-                *value =
-                    encryptor.encrypt_row(&encryption.value.master_key, entropy, key, value)?;
+                *value = self.encrypt_row(&encryption.value.master_key, key, value)?;
             }
         }
         Ok(stored)
     }
 
-    /// Returns when no member can serve a request without the records that this node has, even while
-    /// authentication is off.
+    /// Waits until no member can serve a request using older records than this node has. The
+    /// guarantee holds even while authentication is disabled.
     pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
-        self.every_member_knows(age_max(self.access_now()?.state))
-            .await;
+        self.await_members(age_max(self.access_now()?.state)).await;
         Ok(())
     }
 
-    /// Returns when the others have applied what this node has, or judge nobody by what they knew before.
-    async fn every_member_knows(&self, age_max: Duration) {
+    /// Waits until the other members have applied every metadata entry that this node has applied.
+    ///
+    /// The wait ends after `age_max` at the latest. By then, a member that is still behind has
+    /// stopped authorizing requests with its stale metadata.
+    async fn await_members(&self, age_max: Duration) {
         let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());
         let deadline = Instant::now() + age_max;
-        let knows = |node| {
+        let has_applied = |node| {
             let report = self.view.report(node);
             report.is_some_and(|report| {
                 let mut groups = report.groups.iter();
@@ -181,10 +203,10 @@ impl<S: Store> Gateway<S> {
         let members = self.membership.get();
         while Instant::now() < deadline {
             let mut others = members.active().filter(|node| *node != own);
-            if others.all(knows) {
+            if others.all(has_applied) {
                 return;
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }
@@ -193,7 +215,7 @@ pub(crate) fn read_error(error: StoreError) -> RecordError {
     record_error(failed_read(error))
 }
 
-/// The same the other way round.
+/// Converts a record store error into the error returned to the client.
 pub(crate) fn service_error(error: RecordError) -> ServiceError {
     match error {
         RecordError::Unavailable { reason } => ServiceError::Unavailable { reason },
@@ -201,7 +223,7 @@ pub(crate) fn service_error(error: RecordError) -> ServiceError {
     }
 }
 
-pub(super) fn record_error(error: ServiceError) -> RecordError {
+fn record_error(error: ServiceError) -> RecordError {
     match error {
         ServiceError::Unavailable { reason } => RecordError::Unavailable { reason },
         other => RecordError::Internal {

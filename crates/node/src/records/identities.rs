@@ -1,4 +1,4 @@
-//! Authenticates requests against this node's replica of the records.
+//! Looks up credentials and the authentication state in the local replica of the records.
 
 use std::sync::Arc;
 
@@ -7,10 +7,9 @@ use squorum_proto::identity;
 use squorum_records::{RecordError, RecordKey, Records};
 use squorum_store::Store;
 
-use super::records::{age_max, record_error};
-use crate::operations::Gateway;
+use super::{RecordStore, age_max, record_error};
 
-impl<S: Store> Identities for Gateway<S> {
+impl<S: Store> Identities for RecordStore<S> {
     async fn access(&self) -> Result<Access, RecordError> {
         if !self.stores_records() {
             return Ok(Access {
@@ -20,7 +19,7 @@ impl<S: Store> Identities for Gateway<S> {
         }
         let age = age_max(self.access_now()?.state);
         self.meta.knows_all_but(age).await.map_err(record_error)?;
-        // It may have changed while this waited.
+        // Read the state again, because it may have changed during the wait.
         self.access_now()
     }
 
@@ -40,9 +39,10 @@ impl<S: Store> Identities for Gateway<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
-    /// Like `access`, but does not wait, so the result may be out of date.
-    pub fn access_now(&self) -> Result<Access, RecordError> {
+impl<S: Store> RecordStore<S> {
+    /// Returns the authentication state without waiting for the local replica to catch up. The
+    /// result may be out of date.
+    pub(crate) fn access_now(&self) -> Result<Access, RecordError> {
         let cache = &self.meta.identities;
         let revision = cache.revision();
         let state = match cache.access() {

@@ -1,0 +1,73 @@
+//! Reports whether this node can encrypt and decrypt. The result is used for readiness checks,
+//! status findings and metrics.
+
+use std::collections::BTreeMap;
+
+use squorum_proto::cluster::EncryptionReport;
+use squorum_proto::identity::EncryptionRecord;
+use squorum_records::{RecordKey, Records};
+use squorum_store::Store;
+
+use super::Encryptor;
+
+/// The results of this node's KMS requests for master keys.
+#[derive(Debug, Default)]
+pub(crate) struct KmsState {
+    /// The ARN of the KMS key that wraps each master key, indexed by master key ID.
+    pub(crate) arns: BTreeMap<String, String>,
+    /// The error from the most recent attempt to unwrap, verify or create a master key.
+    pub(crate) failure: Option<String>,
+}
+
+impl<S: Store> Encryptor<S> {
+    /// Returns the name of the cluster's master key if this node does not have that key.
+    pub(crate) fn missing_master_key(&self) -> Option<String> {
+        let revision = self.records.meta.identities.revision();
+        let cached = self.current_master_key.lock().clone();
+        let current = match cached {
+            Some((read_at, name)) if read_at == revision => name,
+            _ => {
+                let encryption = self
+                    .records
+                    .get::<EncryptionRecord>(&RecordKey::encryption())
+                    .ok()?;
+                let name = encryption.map(|encryption| encryption.value.master_key.into());
+                *self.current_master_key.lock() = Some((revision, name.clone()));
+                name
+            }
+        };
+        let (current, keys) = (current?, self.records.master_keys());
+        let has_key = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
+        (!has_key).then(|| current.to_string())
+    }
+
+    /// Returns the reason why this node is not ready if it lacks the master key, or `None`
+    /// otherwise.
+    pub(crate) fn master_key_problem(&self) -> Option<String> {
+        let name = self.missing_master_key()?;
+        let cause = match (&self.kms_options, self.records.master_keys()) {
+            (Some(_), _) => self
+                .kms_failure()
+                .unwrap_or_else(|| "the key has not been fetched from the KMS yet".to_owned()),
+            (None, Some(_)) => "the key is not in --master-key-file".to_owned(),
+            (None, None) => "neither --master-key-file nor --kms-endpoint is set".to_owned(),
+        };
+        Some(format!("this node lacks the master key {name}: {cause}"))
+    }
+
+    pub(crate) fn kms_failure(&self) -> Option<String> {
+        let kms_options = self.kms_options.as_ref()?;
+        let failure = self.kms_state.lock().failure.clone();
+        failure.or_else(|| kms_options.kms.outage())
+    }
+
+    pub(crate) fn encryption_report(&self) -> EncryptionReport {
+        let kms_options = self.kms_options.as_ref();
+        EncryptionReport {
+            is_configured: self.records.master_keys().is_some(),
+            kms_key: kms_options.map(|it| it.key_id.clone()).unwrap_or_default(),
+            kms_failure: self.kms_failure().unwrap_or_default(),
+            unreadable: self.data_keys.unreadable.report(),
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! Builds the cluster status that `squorum status` displays.
+
+use squorum_cluster::{ClusterHealth, ClusterStatus};
+use squorum_store::Store;
+
+use crate::administration::access_finding;
+use crate::node::Node;
+use crate::proposals::feature_levels;
+
+impl<S: Store> Node<S> {
+    /// Returns the status of the cluster from this node's point of view.
+    pub fn status(&self) -> ClusterStatus {
+        let (gateway, supported) = (&self.inner.gateway, self.inner.feature_level);
+        let levels = feature_levels(supported, &gateway.groups.meta, &gateway.groups.shards);
+        let mut status = self.inner.members.status(levels);
+        // Omit the authentication finding if there is no quorum, because the commands that it
+        // recommends would fail.
+        if let Ok(access) = gateway.access_now()
+            && status.health != ClusterHealth::NoQuorum
+        {
+            let finding = access_finding(access.state, &self.open_sides());
+            finding.into_iter().for_each(|finding| status.add(finding));
+        }
+        let findings = self.encryption_findings().into_iter();
+        for finding in findings.chain(self.disk_findings()) {
+            status.add(finding);
+        }
+        status
+    }
+}
