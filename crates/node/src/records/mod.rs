@@ -23,8 +23,6 @@ pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 
-/// The lowest feature level at which the metadata group can store records.
-const LEVEL: u32 = 3;
 /// Maximum staleness of the metadata that a node uses to authorize requests.
 const AGE_MAX: Duration = Duration::from_secs(1);
 /// Maximum staleness of the metadata while authentication is disabled. The limit is higher because
@@ -127,7 +125,7 @@ pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
 impl<S: Store> RecordStore<S> {
     /// Returns `true` if the feature level allows the metadata group to store records.
     pub(crate) fn stores_records(&self) -> bool {
-        *self.meta.feature_level.borrow() >= LEVEL
+        Feature::Records.is_enabled_at(*self.meta.feature_level.borrow())
     }
 
     /// Proposes a change and waits until the local replica has applied it.

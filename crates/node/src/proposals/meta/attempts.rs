@@ -4,13 +4,11 @@
 use squorum_meta::{Command, MetaRejection, Outcome, read};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{Attempt, Caller};
+use squorum_types::{Feature, Attempt, Caller};
 
 use super::MetaHandle;
 use crate::error::failed_read;
 
-/// The feature level at which the metadata group starts to record attempts.
-const LEVEL: u32 = 2;
 
 impl<S: Store> MetaHandle<S> {
     /// Like [`MetaHandle::propose`], but for a command that a client requested. If the request is a
@@ -50,6 +48,6 @@ impl<S: Store> MetaHandle<S> {
 
     fn tracked_attempt(&self, caller: &Caller) -> Option<Attempt> {
         let level = *self.feature_level.borrow();
-        caller.attempt.filter(|_| level >= LEVEL)
+        caller.attempt.filter(|_| Feature::RetryDetection.is_enabled_at(level))
     }
 }

@@ -6,15 +6,13 @@ use squorum_proto::queue::{
     TransferReference,
 };
 use squorum_store::{StoreError, Txn};
-use squorum_types::{PartitionId, QueueId, ShardId};
+use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 
 use super::accept_transfers::deliver;
 use super::rejected;
 use crate::publications;
 use crate::shard::Shard;
 
-/// The feature level that introduced the `Publish` command.
-const LEVEL: u32 = 4;
 
 /// Delivers publications to their recipients, either directly or through the outbox. The command is
 /// atomic, so it succeeds for all recipients or for none.
@@ -23,7 +21,7 @@ pub(super) fn run<T: Txn>(
     txn: &mut T,
     publish: &Publish,
 ) -> Result<Outcome, StoreError> {
-    if shard.feature_level() < LEVEL || !publish.publications.iter().all(is_valid_publication) {
+    if !Feature::Topics.is_enabled_at(shard.feature_level()) || !publish.publications.iter().all(is_valid_publication) {
         return Ok(rejected(RejectionReason::Malformed));
     }
     let is_full =
