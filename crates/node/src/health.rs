@@ -1,4 +1,4 @@
-/// Whether a node can serve, and why not.
+/// The readiness of a node to serve requests. If the node is not ready, `reason` explains why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Health {
     pub ready: bool,

@@ -1,11 +1,13 @@
-//! What operators are told of who may use the cluster.
+//! Status findings about authentication.
 
 use squorum_cluster::{Finding, Severity};
 use squorum_identities::AccessState;
 
-/// A note, whatever the state: a cluster that takes anybody may be what its owner wants.
+/// Returns a finding if authentication is disabled or parts of the cluster are unprotected. The
+/// finding is only informational, because an operator may run without authentication on purpose.
 ///
-/// `open_sides` are those that signatures and policies do not guard.
+/// `security_gaps` contains one sentence for each part that authentication and policies do not
+/// protect.
 pub(crate) fn access_finding(access: AccessState, open_sides: &[&str]) -> Option<Finding> {
     let why = open_sides.join(", and ");
     let (what, why, next_step) = match access {

@@ -12,10 +12,10 @@ use squorum_types::{Feature, Timestamp};
 
 use crate::node::Node;
 
-/// [`stage`] or [`activate`].
+/// One phase of a key rotation, either [`stage`] or [`activate`].
 type Step = fn(&mut KeyRing, KeyPurpose, &ClusterKey, bool, Timestamp) -> Result<(), RotationError>;
 
-/// Describes a key that is still valid, without its secret.
+/// The metadata of a valid cluster key. The secret is not included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterKeyInfo {
     pub purpose: KeyPurpose,
@@ -25,7 +25,8 @@ pub struct ClusterKeyInfo {
 }
 
 impl<S: Store> Node<S> {
-    /// Fails on a node that lacks the master key.
+    /// Returns the cluster keys that are still valid. Fails if this node does not have the master
+    /// key.
     pub fn cluster_keys(&self) -> Result<Vec<ClusterKeyInfo>, RecordError> {
         let (gateway, mut keys) = (self.gateway(), Vec::new());
         for purpose in KeyPurpose::ALL {
@@ -41,8 +42,8 @@ impl<S: Store> Node<S> {
         Ok(keys)
     }
 
-    /// Replaces the keys of all `purposes` atomically. With `revoke`, the earlier keys stop verifying
-    /// before this returns.
+    /// Atomically rotates the keys for all `purposes`. If `revoke` is set, the previous keys are no
+    /// longer accepted by the time this method returns.
     pub async fn rotate_cluster_keys(
         &self,
         purposes: &BTreeSet<KeyPurpose>,
@@ -71,7 +72,7 @@ impl<S: Store> Node<S> {
         if revoke {
             gateway.await_propagation().await?;
         }
-        tracing::info!(?purposes, revoke, "rotated the cluster's keys");
+        tracing::info!(?purposes, revoke, "rotated cluster keys");
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! Reports the effects of full disks: members that have stopped replicating, and rejected sends.
+//! Status findings about full disks: members in standby and rejected sends.
 
 use squorum_cluster::{Finding, Severity};
 use squorum_store::Store;

@@ -1,4 +1,4 @@
-//! What operators are told of encryption: on disk, and between nodes.
+//! Status findings about encryption at rest and TLS.
 
 use squorum_cluster::{Finding, Severity};
 use squorum_peer::Encryption;
@@ -8,10 +8,11 @@ use super::NodeKeys;
 use super::kms_findings::{self, Stage};
 use crate::node::Node;
 
-/// A certificate that ends sooner should have been renewed.
+/// Number of days before a certificate expires at which the status starts to warn about it.
 const DAYS_LEFT_MIN: i64 = 21;
 
-/// What to do about a certificate, if it ends soon.
+/// Returns a finding if a certificate has expired or expires soon. `purpose` completes the phrase
+/// "the certificate …", as in "for peer connections".
 pub fn certificate_finding(whose: &str, seconds_left: i64) -> Option<Finding> {
     let days = seconds_left / 86_400;
     (days < DAYS_LEFT_MIN).then(|| Finding {
@@ -42,12 +43,12 @@ impl<S: Store> Node<S> {
         findings.extend(self.handshake_findings());
         findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {
             let seconds_left = encryption.identity().seconds_left();
-            certificate_finding("by which other nodes know this one", seconds_left)
+            certificate_finding("for peer connections", seconds_left)
         }));
         findings
     }
 
-    /// Members that cannot open what the cluster seals.
+    /// Returns a finding for each member that does not have the cluster's master key.
     fn key_findings(&self) -> Vec<Finding> {
         let Some(encryption) = self.encryption() else {
             return Vec::new();
@@ -75,7 +76,7 @@ impl<S: Store> Node<S> {
         })
     }
 
-    /// Nodes that this one speaks to plainly, or not at all, although it has a certificate.
+    /// Returns a finding for each peer with which this node's last TLS handshake failed.
     fn handshake_findings(&self) -> Vec<Finding> {
         let Some(encryption) = &self.inner.encryption else {
             return Vec::new();
@@ -103,22 +104,23 @@ impl<S: Store> Node<S> {
         failed.map(finding).collect()
     }
 
-    /// How this node encrypts what it says to others, if it has a certificate.
+    /// Returns the TLS state for peer connections, or `None` if this node has no peer certificate.
     pub fn peer_tls(&self) -> Option<&Encryption> {
         self.inner.encryption.as_ref()
     }
 
-    /// What neither signatures nor policies guard, in words.
+    /// Returns one sentence for each part of the cluster that authentication and policies do not
+    /// protect.
     pub(crate) fn open_sides(&self) -> Vec<&'static str> {
         let encryption = self.inner.encryption.as_ref();
         let sides = [
             (
                 encryption.is_some_and(Encryption::is_required),
-                "the port between the nodes asks nobody who he is",
+                "The peer port accepts unauthenticated connections.",
             ),
             (
                 self.encryption().is_some(),
-                "messages and secrets lie readable in the data directories",
+                "Messages and secrets are stored in plaintext in the data directories.",
             ),
         ];
         let open = sides.into_iter().filter(|(is_closed, _)| !is_closed);

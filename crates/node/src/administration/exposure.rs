@@ -1,4 +1,4 @@
-//! Finds what a copy of a data directory reveals to a reader who lacks the master key.
+//! Reports what an attacker could read from a copy of a data directory without the master key.
 
 use std::sync::Arc;
 
@@ -22,11 +22,11 @@ const PAGE_ROWS: usize = 64;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExposureReport {
-    /// `None` while encryption is off.
+    /// The circumstances in which encryption at rest was enabled, or `None` if it is disabled.
     pub encryption_start: Option<EncryptionStart>,
-    /// Valid secrets that were, or may have been, stored in plaintext.
+    /// Secrets that are still valid and were, or may have been, stored in plaintext.
     pub secrets: Vec<(Secret, Exposure)>,
-    /// Includes those that did not fit into the list.
+    /// Total number of exposed secrets, including any omitted from `secrets`.
     pub secret_count: usize,
     /// The ARNs of FIFO queues and topics that store unkeyed deduplication digests.
     pub unkeyed_digests: Vec<String>,
@@ -39,7 +39,7 @@ pub enum Secret {
         purpose: KeyPurpose,
         number: u32,
     },
-    /// `owner` is the ARN of a user or of an account's root.
+    /// An access key. `owner` is the ARN of an IAM user or of an account's root user.
     AccessKey {
         id: String,
         owner: String,
@@ -47,7 +47,8 @@ pub enum Secret {
 }
 
 impl<S: Store> Node<S> {
-    /// Fails on a node that lacks the master key.
+    /// Scans the metadata for exposed secrets and unkeyed digests. Fails if this node does not have
+    /// the master key.
     pub async fn exposure_report(&self) -> Result<ExposureReport, RecordError> {
         let gateway = Arc::clone(self.gateway());
         let report = tokio::task::spawn_blocking(move || {
@@ -98,7 +99,7 @@ impl<S: Store> Scan<'_, S> {
 
     fn add_access_keys(&mut self, owner: &str, keys: Vec<AccessKey>) -> Result<(), RecordError> {
         for key in keys {
-            // Without a holder, the key was deleted during the scan.
+            // A missing owner record means that the key was deleted during the scan.
             if let Some((revision, _)) = self.gateway.read(&RecordKey::access_key_owner(&key.id))? {
                 let exposure = exposure::of_access_key(self.encryption.as_ref(), &key, revision);
                 let (id, owner) = (key.id, owner.to_owned());
@@ -145,7 +146,7 @@ impl<S: Store> Scan<'_, S> {
     }
 }
 
-/// Visits every record of a kind, reading one page at a time.
+/// Calls `visit` for every record of the given kind, reading one page at a time.
 fn for_each<S: Store, T: Message + Default>(
     gateway: &Gateway<S>,
     kind: RecordKind,

@@ -1,4 +1,4 @@
-//! By which keys what is stored is sealed, and a new one on demand.
+//! Lists the keys used for encryption at rest and rotates account keys.
 
 use squorum_proto::identity::{AccountKey, EncryptionRecord};
 use squorum_records::{RecordError, RecordKey, RecordKind, Records};
@@ -7,30 +7,35 @@ use squorum_types::{AccountId, NodeId, Timestamp};
 
 use crate::node::Node;
 
-/// Keys that are shown, at most.
+/// Maximum number of account keys in an overview.
 const KEYS_MAX: usize = 10_000;
 
-/// Which keys there are, who has them, and what they seal. No key itself.
+/// A summary of the encryption keys in use and the nodes that have them. It contains no key
+/// material.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyOverview {
-    /// The master key that seals all others, and since when; `None`: everything is readable on disk.
+    /// The name of the current master key and the time at which encryption began, or `None` if data
+    /// is stored in plaintext.
     pub encryption: Option<(String, Timestamp)>,
     /// This node's newest master key, if the cluster does not use it yet.
     pub pending_master_key: Option<String>,
     pub nodes: Vec<NodeKeys>,
-    /// The keys of accounts, the newest of an account last.
+    /// The name and creation time of each account key. The keys of an account are ordered from
+    /// oldest to newest.
     pub account_keys: Vec<(String, Timestamp)>,
-    /// Records with secrets by the master key that has sealed them; an empty name: readable ones.
+    /// Number of records with secrets that each master key encrypts. Plaintext records are counted
+    /// under the empty name.
     pub secrets: Vec<(String, usize)>,
 }
 
-/// The master keys that a member has, as it says.
+/// The master keys that a member reports having.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeKeys {
     pub node: NodeId,
     pub name: String,
     pub master_keys: Vec<String>,
-    /// Whether it can open what the cluster seals.
+    /// Whether the member has the cluster's current master key and can therefore decrypt stored
+    /// data.
     pub can_open: bool,
 }
 
@@ -40,7 +45,7 @@ impl<S: Store> Node<S> {
         let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let encryption = encryption.map(|encryption| encryption.value);
         let current = encryption.as_ref().map(|it| it.master_key.as_str());
-        // A node without the current key cannot tell whether its own is newer.
+        // A node that does not have the current key cannot determine whether its own key is newer.
         let pending = gateway.encryptor.master_keys().filter(|keys| {
             current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
         });
@@ -71,7 +76,8 @@ impl<S: Store> Node<S> {
     fn account_keys(&self) -> Vec<(String, Timestamp)> {
         let all = RecordKey::all_of(RecordKind::AccountKey);
         let keys = self.gateway().list::<AccountKey>(&all, None, KEYS_MAX);
-        // A node without the master key cannot say which there are.
+        // Listing fails on a node without the master key, in which case the overview omits the
+        // account keys.
         let keys = keys.unwrap_or_default().into_iter();
         let named = keys.map(|key| {
             let name = format!("{}/{}", key.value.account, key.value.number);
@@ -80,7 +86,8 @@ impl<S: Store> Node<S> {
         named.collect()
     }
 
-    /// Has an account's messages sealed by a new key from now on. Answers its name.
+    /// Creates a new key for encrypting the account's future messages, and returns the name of that
+    /// key.
     pub async fn rotate_account_key(
         &self,
         account: &AccountId,

@@ -5,22 +5,23 @@ use std::collections::BTreeMap;
 use squorum_cluster::{Finding, NodeReport, Severity};
 use squorum_proto::cluster::UnreadableMessages;
 
-/// The progress of turning encryption on.
+/// The progress of enabling encryption at rest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Its feature level has no encryption.
+    /// The cluster's current feature level does not support encryption.
     AwaitsUpgrade,
     NoMasterKey,
     Encrypting,
 }
 
-/// `reports` are those of the live members.
+/// Returns the findings about encryption at rest. `reports` must contain only the reports of live
+/// members.
 pub(super) fn findings(reports: &[&NodeReport], stage: Stage) -> Vec<Finding> {
     let mut findings: Vec<_> = reports.iter().filter_map(|it| kms_failure(it)).collect();
     findings.extend(pending(reports, stage));
     let mut by_queue = BTreeMap::<&str, &UnreadableMessages>::new();
     for messages in reports.iter().flat_map(|it| &it.encryption.unreadable) {
-        // Nodes meet the same messages, so their counts cannot be added.
+        // Several nodes may fail on the same messages, so use the highest count instead of the sum.
         let known = by_queue.entry(&messages.queue_arn).or_insert(messages);
         if messages.count > known.count {
             *known = messages;
@@ -50,7 +51,8 @@ fn pending(reports: &[&NodeReport], stage: Stage) -> Option<Finding> {
         return None;
     }
     let others: Vec<_> = others.iter().map(|it| it.node.to_string()).collect();
-    // The cluster stays healthy during a rolling restart that turns encryption on.
+    // These cases are mostly informational so that the cluster stays healthy during the rolling
+    // restart that enables encryption.
     let (severity, why) = match others.is_empty() {
         true if stage == Stage::AwaitsUpgrade => (
             Severity::Info,

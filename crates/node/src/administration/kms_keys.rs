@@ -23,29 +23,32 @@ const DATA_KEYS_MAX: usize = 4096;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NeededKmsKeys {
-    /// By ARN, or by the configured name if the KMS has not told this node the ARN.
+    /// The required KMS keys, indexed by ARN, or by configured name if this node has not received
+    /// the ARN from the KMS.
     pub keys: BTreeMap<String, KmsKeyUse>,
-    /// `None` if messages were not examined.
+    /// The result of the message scan, or `None` if messages were not scanned.
     pub messages: Option<MessageScan>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KmsKeyUse {
-    /// The ids of the master keys that it wraps and that are in use.
+    /// The IDs of the master keys in use that this KMS key wraps.
     pub master_keys: Vec<String>,
     pub messages: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageScan {
-    /// False if the scan reached one of its limits, so that other keys may be needed too.
+    /// Whether the scan covered all messages. If it reached one of its limits, additional keys may
+    /// be required.
     pub is_complete: bool,
-    /// Messages whose KMS key is unknown, because the KMS did not unwrap their data key.
+    /// Number of messages whose KMS key is unknown because the KMS did not unwrap their data key.
     pub unidentified: u64,
 }
 
 impl<S: Store> Node<S> {
-    /// Returns the KMS keys of the master keys in use and, if `scans_messages`, of stored messages.
+    /// Returns the KMS keys that protect the master keys in use. If `scans_messages` is set, the
+    /// result also includes the KMS keys of stored messages.
     pub async fn needed_kms_keys(
         &self,
         overview: &KeyOverview,
@@ -111,7 +114,8 @@ impl<S: Store> Node<S> {
     }
 }
 
-/// Counts the messages under each KMS data key. The flag is true if all messages were seen. Blocks.
+/// Counts the messages encrypted with each KMS data key. The returned flag is `true` if all
+/// messages were scanned. This function blocks.
 fn count_data_keys<S: Store>(
     store: &S,
     shards: usize,

@@ -1,4 +1,4 @@
-//! What operators change about members.
+//! Operator commands that add, replace, decommission and remove members.
 
 use futures::future::join_all;
 use squorum_cluster::{JoiningNode, SILENCE_MAX};
@@ -12,24 +12,26 @@ use tokio::time::Instant;
 
 use crate::node::Node;
 
-/// Why members stay as they are. Each says what an operator can do.
+/// An error returned when a membership change is rejected. The messages include advice for the
+/// operator.
 #[derive(Debug, Error)]
 pub enum AdministrationError {
     #[error(
-        "no node waits to be taken in: start one with an empty data directory and the seeds of this cluster"
+        "no node is waiting to join; start a node with an empty data directory and the \
+         seeds of this cluster"
     )]
     NobodyWaits,
-    #[error("node {0} does not wait to be taken in")]
+    #[error("node {0} is not waiting to join")]
     NotWaiting(NodeId),
-    #[error("several nodes wait: say which with its id: {}", join(.0))]
+    #[error("several nodes are waiting to join; specify one of these IDs: {}", join(.0))]
     SeveralWait(Vec<NodeId>),
-    #[error("node {0} is alive: `squorum node drain {0}` takes it out")]
+    #[error("node {0} is still running; use `squorum node drain {0}` to decommission it")]
     IsAlive(NodeId),
-    #[error("node {0} is not alive: start it, or take it out by `squorum node remove {0}`")]
+    #[error("node {0} is unreachable; start it, or remove it with `squorum node remove {0}`")]
     IsNotAlive(NodeId),
     #[error(
-        "the members that would remain have no running majority, so the cluster would stop: first start, \
-         replace or remove the members that are down ({})",
+        "the remaining members would have no running majority, so the cluster would become \
+         unavailable; first start, replace or remove the members that are down ({})",
         join(.0)
     )]
     WouldLoseMajority(Vec<NodeId>),
@@ -47,14 +49,14 @@ fn join(nodes: &[NodeId]) -> String {
 }
 
 impl<S: Store> Node<S> {
-    /// Takes a node in that waits, as one more member. Returns its id when that is decided; it is
-    /// active once it has caught up.
+    /// Adds a waiting node as a new member. Returns the node's ID once the change is committed. The
+    /// node becomes active later, after it has caught up.
     pub async fn add_node(&self, node: NodeId) -> Result<NodeId, AdministrationError> {
         self.admit(Some(node), None).await
     }
 
-    /// Takes a node in that waits in the place of a member that is lost. `with` may be left out if
-    /// only one node waits.
+    /// Replaces the member `lost` with a waiting node. `with` selects the replacement and may be
+    /// omitted if only one node is waiting.
     pub async fn replace_node(
         &self,
         lost: NodeId,
@@ -67,7 +69,7 @@ impl<S: Store> Node<S> {
         self.admit(with, Some(lost)).await
     }
 
-    /// Has a member leave that is alive. Its leaderships go first.
+    /// Decommissions a running member. The member transfers its leaderships before it leaves.
     pub async fn drain_node(&self, node: NodeId) -> Result<(), AdministrationError> {
         if self.inner.members.membership.get().is_removed(node) {
             return Ok(());
@@ -77,8 +79,9 @@ impl<S: Store> Node<S> {
         self.remove(node).await
     }
 
-    /// Fails unless a majority of the other active members is running. A member that is leaving no longer
-    /// counts towards the majority, and its departure cannot be cancelled.
+    /// Fails unless a majority of the other active members is running. The check is necessary
+    /// because a leaving member no longer counts toward the majority, and its departure cannot be
+    /// canceled.
     async fn check_majority_without(&self, leaving: NodeId) -> Result<(), AdministrationError> {
         let membership = self.inner.members.membership.get();
         let remaining: Vec<_> = membership
@@ -97,7 +100,8 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Returns true if a member responds from now on. `alive` also holds for one that has just died.
+    /// Returns `true` if `node` responds to a request sent after this call. This is stricter than
+    /// `wait_until_alive`, which also succeeds for a member that has just failed.
     async fn responds(&self, node: NodeId) -> bool {
         let (view, started) = (&self.inner.members.view, Instant::now());
         while started.elapsed() < 2 * SILENCE_MAX {
@@ -110,24 +114,27 @@ impl<S: Store> Node<S> {
         false
     }
 
-    /// Takes a member out that is lost, without a replacement.
+    /// Removes a lost member without replacing it.
     pub async fn remove_node(&self, node: NodeId) -> Result<(), AdministrationError> {
         self.silent(node).await?;
         self.remove(node).await
     }
 
-    /// Returns once a node is alive. One that has just started may not have been heard yet.
+    /// Waits briefly for `node` to be alive, because a node that has just started may not have
+    /// responded yet.
     async fn alive(&self, node: NodeId) -> Result<(), AdministrationError> {
         let mut alive = self.inner.members.view.watch_alive();
         let alive = alive.wait_for(|alive| alive.contains(&node));
         match tokio::time::timeout(2 * SILENCE_MAX, alive).await {
-            // The view lives as long as this node.
+            // `wait_for` cannot fail, because the view owns the sender and lives as long as the
+            // node.
             Ok(_) => Ok(()),
             Err(_) => Err(AdministrationError::IsNotAlive(node)),
         }
     }
 
-    /// Returns once a node is not alive. One that has just died counts as alive for a moment.
+    /// Waits briefly for `node` to be unreachable, because a node that has just failed is
+    /// considered alive until it times out.
     async fn silent(&self, node: NodeId) -> Result<(), AdministrationError> {
         let silent = self.inner.members.view.silent(node);
         let silent = tokio::time::timeout(2 * SILENCE_MAX, silent).await;
@@ -139,7 +146,8 @@ impl<S: Store> Node<S> {
         node: Option<NodeId>,
         replaces: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
-        // Repeated after it was taken in, when it does not wait any more.
+        // If the command is repeated after it succeeded, the node is already a member and is no
+        // longer waiting.
         let membership = self.inner.members.membership.get();
         let is_same = |member: &&squorum_meta::Member| {
             member.replaces == replaces

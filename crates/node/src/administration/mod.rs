@@ -1,4 +1,4 @@
-//! What operators ask of a node, beside how it is.
+//! Administrative operations on a node, and the status findings about its security and disks.
 
 mod access;
 mod cluster_keys;

@@ -1,4 +1,4 @@
-//! What an operator asks for once all nodes have the new version.
+//! Finishes a rolling upgrade after all nodes run the new version.
 
 use squorum_cluster::{SILENCE_MAX, Straggler, straggler};
 use squorum_meta::{Command, FeatureLevel};
@@ -9,10 +9,10 @@ use tokio::time::{Duration, Instant, sleep};
 
 use crate::node::Node;
 
-/// Between two looks at the members.
+/// Interval between checks of the members' versions.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Why the feature level stays as it is.
+/// An error returned when the feature level cannot be raised.
 #[derive(Debug, Error)]
 pub enum UpgradeError {
     #[error(transparent)]
@@ -22,13 +22,17 @@ pub enum UpgradeError {
 }
 
 impl<S: Store> Node<S> {
-    /// Has the cluster use all that this node's program knows: no older one is taken in from then on.
-    /// Answers the level; the shards follow by themselves.
+    /// Raises the cluster's feature level to the highest level that this binary supports, and
+    /// returns the new level.
+    ///
+    /// Nodes that run an older version can no longer join afterward. The shards adopt the new level
+    /// asynchronously.
     pub async fn finish_upgrade(&self) -> Result<u32, UpgradeError> {
         let inner = &self.inner;
         let reached = || *inner.gateway.meta.feature_level.borrow();
         let wanted = inner.feature_level;
-        // Who has just started may not have been heard, nor may have heard the others.
+        // Retry briefly, because a node that has just started may not have exchanged gossip with
+        // the other members yet.
         let deadline = Instant::now() + 2 * SILENCE_MAX;
         while reached() < wanted {
             let Some(straggler) = straggler(&inner.members.observed(), wanted) else {

@@ -1,20 +1,20 @@
 use std::path::PathBuf;
 
-/// Space on the file system that holds the data directory.
+/// The size and free space of the file system that contains the data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskSpace {
-    /// Bytes that this process may still use.
+    /// Number of bytes available to this process.
     pub free_bytes: u64,
     pub total_bytes: u64,
 }
 
-/// Seam: how much space there is.
+/// A source of disk space measurements. Tests substitute their own implementation.
 pub trait Disk: Send + Sync + 'static {
-    /// `None` where it is not known. Must not block.
+    /// Returns the current disk space, or `None` if it cannot be determined. Must not block.
     fn space(&self) -> Option<DiskSpace>;
 }
 
-/// The file system under a path, as the operating system sees it.
+/// A [`Disk`] that queries the operating system for the file system containing `path`.
 #[derive(Clone, Debug)]
 pub struct FileSystemDisk {
     pub path: PathBuf,
@@ -23,7 +23,8 @@ pub struct FileSystemDisk {
 impl Disk for FileSystemDisk {
     fn space(&self) -> Option<DiskSpace> {
         let stat = rustix::fs::statvfs(&self.path).ok();
-        // Some FUSE and network file systems report no blocks at all, which does not mean full.
+        // Some FUSE and network file systems report zero blocks. Treat that as unknown instead of
+        // full.
         let stat = stat.filter(|stat| stat.f_blocks > 0)?;
         Some(DiskSpace {
             free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),

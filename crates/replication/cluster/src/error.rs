@@ -3,19 +3,20 @@ use squorum_store::StoreError;
 use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
 
-/// Why a node does not take part in a cluster. Each says what an operator can do.
+/// An error that prevents a node from participating in a cluster. The messages include advice for
+/// the operator.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum BootstrapError {
     #[error(transparent)]
     Store(#[from] StoreError),
 
-    /// The node's id was kept, all else is gone.
+    /// The data directory contains the node's ID, but the rest of its data is missing.
     #[error(
-        "seed {address} knows this node ({node}) as a member of cluster {cluster}, but its data \
-         directory holds nothing of it: what this member promised to keep is lost, and to serve \
-         under its old identity could lose acknowledged messages; restore the data directory, or, \
-         if the other members have a majority without this node, empty the data directory, start it \
-         again and run `squorum node replace {node}` at another member"
+        "seed {address} lists this node ({node}) as a member of cluster {cluster}, but the \
+         data directory contains no data of that cluster, and running under the old ID \
+         could lose acknowledged messages; restore the data directory or, if the other \
+         members have a majority without this node, empty the data directory, restart the \
+         node and run `squorum node replace {node}` on another member"
     )]
     MemoryLost {
         address: String,
@@ -24,8 +25,8 @@ pub enum BootstrapError {
     },
 
     #[error(
-        "this node is a member of cluster {own}, but {address} belongs to cluster {other}: correct \
-         the seeds, or the data directory that this node was started with"
+        "this node is a member of cluster {own}, but {address} belongs to cluster {other}; \
+         check the seeds and the data directory of this node"
     )]
     OtherCluster {
         own: ClusterId,
@@ -33,25 +34,27 @@ pub enum BootstrapError {
         other: ClusterId,
     },
 
-    /// The record says that the groups had started.
+    /// The cluster record shows that all groups had started, but a group is missing from the log.
     #[error(
-        "this node is a member of cluster {cluster}, but its log does not know {group}: the log is \
-         lost or is not this node's, and to vote without it could lose acknowledged messages; \
-         restore the whole data directory, or, if the other members have a majority without this \
-         node, empty it, start this node again and run `squorum node replace` with its id at another \
-         member"
+        "this node is a member of cluster {cluster}, but group {group} is missing from its \
+         write-ahead log; the log was lost or belongs to another node, and voting without \
+         it could lose acknowledged messages; restore the whole data directory or, if the \
+         other members have a majority without this node, empty the data directory, \
+         restart the node and run `squorum node replace` with its old ID on another member"
     )]
     LogLost { cluster: ClusterId, group: GroupId },
 
     #[error(
-        "the log knows {group}, but the state store has no record of a cluster: the state is lost \
-         or is not this node's; restore the whole data directory"
+        "the write-ahead log contains group {group}, but the state store has no cluster \
+         record; the state store was lost or belongs to another node; restore the whole \
+         data directory"
     )]
     RecordLost { group: GroupId },
 
     #[error(
-        "the data directory belongs to another member of cluster {cluster}: its `node-id` says \
-         {node}, which its state does not know; restore the whole data directory"
+        "the data directory belongs to another member of cluster {cluster}: the `node-id` \
+         file contains {node}, but the state store does not list that node; restore the \
+         whole data directory"
     )]
     OtherNode { cluster: ClusterId, node: NodeId },
 }

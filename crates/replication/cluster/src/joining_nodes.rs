@@ -1,4 +1,4 @@
-//! Nodes that are in no cluster and would like to be taken into this one.
+//! Tracks the nodes that have requested to join this cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,24 +8,24 @@ use parking_lot::Mutex;
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-/// A node that has not asked for this long no longer waits.
+/// Time after which a join request expires unless the node repeats it.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// At most this many nodes are remembered.
+/// Maximum number of joining nodes to track.
 const COUNT_MAX: usize = 16;
 
-/// A node that waits.
+/// A node that is waiting to be added to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoiningNode {
     pub node: NodeId,
-    /// Where it wants to be reached.
+    /// The node's advertised address.
     pub address: String,
-    /// The member that it was before it lost what it had promised to keep.
+    /// The ID that the node had as a member before it lost its data, if any.
     pub replaces: Option<NodeId>,
-    /// The highest feature level that its program has.
+    /// The highest feature level that the node's binary supports.
     pub feature_level: u32,
 }
 
-/// Those that have asked lately. A cheap handle.
+/// The set of nodes that have recently requested to join. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct JoiningNodes(Arc<Mutex<BTreeMap<NodeId, (Instant, JoiningNode)>>>);
 
@@ -40,7 +40,7 @@ impl JoiningNodes {
         }
     }
 
-    /// In the order of their ids.
+    /// Returns the nodes whose join requests have not expired, ordered by ID.
     pub fn waiting(&self) -> Vec<JoiningNode> {
         let (joining_nodes, now) = (self.0.lock(), Instant::now());
         let waiting = joining_nodes

@@ -1,14 +1,15 @@
-//! The cluster as a node sees it: how it was founded, who is in it, who is there now.
+//! A node's local view of its cluster: bootstrap, membership, failure detection, clocks and status.
 //!
 //! ```text
-//!  founding ──► record (on disk) ──► starts: is it who it was? ──► groups start
-//!     ▲ introductions     │ roster
+//!  bootstrap ──► record (on disk) ──► incarnations: identity check ──► Raft groups start
+//!     ▲ introductions     │ membership
 //!     ▼                   ▼
-//!   seeds              gossip ──► view: who is alive, how the replicas stand ──► status
-//!                                   └──► balancer: who leads what
+//!   seeds              gossip ──► view: liveness and replica progress ──► status
+//!                                   └──► balancer: leadership transfers
 //! ```
 //!
-//! Nothing here is replicated: each node finds out by itself.
+//! None of the state in this crate is replicated. Each node builds its own view by polling its
+//! peers.
 
 mod balancer;
 mod bootstrap;

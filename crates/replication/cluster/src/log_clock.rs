@@ -1,9 +1,10 @@
-//! The time that a group's entries carry.
+//! The clock that provides the timestamps in a Raft group's log entries.
 //!
-//! Delays, timeouts and retention are counted by it, so it goes on by the steady clock of whoever leads,
-//! whatever wall clocks do. It is the members' wall clock for as long as that goes on steadily too. Once
-//! that was wrong and is set right the two are apart, and entries say how far. So a cluster that was down
-//! can tell by the wall clock for how long.
+//! Delays, timeouts and retention periods are measured with the log clock, so it advances with the
+//! leader's monotonic clock and is not affected by wall clock steps. The log clock equals the
+//! members' wall clock until that clock steps, for example when an operator corrects it. From then
+//! on the two clocks differ, and each entry records the offset. After a full shutdown, the cluster
+//! uses the offset to calculate from the wall clock how long it was down.
 
 use std::sync::Arc;
 
@@ -13,48 +14,50 @@ use tokio::sync::watch;
 
 use crate::MembersClock;
 
-/// The group's time goes to where the wall clock says it should be if that is so near: clocks drift, and
-/// are read with small errors. No duration is off by more for that reason. Beyond, the wall clock has
-/// stepped.
+/// Largest difference from the wall clock that is treated as drift or measurement error and
+/// corrected gradually. This also bounds the error that such corrections introduce into any
+/// duration. A larger difference is treated as a wall clock step.
 const NEAR_MS: u64 = 500;
 
-/// Milliseconds of drift that one second corrects.
+/// Maximum drift correction, in milliseconds per second.
 const SLEW_MS_PER_SECOND: u64 = 100;
 
-/// The time of one group, as this node has it. A cheap handle.
+/// This node's log clock for one Raft group. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LogClock {
     members: MembersClock,
-    // Held for a few instructions, never across an await.
+    // This lock is held only briefly and never across an await point.
     state: Arc<Mutex<State>>,
 }
 
-/// What an entry says of time.
+/// The time information stored in a log entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stamp {
     pub now: Timestamp,
-    /// How far the wall clock is ahead of `now`. 0 where entries cannot say it yet.
+    /// The offset of the wall clock from `now`. Always 0 at feature levels whose entries cannot
+    /// store the offset.
     pub wall_ahead_ms: i64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct State {
     now_ms: u64,
-    /// What the steady clock showed at `now_ms`.
+    /// The monotonic clock reading that corresponds to `now_ms`.
     steady_ms: u64,
-    /// Of the elapsed time, what has not been enough for a millisecond of slew.
+    /// The slew allowance carried over because it amounts to less than one millisecond.
     slew_rest: u64,
     wall_ahead_ms: i64,
-    /// By the last entry that is applied.
+    /// The wall clock offset stored in the last applied entry.
     logged_ahead_ms: i64,
-    /// Entries may say how far the wall clock is ahead.
+    /// Whether entries may store the wall clock offset.
     logs_wall: bool,
-    /// This node has seen how time passed since the last entry. If not, the wall clock has to say.
+    /// Whether this node has measured the time since the last entry. If not, the elapsed time is
+    /// taken from the wall clock.
     is_running: bool,
 }
 
 impl LogClock {
-    /// The time of a group that has applied nothing.
+    /// Creates the clock for a group that has not applied any entries.
     pub fn new(members: MembersClock) -> LogClock {
         let state = State {
             steady_ms: members.steady_ms(),
@@ -66,9 +69,11 @@ impl LogClock {
         }
     }
 
-    /// Returns when the time is known. Nothing may be proposed before: it would seem older than it is.
+    /// Waits until the current time is known. Nothing may be proposed before then, because the
+    /// entry would get a timestamp that is too old.
     pub async fn known(&self) {
-        // It is taken up at once: a moment later there may be more members, of whom too few were heard.
+        // Adopt the time immediately. If a member is added a moment later, there may again be too
+        // few clock readings.
         while !self.advance().is_running {
             self.members.known().await;
         }
@@ -86,25 +91,26 @@ impl LogClock {
         }
     }
 
-    /// What the wall clocks of the members show.
+    /// Returns the wall clock time that the members agree on.
     pub fn wall(&self) -> Timestamp {
         self.advance().wall()
     }
 
-    /// Whether the wall clock has stepped since the last entry, and the next one would say so. A cluster
-    /// that is stopped before that would take the step for time that passed.
+    /// Returns `true` if the wall clock has stepped and no entry has recorded the new offset yet.
+    /// If the cluster stopped in this state, it would mistake the step for elapsed time when it
+    /// restarts.
     pub fn has_news(&self) -> bool {
         let state = self.advance();
         state.ahead_to_log() != state.logged_ahead_ms
     }
 
-    /// Changes when timers have to be looked at again.
+    /// Returns a receiver that is notified when time jumps and timers must be recalculated.
     pub fn watch_jumps(&self) -> watch::Receiver<u64> {
         self.members.watch_jumps()
     }
 
-    /// Takes in where the group's state stands after an entry or a snapshot. `logs_wall`: entries may say
-    /// how far the wall clock is ahead.
+    /// Updates the clock after the group has applied an entry or installed a snapshot. `logs_wall`
+    /// specifies whether entries may store the wall clock offset.
     pub fn applied(&self, stamp: Stamp, logs_wall: bool) {
         let mut state = self.state.lock();
         *state = State {
@@ -127,7 +133,7 @@ impl State {
         Timestamp(self.now_ms)
     }
 
-    /// Where the wall clock should stand.
+    /// Returns the expected wall clock time.
     fn wall(self) -> Timestamp {
         Timestamp(self.now_ms.saturating_add_signed(self.wall_ahead_ms))
     }
@@ -148,13 +154,15 @@ impl State {
         }
     }
 
-    /// `wall` is `None` as long as nobody can say what it shows.
+    /// Advances the state to the monotonic time `steady_ms`. `wall` is `None` until enough members
+    /// have reported their clocks.
     fn advanced(self, wall: Option<Timestamp>, steady_ms: u64) -> State {
         let next = self.elapsed(steady_ms);
         let Some(wall) = wall else { return next };
         let aim_ms = wall.0.saturating_add_signed(-self.wall_ahead_ms);
         if !self.is_running {
-            // So much has passed since the last entry, never less than nothing.
+            // Use the wall clock to estimate the time since the last entry, but never move
+            // backward.
             let next = State {
                 now_ms: next.now_ms.max(aim_ms),
                 is_running: true,
@@ -168,7 +176,7 @@ impl State {
         next.slewed(aim_ms, steady_ms.saturating_sub(self.steady_ms))
     }
 
-    /// Notes how far the wall clock is away, if it is far.
+    /// Records the offset of the wall clock, or 0 if the offset is at most `DRIFT_MS_MAX`.
     fn beside(self, wall: Timestamp) -> State {
         let ahead_ms = wall.0.wrapping_sub(self.now_ms).cast_signed();
         let is_near = ahead_ms.unsigned_abs() <= NEAR_MS;
@@ -178,7 +186,8 @@ impl State {
         }
     }
 
-    /// A part of the way to `aim_ms`, after so much time. Never goes back.
+    /// Moves the clock toward `target_ms` as far as the slew rate allows in `elapsed_ms`. The clock
+    /// slows down if necessary but never runs backward.
     fn slewed(self, aim_ms: u64, elapsed_ms: u64) -> State {
         let slew = self.slew_rest + elapsed_ms * SLEW_MS_PER_SECOND;
         let slew_ms = slew / 1000;
@@ -199,8 +208,8 @@ impl State {
         if stamp.wall_ahead_ms != self.logged_ahead_ms {
             next.logged_ahead_ms = stamp.wall_ahead_ms;
             next.wall_ahead_ms = stamp.wall_ahead_ms;
-            // The wall clock stepped while this node was away, or it hears of it late: what the wall clock
-            // said of the time that passed was wrong.
+            // The wall clock stepped while this node was down, or this node applied the entry late.
+            // In both cases, the elapsed time that was derived from the wall clock is wrong.
             if next.now_ms.abs_diff(stamp.now.0) > NEAR_MS {
                 next.now_ms = stamp.now.0;
                 next.is_running = false;
@@ -219,14 +228,14 @@ mod tests {
     const SECOND_MS: u64 = 1_000;
     const HOUR_MS: i64 = 3_600_000;
 
-    /// A group's time from `START_MS` on, and the true time beside it.
+    /// A log clock that starts at `START_MS`, together with the real elapsed time.
     struct Scene {
         state: State,
         passed_ms: u64,
     }
 
     impl Scene {
-        /// The last entry is from `START_MS`.
+        /// Creates a stopped clock whose last entry has the timestamp `START_MS`.
         fn stopped(wall_ahead_ms: i64) -> Scene {
             let stamp = Stamp {
                 now: Timestamp(START_MS),
@@ -238,7 +247,7 @@ mod tests {
             }
         }
 
-        /// Seconds pass while the wall clock is off by so much.
+        /// Advances time by `seconds` while the wall clock is off by `wall_off_ms`.
         fn run(&mut self, seconds: u64, wall_off_ms: i64) {
             for _ in 0..seconds {
                 self.passed_ms += SECOND_MS;
@@ -282,7 +291,7 @@ mod tests {
         let day_ms = 24 * HOUR_MS;
         for (ahead_ms, wall_off_ms, off_ms) in [
             (0, day_ms, day_ms),
-            // It was an hour ahead when the cluster was stopped, and still is.
+            // The wall clock is an hour ahead both before and after the shutdown.
             (HOUR_MS, HOUR_MS + day_ms, day_ms),
             (0, -HOUR_MS, 0),
         ] {
@@ -298,7 +307,7 @@ mod tests {
     fn a_new_leader_goes_on_where_the_last_one_was() {
         let mut scene = Scene::stopped(0);
         scene.run(10, 0);
-        // A program that stamps by its own clock leads, and that is ahead.
+        // The leader runs an older version that uses its own wall clock, which is an hour ahead.
         let stamp = Stamp {
             now: Timestamp(START_MS + 10_000 + HOUR_MS.unsigned_abs()),
             wall_ahead_ms: 0,
@@ -314,7 +323,7 @@ mod tests {
     #[test]
     fn who_was_away_when_the_wall_clock_stepped_learns_it_from_the_log() {
         let mut scene = Scene::stopped(0);
-        // An hour seems to have passed.
+        // According to the wall clock, an hour has passed.
         scene.run(1, HOUR_MS);
         assert_eq!(scene.off_ms(), HOUR_MS);
         let stamp = Stamp {

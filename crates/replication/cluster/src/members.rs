@@ -1,4 +1,4 @@
-//! What a node knows of its cluster's members, in one handle.
+//! A single handle for all of a node's information about the members of its cluster.
 
 use squorum_types::NodeId;
 
@@ -8,7 +8,8 @@ use crate::{
     JoiningNode, MembershipWatch, ObservedMember, Reporter, SeedWatch, StatusInput, cluster_status,
 };
 
-/// Cheap to clone, but for the addresses.
+/// This node's view of the cluster's members. Cloning is cheap, except that the addresses are
+/// copied.
 #[derive(Clone, Debug)]
 pub struct Members {
     pub record: ClusterRecord,
@@ -22,33 +23,33 @@ pub struct Members {
 }
 
 impl Members {
-    /// This node.
+    /// Returns the ID of this node.
     pub fn own(&self) -> NodeId {
         self.view.node()
     }
 
-    /// All members as this node sees them now, itself among them.
+    /// Returns the current state of every member, including this node.
     pub fn observed(&self) -> Vec<ObservedMember> {
         self.view.observed(self.reporter.report())
     }
 
-    /// Nodes that wait to be taken in.
+    /// Returns the nodes that are waiting to be added to the cluster.
     pub fn waiting(&self) -> Vec<JoiningNode> {
         let membership = self.membership.get();
         let waiting = self.introducer.joining_nodes().waiting().into_iter();
-        // A node that was taken in a moment ago is still among those that asked.
+        // A join request remains in the list for a few seconds after the node has been admitted.
         let is_new = |node| membership.member(node).is_none() && !membership.is_removed(node);
         waiting
             .filter(|joining_node| is_new(joining_node.node))
             .collect()
     }
 
-    /// How the cluster is, as this node sees it.
+    /// Returns the status of the cluster as seen by this node.
     pub fn status(&self, feature_levels: FeatureLevels) -> ClusterStatus {
         self.evaluate(feature_levels, cluster_status)
     }
 
-    /// Whether the cluster is healthy, apart from warnings about its size and seeds.
+    /// Returns `true` if the cluster is healthy, ignoring warnings about its size and seeds.
     pub fn is_stable(&self, feature_levels: FeatureLevels) -> bool {
         self.evaluate(feature_levels, is_stable)
     }
@@ -57,7 +58,8 @@ impl Members {
         let membership = self.membership.get();
         let nodes = membership.members.iter().map(|member| member.node);
         let others = nodes.filter_map(|node| Some((node, self.peers.address(node)?)));
-        // The record has the address of the first start.
+        // Prefer the current address, because the record contains the address from the node's first
+        // start.
         let own = self.reporter.address.clone();
         let addresses = others.chain(own.map(|address| (self.own(), address)));
         function(&StatusInput {

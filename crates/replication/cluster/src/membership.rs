@@ -1,4 +1,5 @@
-//! The members, as this node's replica of meta has them last, for everybody here who needs them.
+//! Distributes the latest membership from the local replica of the metadata group to the rest of
+//! the node.
 
 use std::sync::Arc;
 
@@ -11,11 +12,11 @@ use tokio::sync::watch;
 use super::{ClusterView, Introducer};
 use crate::stopped;
 
-/// Follows the roster. Cheap to clone.
+/// The receiving half of the membership channel. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct MembershipWatch(watch::Receiver<Arc<ClusterMembership>>);
 
-/// Where the roster is told. Cheap to clone.
+/// The sending half of the membership channel. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct MembershipSender(watch::Sender<Arc<ClusterMembership>>);
 
@@ -28,9 +29,11 @@ impl MembershipSender {
         MembershipWatch(self.0.subscribe())
     }
 
-    /// Ignores a roster that is older than the known one: after a start, meta's replica may be behind
-    /// what the node has noted. The node does not note removed members, so a roster of the same version
-    /// may say more.
+    /// Publishes `membership` unless it is older than the current value.
+    ///
+    /// An older version can arrive after a restart, because the metadata replica may lag behind the
+    /// cluster record. A membership with the same version is accepted if it differs, because the
+    /// cluster record does not store removed members.
     pub fn publish(&self, membership: ClusterMembership) {
         self.0.send_if_modified(|current| {
             let is_newer = membership.version > current.version;
@@ -49,7 +52,7 @@ impl MembershipWatch {
         Arc::clone(&self.0.borrow())
     }
 
-    /// Returns when there is a newer one than when it returned last.
+    /// Waits for a membership that this receiver has not seen yet.
     pub async fn changed(&mut self) {
         if self.0.changed().await.is_err() {
             std::future::pending().await
@@ -57,7 +60,8 @@ impl MembershipWatch {
     }
 }
 
-/// Acts on changes: who is reached and who is refused, who counts, what the node notes.
+/// The task that applies membership changes to the address book, the cluster view and the cluster
+/// record.
 #[derive(Debug)]
 pub struct MembershipKeeper<S> {
     pub membership: MembershipWatch,
@@ -69,7 +73,7 @@ pub struct MembershipKeeper<S> {
 }
 
 impl<S: Store> MembershipKeeper<S> {
-    /// Runs until `shutdown`.
+    /// Runs until `shutdown` is signaled.
     pub async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         loop {
             tokio::select! {
@@ -82,7 +86,8 @@ impl<S: Store> MembershipKeeper<S> {
         }
     }
 
-    /// Members are reached at once, former ones are refused.
+    /// Applies `membership` in memory. New members become reachable immediately, and requests from
+    /// removed members are rejected.
     pub fn enter(&self, membership: &ClusterMembership) {
         for node in &membership.removed {
             self.peers.expel(*node);
@@ -93,7 +98,8 @@ impl<S: Store> MembershipKeeper<S> {
             .iter()
             .filter(|member| member.node != own)
         {
-            // A member that has moved says so itself, and may have done so already.
+            // Do not overwrite a known address, because the member may already have advertised a
+            // newer one.
             if self.peers.address(member.node).is_none() {
                 self.peers.set_address(member.node, member.address.clone());
             }
@@ -107,8 +113,9 @@ impl<S: Store> MembershipKeeper<S> {
         let noted = move || introducer.amend(&store, |record| record.with_membership(&membership));
         let written = self.apply_on.run(noted);
         if let Err(error) = written.await {
-            // The store's failures end the node by themselves.
-            tracing::warn!(%error, "the members cannot be noted");
+            // Logging is sufficient, because a store failure stops the node through a separate
+            // path.
+            tracing::warn!(%error, "could not save the cluster membership");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Whether a node remembers what it promised: record, log and state must belong together.
+//! Startup check that the cluster record, the write-ahead log and the state store belong together
+//! and that none of them has been lost.
 
 use squorum_meta::{Member, read};
 use squorum_store::Store;
@@ -7,10 +8,11 @@ use squorum_types::{GroupId, NodeId, ShardId};
 use super::error::BootstrapError;
 use super::{ClusterRecord, Stage, read_record, write_record};
 
-/// The record of the node's cluster, if it is in one, as far as the log bears it out.
-/// `known_groups`: what the log knows.
+/// Loads the node's cluster record and verifies it against `known_groups`, the groups in the
+/// write-ahead log. Returns `None` if the node is not in a cluster.
 ///
-/// Nodes were alone before there was a record: such a one is given its record here.
+/// Single nodes that were created before cluster records existed do not have one. For such a node,
+/// this function creates the record.
 pub fn remembered_record<S: Store>(
     store: &S,
     node: NodeId,
@@ -74,7 +76,7 @@ fn check(
 }
 
 impl ClusterRecord {
-    /// All groups of the cluster, meta first.
+    /// Returns all groups of the cluster, starting with the metadata group.
     pub fn groups(&self) -> impl Iterator<Item = GroupId> + use<> {
         let shards = (0..self.shard_count).map(|shard| GroupId::of_shard(ShardId(shard)));
         std::iter::once(GroupId::META).chain(shards)
@@ -127,7 +129,7 @@ mod tests {
             };
             assert_eq!(remembered(&started, groups), Err(error));
         }
-        // It died before its groups were initialised, or half-way through.
+        // The node crashed before or while it initialized its groups.
         for stage in [Stage::Bootstrapping, Stage::Bootstrapped] {
             assert_eq!(remembered(&store_with(stage), &[]), Ok(true));
             assert_eq!(remembered(&store_with(stage), &GROUPS[..1]), Ok(true));

@@ -1,8 +1,10 @@
-//! What a node keeps of its cluster: a row of its own in the state store.
+//! The cluster record, a node-local row in the state store that identifies the node's cluster.
 //!
-//! 1. Such rows lie under `u32::MAX`, which no group has, so no snapshot carries or replaces them.
-//! 2. The record is written and flushed before anybody is told of it: the store has no log of its own.
-//! 3. A record never becomes that of another cluster, and its stage never goes back.
+//! 1. Node-local rows use the key prefix `u32::MAX`. No group has that ID, so snapshots neither
+//!    contain nor replace these rows.
+//! 2. The record is written and flushed before it is reported to any other node, because the store
+//!    has no write-ahead log of its own.
+//! 3. The cluster ID in a record never changes, and its stage never decreases.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
@@ -14,32 +16,32 @@ use squorum_types::NodeId;
 const FORMAT: u8 = 1;
 const OWN_ROWS: u32 = u32::MAX;
 const RECORD: u8 = 1;
-/// What the node has noted of the other members.
+/// The row that stores the incarnations and acknowledged entries of the other members.
 pub(super) const NOTES: u8 = 2;
 
-/// How far the founding of the cluster has come, as far as this node knows.
+/// The progress of cluster bootstrap, as known to this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
-    /// Some member may not have the record yet, so no member runs a group.
+    /// Some members may not have the record yet, so no member runs any Raft group.
     Bootstrapping,
-    /// Every member has had the record.
+    /// Every member has stored the record.
     Bootstrapped,
-    /// The log of this node knows every group.
+    /// This node's write-ahead log contains every group.
     Started,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterRecord {
     pub cluster_id: ClusterId,
-    /// The last ones that this node knew of, in the order of their ids.
+    /// The most recent member list that this node has seen, ordered by ID.
     pub members: Vec<Member>,
-    /// Version of the roster that the members are from; 0: they are the founders.
+    /// The membership version of `members`. Version 0 is the initial membership.
     pub membership_version: u64,
     pub shard_count: u16,
-    /// The member that minted the id.
+    /// The member that generated the cluster ID.
     pub bootstrap_node: NodeId,
     pub stage: Stage,
-    /// The feature level that the cluster begins with: its founders' programs all have it.
+    /// The initial feature level of the cluster, which all initial members support.
     pub feature_level: u32,
 }
 
@@ -76,25 +78,25 @@ impl ClusterRecord {
     }
 }
 
-/// `None` if the node has never been in a cluster.
+/// Reads the cluster record. Returns `None` if the node has never been in a cluster.
 pub fn read_record<V: View>(store: &V) -> Result<Option<ClusterRecord>, StoreError> {
     let corrupt = |reason: &dyn std::fmt::Display| {
-        StoreError::Corruption(format!("the node's record of its cluster: {reason}"))
+        StoreError::Corruption(format!("invalid cluster record: {reason}"))
     };
     let Some(value) = store.get(&own_row(RECORD))? else {
         return Ok(None);
     };
     match value.first() {
         Some(&FORMAT) => {}
-        Some(format) => return Err(corrupt(&format!("format {format} is not known"))),
-        None => return Err(corrupt(&"it is empty")),
+        Some(format) => return Err(corrupt(&format!("unknown format version {format}"))),
+        None => return Err(corrupt(&"the value is empty")),
     }
     let record = proto::ClusterRecord::decode(value.slice(1..)).map_err(|error| corrupt(&error))?;
     let record = ClusterRecord::try_from(record).map_err(|error| corrupt(&error))?;
     Ok(Some(record))
 }
 
-/// Durable when this returns. Blocks for as long as a flush takes.
+/// Writes the cluster record and blocks until the store has flushed it to disk.
 pub fn write_record<S: Store>(store: &S, record: &ClusterRecord) -> Result<(), StoreError> {
     let record = proto::ClusterRecord::from(record);
     let mut value = BytesMut::with_capacity(1 + record.encoded_len());
@@ -106,7 +108,7 @@ pub fn write_record<S: Store>(store: &S, record: &ClusterRecord) -> Result<(), S
     store.flush()
 }
 
-/// The key of a row that is this node's alone.
+/// Returns the key of a node-local row.
 pub(super) fn own_row(row: u8) -> Bytes {
     let mut key = BytesMut::with_capacity(5);
     key.put_u32(OWN_ROWS);
@@ -129,7 +131,8 @@ impl From<&ClusterRecord> for proto::ClusterRecord {
             stage: stage.into(),
             membership_version: record.membership_version,
             feature_level: match record.feature_level {
-                // Not written by the first release.
+                // Level 1 is encoded as an absent field, because version 0.1.0 does not write this
+                // field.
                 1 => 0,
                 level => level,
             },
@@ -145,7 +148,7 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
             proto::BootstrapStage::Bootstrapping => Stage::Bootstrapping,
             proto::BootstrapStage::Bootstrapped => Stage::Bootstrapped,
             proto::BootstrapStage::Started => Stage::Started,
-            proto::BootstrapStage::Unspecified => return Err(MalformedError("founding stage")),
+            proto::BootstrapStage::Unspecified => return Err(MalformedError("bootstrap stage")),
         };
         let id = record.cluster_id.as_ref().try_into();
         let shard_count = u16::try_from(record.shard_count).ok();
@@ -157,7 +160,7 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
         Ok(ClusterRecord {
             cluster_id: id
                 .map(ClusterId)
-                .map_err(|_| MalformedError("cluster id"))?,
+                .map_err(|_| MalformedError("cluster ID"))?,
             members,
             shard_count: shard_count
                 .filter(|count| *count > 0)
@@ -200,7 +203,7 @@ mod tests {
         assert_eq!(read_record(&store).unwrap(), Some(record()));
     }
 
-    /// The persisted format: a change here needs another format number.
+    /// Pins the on-disk encoding. Any change to the encoding requires a new format version.
     #[test]
     fn golden() {
         let store = MemoryStore::new();

@@ -1,4 +1,4 @@
-//! How a node is, in its own words.
+//! The status report that each node sends to its peers in gossip.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -11,120 +11,128 @@ use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 use super::disk::DiskSpace;
 use super::starts::RejectedPeer;
 
-/// Digests that a report carries of one group, at most.
+/// Maximum number of fixed digests per group in a report.
 const FIXED_DIGESTS_MAX: usize = 16;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeReport {
     pub node: NodeId,
-    /// What people call it; empty: nothing.
+    /// The node's human-readable name. Empty if the node has no name.
     pub name: String,
-    /// Where the node wants to be reached, if that is not wherever it was found.
+    /// The node's advertised address. If `None`, peers use the address at which they reached the
+    /// node.
     pub address: Option<String>,
-    /// Version of the program.
+    /// The version of the node's binary.
     pub version: String,
     pub wall_clock: Timestamp,
-    /// In the order of their ids.
+    /// One report per Raft group, ordered by group ID.
     pub groups: Vec<GroupReport>,
     pub disk: Option<DiskSpace>,
-    /// Bytes of the disk that messages may still take, as the node itself works it out.
+    /// The disk space still usable for messages, as calculated by the reporting node.
     pub usable_bytes: Option<u64>,
-    /// Its log knows every group.
+    /// Whether the node's write-ahead log contains every group.
     pub has_started: bool,
-    /// The highest that its program has.
+    /// The highest feature level that the node's binary supports.
     pub feature_level: u32,
-    /// Feature level of meta, as the node would find it after a crash; 0: not known.
+    /// The feature level of the metadata group that the node would recover after a crash, or 0 if
+    /// unknown.
     pub stored_feature_level: u32,
-    /// Members that have answered it lately, itself among them; empty: not known.
+    /// The members that have recently responded to the node, including the node itself. Empty if
+    /// unknown.
     pub hears: BTreeSet<NodeId>,
-    /// Why it cannot write its state, if so.
+    /// The error that prevents the node from writing to its state store, if any.
     pub state_failure: Option<String>,
-    /// Who says that it is a member and is refused.
+    /// Processes that claim to be members and that the node has rejected.
     pub rejected: Vec<RejectedPeer>,
-    /// Names of the master keys that it has.
+    /// The names of the master keys available to the node.
     pub master_keys: Vec<String>,
-    /// It reaches all other members by TLS.
+    /// Whether the node uses TLS for its connections to all other members.
     pub encrypts: bool,
     pub encryption: proto::EncryptionReport,
-    /// `None` if the node cannot measure its data directory, or runs an older version.
+    /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
+    /// older version.
     pub space: Option<proto::SpaceReport>,
 }
 
 impl NodeReport {
-    /// Returns true if the node has stopped replicating shards because other files filled its disk.
+    /// Returns `true` if the node has stopped replicating shards because other files filled its
+    /// disk.
     pub fn is_standby(&self) -> bool {
         self.space.is_some_and(|space| space.is_standby)
     }
 }
 
-/// A group as one replica sees it.
+/// The state of one replica of a Raft group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupReport {
     pub group: GroupId,
     pub leader: Option<NodeId>,
     pub term: u64,
-    /// 0: nothing is applied.
+    /// The index of the last applied entry, or 0 if no entry has been applied.
     pub applied_index: u64,
-    /// Term of the entry at `applied_index`; 0: not known.
+    /// The term of the entry at `applied_index`, or 0 if unknown.
     pub applied_term: u64,
-    /// 0: the log is empty.
+    /// The index of the last log entry, or 0 if the log is empty.
     pub last_log_index: u64,
     pub latest_digest: Option<DigestAt>,
-    /// Digests at indexes that are the same at every replica.
+    /// Digests taken at the same log indexes on every replica, so that replicas can be compared.
     pub fixed_digests: Vec<DigestAt>,
-    /// As of the last entry that is applied.
+    /// The group's membership as of the last applied entry.
     pub membership: GroupMembership,
 }
 
-/// Digest of a group's state after the entry of an index.
+/// A digest of a group's state after the entry at `index` was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DigestAt {
     pub index: u64,
     pub digest: u64,
 }
 
-/// What a report is made of, where the node knows it. Asked several times a second; must not block.
+/// Supplies the contents of a [`NodeReport`]. The methods are called several times per second and
+/// must not block.
 pub trait ReportSource: Send + Sync + 'static {
     fn groups(&self) -> Vec<GroupReport>;
 
-    /// `None` where it is not known.
+    /// Returns the size and free space of the disk, if known.
     fn disk(&self) -> Option<DiskSpace>;
 
-    /// What messages may still take of the disk; `None` where it is not known.
+    /// Returns the disk space still usable for messages, if known.
     fn usable_bytes(&self) -> Option<u64>;
 
-    /// The node's log knows every group.
+    /// Returns `true` if the node's write-ahead log contains every group.
     fn has_started(&self) -> bool;
 
-    /// 0 where it is not known.
+    /// Returns the feature level that the node would recover after a crash, or 0 if unknown.
     fn stored_feature_level(&self) -> u32;
 
-    /// Members that have answered lately, the node itself among them; empty where it is not known.
+    /// Returns the members that have recently responded, including this node. The set is empty if
+    /// unknown.
     fn hears(&self) -> BTreeSet<NodeId>;
 
-    /// Why the node cannot write its state, if so.
+    /// Returns the error that prevents the node from writing to its state store, if any.
     fn state_failure(&self) -> Option<String>;
 
-    /// The last entries that a member will have for ever, of the groups that this node leads.
+    /// Returns the last committed entry that `member` has acknowledged in each group that this node
+    /// leads.
     fn acknowledged_by(&self, member: NodeId) -> Vec<(GroupId, LogId)>;
 
-    /// Who says that it is a member and is refused.
+    /// Returns the processes that claim to be members and that this node has rejected.
     fn rejected(&self) -> Vec<RejectedPeer>;
 
-    /// Names of the master keys that the node has.
+    /// Returns the names of the master keys available to this node.
     fn master_keys(&self) -> Vec<String>;
 
-    /// Whether the node reaches all other members by TLS.
+    /// Returns `true` if this node uses TLS for its connections to all other members.
     fn encrypts(&self) -> bool;
 
     /// Returns the state of encryption at rest.
     fn encryption(&self) -> proto::EncryptionReport;
 
-    /// Returns how the node copes with its disk space, if it measures that.
+    /// Returns the node's disk space state, or `None` if the node does not measure its disk.
     fn space(&self) -> Option<proto::SpaceReport>;
 }
 
-/// Makes this node's report. A cheap handle.
+/// Builds this node's [`NodeReport`]. Cheap to clone.
 #[derive(Clone)]
 pub struct Reporter {
     pub node: NodeId,
@@ -210,7 +218,7 @@ impl From<proto::NodeReport> for NodeReport {
             }),
             usable_bytes: report.disk_usable_bytes,
             has_started: report.has_started,
-            // The first release does not say it.
+            // Version 0.1.0 does not report its feature level, which is 1.
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
             hears: report.hears.into_iter().map(NodeId).collect(),

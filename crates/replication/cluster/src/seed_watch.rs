@@ -1,7 +1,8 @@
 //! Detects seeds that belong to another cluster.
 //!
-//! Only a node with an empty data directory joins the cluster of its seeds. A node that was first started
-//! without seeds remains a cluster of its own, although clients expect all seeds to serve the same queues.
+//! A node joins the cluster of its seeds only if its data directory is empty. A node that was first
+//! started without seeds therefore remains a separate cluster, even though clients expect all seeds
+//! to serve the same queues.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,35 +19,35 @@ use crate::bootstrap::introduction_of;
 use crate::{Introduction, MembershipWatch, Stage, stopped};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long a seed that stops responding is still assumed to be in the other cluster.
+/// Time for which a seed in another cluster is still reported as such after it stops responding.
 const FOREIGN_MEMORY: Duration = Duration::from_secs(30);
 
-/// What is behind the address of a seed.
+/// The kind of node found at a seed address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SeedState {
-    /// This node, under another name than it advertises.
+    /// The seed is this node, reached through an address other than its advertised one.
     ThisNode,
-    /// Another node of this cluster.
+    /// The seed is another node in this cluster.
     Member,
     OtherCluster(ClusterId),
-    /// It does not respond, or is in no cluster yet.
+    /// The seed is not responding or is not in a cluster yet.
     Unknown,
 }
 
-/// A seed other than this node's advertised address.
+/// A configured seed address, other than this node's advertised address, and its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seed {
     pub address: String,
     pub state: SeedState,
 }
 
-/// Polls the seeds that are not addresses of members. Cheap to clone.
+/// Polls the seed addresses that do not belong to any known member. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct SeedWatch {
     peers: Peers,
     cluster: ClusterId,
     membership: MembershipWatch,
-    /// The last response of each seed and its time.
+    /// The most recent state of each seed and the time at which it was observed.
     responses: Arc<Mutex<BTreeMap<String, (SeedState, Instant)>>>,
     addresses: Arc<[String]>,
 }
@@ -67,7 +68,7 @@ impl SeedWatch {
         }
     }
 
-    /// Polls until `shutdown`.
+    /// Polls the seeds until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         while !self.addresses.is_empty() {
             let round = async {
@@ -82,7 +83,7 @@ impl SeedWatch {
         }
     }
 
-    /// Asks each seed once which cluster it is in.
+    /// Queries each seed once for its cluster ID.
     pub async fn poll(&self) {
         let seeds = self.addresses.iter();
         let seeds = seeds.filter(|address| !self.is_member(address));
@@ -97,8 +98,9 @@ impl SeedWatch {
         self.addresses.iter().map(seed).collect()
     }
 
-    /// Why the node must not be reported as ready: a seed is in another cluster, and none is in this one.
-    /// One outdated entry among valid seeds does not take a working cluster out of service.
+    /// Returns a reason to fail the readiness check if one seed is in another cluster and no seed
+    /// is in this cluster. The second condition ensures that a single outdated seed does not take a
+    /// working cluster out of service.
     pub fn conflict(&self) -> Option<String> {
         let seeds = self.seeds();
         if seeds.iter().any(|seed| seed.state == SeedState::Member) {
@@ -106,7 +108,8 @@ impl SeedWatch {
         }
         seeds.iter().find_map(|Seed { address, state }| match state {
             SeedState::OtherCluster(other) => Some(format!(
-                "seed {address} belongs to another cluster, {other}; `squorum status` shows what to do"
+                "seed {address} belongs to another cluster ({other}); run `squorum status` \
+                 for advice"
             )),
             _ => None,
         })

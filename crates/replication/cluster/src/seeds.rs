@@ -1,7 +1,7 @@
 use std::fmt;
 
-/// The addresses at which the founding members of a cluster are found, as every one of them is
-/// configured: in order, without doubles, so that lists can be compared.
+/// The configured addresses of a cluster's initial members. The list is sorted and deduplicated so
+/// that the lists of different nodes can be compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Seeds(Vec<String>);
 

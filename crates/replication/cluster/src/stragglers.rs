@@ -1,23 +1,26 @@
-//! Whose program does not have a feature level, as the members say themselves.
+//! Finds members whose binary does not support a given feature level, based on their reports.
 
 use squorum_types::NodeId;
 use thiserror::Error;
 
 use super::ObservedMember;
 
-/// A member that keeps the cluster from going on to a feature level, and what an operator can do.
+/// A member that prevents the cluster from raising its feature level. The messages include advice
+/// for the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Straggler {
-    #[error("node {node} runs an older version, which has feature level {known}: update it first")]
+    #[error("node {node} runs an older version that supports only feature level {known}; upgrade \
+         that node first")]
     Older { node: NodeId, known: u32 },
     #[error(
-        "node {0} is not heard, so its version is not known: start it with the new one, or take it \
-         out by `squorum node remove {0}`"
+        "node {0} is unreachable, so its version is unknown; start it with the new \
+         version, or remove it with `squorum node remove {0}`"
     )]
     Silent(NodeId),
 }
 
-/// The first one, if there is any. Who runs an older program comes before who is away.
+/// Returns the first member that prevents raising the feature level to `level`. Members that run an
+/// older version take precedence over unreachable members.
 pub fn straggler(members: &[ObservedMember], level: u32) -> Option<Straggler> {
     let alive = members.iter().filter(|member| member.is_alive);
     let older = alive.filter_map(|member| {
@@ -30,8 +33,8 @@ pub fn straggler(members: &[ObservedMember], level: u32) -> Option<Straggler> {
     older.chain(silent).next()
 }
 
-/// Whether every member would still have `level` of meta after a crash. A program that does not know it
-/// does not start there any more, so no shard meets one.
+/// Returns `true` if every member has durably stored that the metadata group is at `level`. From
+/// then on, an older binary cannot start on any member, so the shards can safely use the level too.
 pub fn all_have_stored(members: &[ObservedMember], level: u32) -> bool {
     members.iter().all(|member| {
         let report = member.report.as_ref();

@@ -1,4 +1,4 @@
-//! A network in memory, for tests of what nodes say to each other.
+//! An in-memory network and other helpers for testing communication between nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 const BUFFER_BYTES: usize = 1 << 16;
 const BACKLOG: usize = 64;
 
-/// All of them active.
+/// Returns a membership in which all of `nodes` are active.
 pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMembership {
     let members = nodes.into_iter();
     let members = members.map(|node| Member::active(NodeId(node), format!("node{node}:9326")));
@@ -30,11 +30,12 @@ pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMemb
 #[derive(Clone, Default)]
 pub(super) struct Network {
     listeners: Arc<Mutex<BTreeMap<String, mpsc::Sender<BoxedIo>>>>,
-    /// Who is cut off from all others.
+    /// The nodes that cannot open connections.
     isolated: Arc<Mutex<BTreeSet<NodeId>>>,
 }
 
-/// Its end is the end of the node's process, as far as others can see.
+/// A handle to a running server. To the other nodes, dropping the handle looks like the process
+/// exiting.
 pub(super) struct Served {
     task: JoinHandle<()>,
 }
@@ -69,7 +70,7 @@ impl Network {
         Served { task }
     }
 
-    /// Refuses the node's new connections, until it is not isolated any more.
+    /// Sets whether new outgoing connections from `node` are refused.
     pub(super) fn isolate(&self, node: NodeId, isolated: bool) {
         let mut nodes = self.isolated.lock();
         if isolated {
@@ -101,7 +102,7 @@ impl Dialer for NodeDialer {
     }
 }
 
-/// A clock that is ahead of tokio's by a fixed time.
+/// A clock that runs ahead of Tokio's clock by a fixed offset.
 pub(super) struct TestClock {
     pub(super) began: tokio::time::Instant,
     pub(super) ahead_ms: u64,

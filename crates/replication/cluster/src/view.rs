@@ -1,9 +1,10 @@
-//! Which members this node hears, and what they said last.
+//! Failure detection: tracks which members respond to this node and stores their latest reports.
 //!
-//! 1. A member was heard when it answered this node, so both directions work; what it sent by
-//!    itself does not count.
-//! 2. It counts from when the question was sent: an answer that lay in a buffer while this process
-//!    was stopped proves nothing about now.
+//! 1. Only a response to a request from this node shows that a member is alive, because a response
+//!    proves that the network works in both directions. Requests from the member are ignored for
+//!    this purpose.
+//! 2. A response is dated by the time at which its request was sent. Otherwise, a response that was
+//!    buffered while this process was paused would make the member appear alive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,10 +18,10 @@ use tokio::time::{Instant, sleep_until};
 
 use super::report::NodeReport;
 
-/// A member that was not heard for so long is not alive.
+/// Time without a response after which a member is considered unreachable.
 pub const SILENCE_MAX: Duration = Duration::from_secs(1);
 
-/// Who is there. A cheap handle.
+/// This node's view of which members are alive. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct ClusterView {
     inner: Arc<Inner>,
@@ -29,58 +30,61 @@ pub struct ClusterView {
 #[derive(Debug)]
 struct Inner {
     node: NodeId,
-    /// Until someone is heard, silence counts from here.
+    /// The creation time of the view, which is used as the last response time of members that have
+    /// never responded.
     began: Instant,
-    // Held for a few instructions, never across an await.
+    // This lock is held only briefly and never across an await point.
     members: Mutex<MemberTable>,
     alive: watch::Sender<BTreeSet<NodeId>>,
-    /// The other members.
+    /// The IDs of all members except this node.
     others: watch::Sender<BTreeSet<NodeId>>,
-    /// Another member said that this node is none any more.
+    /// Whether another member has reported that this node was removed from the cluster.
     expelled: watch::Sender<bool>,
 }
 
 #[derive(Debug, Default)]
 struct MemberTable {
     others: BTreeMap<NodeId, Observation>,
-    /// Those that count for a majority.
+    /// The members that count toward a majority.
     active: BTreeSet<NodeId>,
 }
 
-/// What is known of another member.
+/// The latest information about another member.
 #[derive(Clone, Debug)]
 struct Observation {
-    /// Until it is heard, its silence counts from here.
+    /// The time at which the member was added to the view. Timeouts are measured from this time
+    /// until the member first responds.
     known_since: Instant,
     heard_at: Option<Instant>,
     report: Option<Arc<NodeReport>>,
     clock_offset: Option<ClockOffset>,
 }
 
-/// How far a member's wall clock is ahead of this node's.
+/// The offset of a member's wall clock from this node's clock. A positive value means that the
+/// member is ahead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClockOffset {
     pub offset_ms: i64,
-    /// It may be off by so much.
+    /// Maximum error of the offset.
     pub uncertainty_ms: u64,
 }
 
-/// A member as this node sees it at one moment.
+/// A snapshot of a member's state as seen by this node.
 #[derive(Clone, Debug)]
 pub struct ObservedMember {
     pub node: NodeId,
-    /// It counts for a majority: it is active.
+    /// Whether the member is active and therefore counts toward a majority.
     pub counts: bool,
     pub is_alive: bool,
-    /// How long ago, if ever.
+    /// Time since the member last responded, or `None` if it has never responded.
     pub last_heard: Option<Duration>,
-    /// The last one.
+    /// The member's latest report.
     pub report: Option<Arc<NodeReport>>,
     pub clock_offset: Option<ClockOffset>,
 }
 
 impl ClusterView {
-    /// Must be called within the runtime whose time counts.
+    /// Creates a view for `node`. Must be called from the runtime whose clock the view should use.
     pub fn new(node: NodeId, membership: &ClusterMembership) -> ClusterView {
         let view = ClusterView {
             inner: Arc::new(Inner {
@@ -96,7 +100,7 @@ impl ClusterView {
         view
     }
 
-    /// From now on these are the members.
+    /// Replaces the set of members.
     pub fn set_membership(&self, membership: &ClusterMembership) {
         let others = membership.members.iter().map(|member| member.node);
         let others: BTreeSet<_> = others.filter(|node| *node != self.inner.node).collect();
@@ -117,12 +121,12 @@ impl ClusterView {
         self.inner.node
     }
 
-    /// The other members.
+    /// Returns the IDs of all members except this node.
     pub(super) fn others(&self) -> Vec<NodeId> {
         self.inner.members.lock().others.keys().copied().collect()
     }
 
-    /// The other members, as they come and go.
+    /// Returns a receiver that tracks the IDs of all members except this node.
     pub(super) fn watch_others(&self) -> watch::Receiver<BTreeSet<NodeId>> {
         self.inner.others.subscribe()
     }
@@ -131,14 +135,14 @@ impl ClusterView {
         self.inner.expelled.send_replace(true);
     }
 
-    /// Returns when another member says that this node is none any more.
+    /// Waits until another member reports that this node was removed from the cluster.
     pub async fn expelled(&self) {
         let mut expelled = self.inner.expelled.subscribe();
-        // The sender lives as long as `self`.
+        // This cannot fail, because `self` owns the sender.
         let _ = expelled.wait_for(|expelled| *expelled).await;
     }
 
-    /// Whether any other member was ever heard.
+    /// Returns `true` if any other member has ever responded.
     pub fn has_heard_any(&self) -> bool {
         let members = self.inner.members.lock();
         members
@@ -147,7 +151,7 @@ impl ClusterView {
             .any(|other| other.heard_at.is_some())
     }
 
-    /// How long ago a member was heard; this node always is.
+    /// Returns the time since `node` last responded. For this node, the result is always zero.
     pub fn last_heard(&self, node: NodeId) -> Option<Duration> {
         if node == self.inner.node {
             return Some(Duration::ZERO);
@@ -157,7 +161,8 @@ impl ClusterView {
         Some(Instant::now().saturating_duration_since(heard_at))
     }
 
-    /// For how long a member was not heard; one that never was: since it is known.
+    /// Returns the time since `node` last responded or, if it has never responded, since it was
+    /// added to the view.
     pub(super) fn silence(&self, node: NodeId) -> Duration {
         let members = self.inner.members.lock();
         let other = members.others.get(&node);
@@ -172,13 +177,15 @@ impl ClusterView {
             .is_some_and(|silence| silence < SILENCE_MAX)
     }
 
-    /// Returns when a member was not heard for [`SILENCE_MAX`]. One that was never heard had as much
-    /// time since it became known here. Never for this node; at once for one that is no member.
+    /// Waits until `node` has not responded for [`SILENCE_MAX`]. For a member that has never
+    /// responded, the time is measured from when it was added to the view.
+    ///
+    /// Never completes if `node` is this node, and completes immediately if `node` is not a member.
     pub async fn silent(&self, node: NodeId) {
         if node == self.inner.node {
             return std::future::pending().await;
         }
-        // Each turn ends later than the one before, as in `cut_off`.
+        // A response moves the deadline forward, so check it again after each sleep.
         while let Some(at) = self.silent_at(node).filter(|at| *at > Instant::now()) {
             sleep_until(at).await;
         }
@@ -190,8 +197,8 @@ impl ClusterView {
         Some(other.heard_at.unwrap_or(other.known_since) + SILENCE_MAX)
     }
 
-    /// How many entries a member has not applied that another has, in the group where it lacks most, as
-    /// the other members said last.
+    /// Returns the largest number of entries by which `node` trails another member in any group,
+    /// based on the applied indexes in the latest reports of the other members.
     pub(super) fn entries_behind(&self, node: NodeId) -> u64 {
         let members = self.inner.members.lock();
         let others = members.others.values();
@@ -211,22 +218,24 @@ impl ClusterView {
         behind.max().unwrap_or(0)
     }
 
-    /// What a member said last of itself.
+    /// Returns the latest report from `node`.
     pub fn report(&self, node: NodeId) -> Option<Arc<NodeReport>> {
         let members = self.inner.members.lock();
         members.others.get(&node)?.report.clone()
     }
 
-    /// No majority of the active members, this node among them, was heard for [`SILENCE_MAX`]. Never true of
-    /// a node that is alone; one that has just started has as much time to hear somebody. Always true
-    /// of one that is no member any more.
+    /// Returns `true` if this node has not been in contact with a majority of the active members,
+    /// counting itself, for [`SILENCE_MAX`].
+    ///
+    /// A node that has just started gets the same amount of time to reach its peers. The only
+    /// member of a cluster is never cut off, and a node that has been removed always is.
     pub fn is_cut_off(&self) -> bool {
         self.cut_off_at().is_some_and(|at| at <= Instant::now())
     }
 
-    /// Returns when this node [is cut off](Self::is_cut_off).
+    /// Waits until this node [is cut off](Self::is_cut_off).
     pub async fn cut_off(&self) {
-        // Each turn ends later than the one before: whoever is heard moves the time.
+        // A response moves the deadline forward, so check it again after each sleep.
         loop {
             match self.cut_off_at() {
                 Some(at) if at <= Instant::now() => return,
@@ -236,7 +245,8 @@ impl ClusterView {
         }
     }
 
-    /// When this node will be cut off if it hears nobody any more. `None`: never, it is alone.
+    /// Returns the time at which this node will be cut off if no further responses arrive, or
+    /// `None` if it is the only member.
     fn cut_off_at(&self) -> Option<Instant> {
         if *self.inner.expelled.borrow() {
             return Some(self.inner.began);
@@ -254,7 +264,7 @@ impl ClusterView {
         Some(*last_needed + SILENCE_MAX)
     }
 
-    /// Who is alive, this node among them.
+    /// Returns the members that are alive, including this node.
     pub fn alive(&self) -> BTreeSet<NodeId> {
         let now = Instant::now();
         let members = self.inner.members.lock();
@@ -264,12 +274,13 @@ impl ClusterView {
         alive.chain([self.inner.node]).collect()
     }
 
-    /// Sees every change of who is alive, this node among them, soon after it happened.
+    /// Returns a receiver that tracks the set of live members, including this node. Changes are
+    /// published after a short delay.
     pub fn watch_alive(&self) -> watch::Receiver<BTreeSet<NodeId>> {
         self.inner.alive.subscribe()
     }
 
-    /// All members in the order of their ids. `own`: this node's report of now.
+    /// Returns the state of all members, ordered by ID. `own` is this node's current report.
     pub fn observed(&self, own: NodeReport) -> Vec<ObservedMember> {
         let now = Instant::now();
         let members = self.inner.members.lock();
@@ -289,7 +300,7 @@ impl ClusterView {
         observed
     }
 
-    /// A member answered what was sent at `sent_at`.
+    /// Records a member's response to a request that was sent at `sent_at`.
     pub(super) fn heard(
         &self,
         node: NodeId,
@@ -309,7 +320,7 @@ impl ClusterView {
         self.publish_alive();
     }
 
-    /// Tells those who watch if somebody has come or gone.
+    /// Notifies watchers if the set of live members has changed.
     pub(super) fn publish_alive(&self) {
         let alive = self.alive();
         self.inner.alive.send_if_modified(|current| {
@@ -419,7 +430,7 @@ mod tests {
         pass(600).await;
         hear(&view, 1);
         pass(900).await;
-        // 3 is gone, 1 suffices.
+        // Node 3 has timed out, but this node and node 1 still form a majority.
         assert!(!view.is_alive(NodeId(3)) && !view.is_cut_off());
         let before = Instant::now();
         view.cut_off().await;
@@ -429,7 +440,7 @@ mod tests {
         assert!(!view.is_cut_off());
     }
 
-    /// As after the process was stopped: the answer was there, but it is old.
+    /// Simulates a paused process that reads a buffered response long after it sent the request.
     #[tokio::test(start_paused = true)]
     async fn an_old_answer_proves_nothing_about_now() {
         let view = view(1, &[1, 2]);
@@ -439,7 +450,8 @@ mod tests {
         assert!(view.is_cut_off() && !view.is_alive(NodeId(2)));
     }
 
-    /// Else an operator who asks a node that has just started takes a living member for a lost one.
+    /// Without this grace period, a node that has just started would let an operator treat a
+    /// running member as lost.
     #[tokio::test(start_paused = true)]
     async fn who_was_never_heard_is_silent_only_after_a_second() {
         let view = view(1, &[1, 2, 3]);
@@ -489,7 +501,7 @@ mod tests {
         pass(900).await;
         hear(&view, 1);
         pass(200).await;
-        // Two of the three that count are needed, and this node is none of them.
+        // Two of the three active members are required, and this node is not active.
         assert!(view.is_cut_off());
         hear(&view, 2);
         assert!(!view.is_cut_off());

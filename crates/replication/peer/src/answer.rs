@@ -1,5 +1,7 @@
-//! What a node says of itself with every answer, so that nobody else's word is taken for its own: a proxy, a
-//! mesh or another service at its address answers too.
+//! Response headers that identify the responding node.
+//!
+//! A proxy, a service mesh or an unrelated service may also respond at a peer's address. These
+//! headers let the caller distinguish such responses from the peer's own.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use squorum_types::NodeId;
@@ -7,33 +9,33 @@ use tonic::{Code, Status};
 
 use crate::start::Incarnation;
 
-/// The node that answers.
+/// Header with the ID of the responding node.
 const NODE: HeaderName = HeaderName::from_static("squorum-node");
-/// The start of that node that answers.
+/// Header with the incarnation of the responding node.
 const START: HeaderName = HeaderName::from_static("squorum-start");
-/// The caller that is not served, because it was removed from the cluster.
+/// Header with the ID of a caller that is rejected because it was removed from the cluster.
 const REMOVED: HeaderName = HeaderName::from_static("squorum-removed");
 
-/// Marks an answer as given by `node`.
+/// Adds the headers that identify `node` as the sender of a response.
 pub(crate) fn sign(headers: &mut HeaderMap, node: NodeId, start: Option<Incarnation>) {
     headers.insert(NODE, value(node));
     if let Some(start) = start {
         let start = HeaderValue::from_str(&start.to_string());
-        headers.insert(START, start.expect("digits and a separator"));
+        headers.insert(START, start.expect("an incarnation is a valid header value"));
     }
 }
 
-/// Which start answers. The first release does not say it.
+/// Returns the incarnation of the responding node. Version 0.1.0 does not send this header.
 pub(crate) fn start(headers: &HeaderMap) -> Option<Incarnation> {
     headers.get(START)?.to_str().ok()?.parse().ok()
 }
 
-/// Whether a node gave this status, and not a proxy in front of it or tonic itself.
+/// Returns `true` if `status` came from a node, as opposed to a proxy or tonic itself.
 pub(crate) fn is_signed(status: &Status) -> bool {
     status.metadata().contains_key(NODE.as_str())
 }
 
-/// The answer to a former member: it was removed from the cluster.
+/// Returns the status that informs a former member that it was removed from the cluster.
 pub(crate) fn removal(node: NodeId) -> Status {
     let mut status = Status::permission_denied(removal_message(node));
     let headers = status.metadata_mut().as_mut();
@@ -41,7 +43,8 @@ pub(crate) fn removal(node: NodeId) -> Status {
     status
 }
 
-/// Who was removed, if a member says so. Members of the first release say it in words alone.
+/// Returns the ID of the removed node if `status` reports a removal. Version 0.1.0 does not send
+/// the header, so the message is parsed as a fallback and its wording must not change.
 pub(crate) fn removed(status: &Status) -> Option<NodeId> {
     if let Some(node) = status.metadata().get(REMOVED.as_str()) {
         return parse(node.to_str().ok()?);
@@ -58,7 +61,7 @@ fn removal_message(node: NodeId) -> String {
 }
 
 fn value(node: NodeId) -> HeaderValue {
-    HeaderValue::from_str(&node.to_string()).expect("a node's id is digits")
+    HeaderValue::from_str(&node.to_string()).expect("a node ID is a valid header value")
 }
 
 fn parse(text: &str) -> Option<NodeId> {

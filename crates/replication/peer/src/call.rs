@@ -10,24 +10,25 @@ use crate::answer;
 use crate::connection::Connection;
 use crate::error::ConnectError;
 
-/// Why an RPC brought no answer.
+/// An error returned by an RPC to a peer.
 #[derive(Debug, Clone, Error)]
 pub enum CallError {
-    /// The peer said no.
+    /// The peer responded with an error status.
     #[error("refused ({code:?}): {message}")]
     Rejected { code: Code, message: String },
 
-    /// A member says that `node` is no member any more.
-    #[error("refused: node {node} was removed from the cluster")]
+    /// The peer reported that `node` was removed from the cluster.
+    #[error("request rejected: node {node} was removed from the cluster")]
     Removed { node: NodeId },
 
-    /// The refusal does not say that it is the peer's. It may come from a proxy in front of the peer, a
-    /// service that has its address, this side of the connection when an answer ended early, or a node
-    /// of the first release.
+    /// The error status does not identify the peer as its sender. It may come from a proxy, from
+    /// another service at the peer's address, from the local client when a response is truncated,
+    /// or from a node running version 0.1.0.
     #[error("no answer of the peer itself ({code:?}): {message}")]
     Unsigned { code: Code, message: String },
 
-    /// The answer came under the node's name, but from another start than the one that counts here.
+    /// The response has the expected node ID but comes from an incarnation that has not been
+    /// admitted.
     #[error("{}", ConnectError::OtherStart)]
     OtherStart,
 
@@ -37,17 +38,17 @@ pub enum CallError {
         may_have_been_processed: bool,
     },
 
-    #[error("no answer within {} ms", timeout.as_millis())]
+    #[error("no response within {} ms", timeout.as_millis())]
     TimedOut { timeout: Duration },
 }
 
 impl CallError {
-    /// A member says that `node` was removed from the cluster.
+    /// Returns `true` if the error reports that `node` was removed from the cluster.
     pub fn says_removed(&self, node: NodeId) -> bool {
         matches!(self, CallError::Removed { node: removed } if *removed == node)
     }
 
-    /// The connection broke or does not work: the next caller needs another.
+    /// Returns `true` if the connection is broken or unresponsive and must be replaced.
     pub fn is_of_connection(&self) -> bool {
         match self {
             CallError::Rejected { .. }
@@ -62,8 +63,10 @@ impl CallError {
         }
     }
 
-    /// Whether the peer may have done what it was asked for. A refusal counts as "nothing was done",
-    /// unless an answer was refused for its size; the called service may define more.
+    /// Returns `true` if the peer may have executed the request.
+    ///
+    /// An error status from the peer is assumed to mean that the request had no effect, unless the
+    /// status reports an oversized response. Individual services may define further exceptions.
     pub fn may_have_been_processed(&self) -> bool {
         match self {
             CallError::Rejected { code, .. } => *code == Code::OutOfRange,
@@ -78,10 +81,10 @@ impl CallError {
     }
 }
 
-/// Reads what tonic made of an answer or a failure of the connection.
+/// Classifies a tonic status, which represents either an error response or a connection failure.
 impl From<Status> for CallError {
     fn from(status: Status) -> CallError {
-        // What was read from an answer has no source.
+        // A status that was decoded from a response has no source error.
         let Some(source) = status.source() else {
             let (code, message) = (status.code(), status.message().to_owned());
             return match answer::removed(&status) {
@@ -102,8 +105,10 @@ impl From<Status> for CallError {
     }
 }
 
-/// Runs an RPC of a client over `connection` under a deadline. If the connection breaks or the
-/// deadline passes, the connection is replaced: a dead one must not starve those who come next.
+/// Runs `rpc` on `connection` with a timeout.
+///
+/// If the connection breaks or the timeout expires, the connection is replaced so that later calls
+/// are not blocked by a dead connection.
 pub async fn call<T>(
     connection: &Connection,
     timeout: Duration,

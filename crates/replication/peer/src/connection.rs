@@ -16,14 +16,17 @@ use crate::handshake::Handshake;
 use crate::link::Link;
 use crate::peers::Identity;
 
-/// One lane to a peer, for one of tonic's generated clients. Cheap to clone; clones share the
-/// connection. Dials when it is first used, and again whenever the connection has failed.
+/// A connection to a peer on one lane, for use with a generated tonic client.
+///
+/// The connection is established on first use and again after each failure. Cloning is cheap, and
+/// clones share the underlying connection.
 #[derive(Clone)]
 pub struct Connection {
     link: Arc<Link>,
     identity: Arc<Identity>,
     target: Option<NodeId>,
-    /// Answers count from any start of the target, not only from the admitted one.
+    /// Whether to accept responses from any incarnation of the target, instead of only the admitted
+    /// one.
     to_any_start: bool,
 }
 
@@ -41,7 +44,8 @@ impl Connection {
         }
     }
 
-    /// For asking who is there: answers from any start of the member are accepted.
+    /// Returns a connection that accepts responses from any incarnation of the member. Identity
+    /// checks use this to contact incarnations that have not been admitted.
     #[must_use]
     pub fn to_any_start(self) -> Connection {
         let to_any_start = true;
@@ -51,12 +55,14 @@ impl Connection {
         }
     }
 
-    /// The connection that is used now, so that a failure found later can be pinned on it.
+    /// Returns the generation of the current underlying connection, so that a later failure can be
+    /// attributed to it.
     pub fn generation(&self) -> u64 {
         self.link.generation()
     }
 
-    /// The connection of that generation failed, or did not answer in time: it is used no more.
+    /// Reports that the underlying connection with this generation failed or timed out. That
+    /// connection is not used for any new request.
     pub fn failed(&self, generation: u64) {
         self.link.failed(generation);
     }

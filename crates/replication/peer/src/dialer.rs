@@ -13,15 +13,16 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
 pub type BoxedIo = Box<dyn Io>;
 
-/// Seam: how an address becomes a byte stream. [`TcpDialer`] is the real one; simulations bring
-/// their own.
+/// Opens byte streams to peer addresses. Nodes use [`TcpDialer`], and simulations provide their own
+/// implementation.
 pub trait Dialer: Send + Sync + 'static {
-    /// Connects to `address`, which is a `host:port`. Whoever calls sets the deadline.
+    /// Connects to `address`, which has the form `host:port`. The caller is responsible for
+    /// applying a timeout.
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>>;
 }
 
-/// Dials over TCP. Names are resolved at every attempt: a container that restarts may have another
-/// address.
+/// A [`Dialer`] that opens TCP connections. Host names are resolved on every attempt, because a
+/// container may get a new IP address when it restarts.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TcpDialer;
 
@@ -37,7 +38,7 @@ impl Dialer for TcpDialer {
     }
 }
 
-/// Dials under a deadline.
+/// Applies a timeout to a connection attempt.
 pub(crate) async fn dial(
     dialing: BoxFuture<'static, io::Result<BoxedIo>>,
     timeout: Duration,

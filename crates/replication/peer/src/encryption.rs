@@ -1,7 +1,8 @@
-//! TLS between nodes, beside plain connections for as long as some node needs those.
+//! TLS for connections between nodes, with a plaintext fallback while TLS is being rolled out.
 //!
-//! Who dials tries TLS first, so that nodes can get their certificates one by one. Once the cluster has noted that every
-//! member reaches every other by TLS, no plain connection is made or taken any more.
+//! A node with a certificate tries TLS first and falls back to plaintext, so certificates can be
+//! installed one node at a time. Once the cluster has recorded that all members reach each other
+//! over TLS, nodes no longer open or accept plaintext connections.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,23 +28,25 @@ use crate::dialer::{BoxedIo, Dialer};
 use crate::plain_stream::PlainStream;
 use crate::strangers::Strangers;
 
-/// TLS begins with a record of this type, which begins no connection of HTTP/2.
+/// The first byte of a TLS handshake. An HTTP/2 connection never starts with this byte.
 const HANDSHAKE: u8 = 22;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Default maximum number of concurrent handshakes of incoming connections.
+/// Default maximum number of concurrent TLS handshakes on incoming connections.
 pub const HANDSHAKES_MAX: usize = 256;
-/// Verified is what a certificate says of its node, not the host that was dialled.
+/// Placeholder server name. Peers are verified by the node identity in their certificate, not by
+/// the host name that was dialed.
 const ANY_HOST: &str = "node.squorum";
 
-/// How this node encrypts what it says to others. Cheap to clone.
+/// This node's TLS configuration and state for connections to its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct Encryption(Arc<Shared>);
 
 struct Shared {
     identity: NodeIdentity,
     is_required: AtomicBool,
-    /// What became of the last dial to each address: nothing, or why it is not encrypted.
-    // Held for a lookup or an insertion.
+    /// The result of the last TLS handshake with each address: `None` on success, or the error
+    /// message.
+    // This lock is held only for a single lookup or insertion.
     dialled: Mutex<BTreeMap<String, Option<String>>>,
 }
 
@@ -60,7 +63,8 @@ impl Encryption {
         &self.0.identity
     }
 
-    /// Ends all plain connections, and from now on makes and takes none.
+    /// Makes TLS mandatory. Existing plaintext connections are closed, and new ones are neither
+    /// opened nor accepted.
     pub fn require(&self) {
         self.0.is_required.store(true, Ordering::Relaxed);
         self.0.dialled.lock().retain(|_, reason| reason.is_none());
@@ -70,7 +74,7 @@ impl Encryption {
         self.0.is_required.load(Ordering::Relaxed)
     }
 
-    /// Whether the last connection to an address was encrypted.
+    /// Returns `true` if the last connection to `address` used TLS.
     pub fn has_reached(&self, address: &str) -> bool {
         self.0
             .dialled
@@ -79,7 +83,7 @@ impl Encryption {
             .is_some_and(Option::is_none)
     }
 
-    /// Addresses whose last handshake failed, and why.
+    /// Returns each address whose last TLS handshake failed, together with the error message.
     pub fn failed_handshakes(&self) -> Vec<(String, String)> {
         let dialled = self.0.dialled.lock();
         let all = dialled.iter();
@@ -98,23 +102,24 @@ impl Encryption {
                 Err(error)
             }
             Err(Failure::Handshake(error)) if self.is_required() => {
-                // Other errors are those of a node that has just ended.
+                // Other kinds of error only mean that the peer has just stopped.
                 if error.kind() == io::ErrorKind::InvalidData && self.note(address, &error) {
-                    tracing::warn!(address, %error, "cannot speak TLS to a node");
+                    tracing::warn!(address, %error, "could not establish a TLS connection to a peer");
                 }
                 Err(error)
             }
             Err(Failure::Handshake(error)) => {
                 let stream = PlainStream::new(dial(address).await?, self.clone())?;
                 if self.note(address, &error) {
-                    tracing::info!(address, %error, "speaks to a node without TLS");
+                    tracing::info!(address, %error, "connected to a peer without TLS");
                 }
                 Ok(Box::new(stream))
             }
         }
     }
 
-    /// Notes a failed handshake. Returns whether it is the first one in a row.
+    /// Records a failed handshake. Returns `true` unless the previous handshake with `address` also
+    /// failed.
     fn note(&self, address: &str, error: &io::Error) -> bool {
         let mut dialled = self.0.dialled.lock();
         let last = dialled.insert(address.to_owned(), Some(error.to_string()));
@@ -147,9 +152,9 @@ impl Encryption {
 }
 
 enum Failure {
-    /// Nobody is there.
+    /// The TCP connection could not be established.
     Unreached(io::Error),
-    /// Somebody is, and speaks no TLS that counts here.
+    /// The TCP connection was established, but the TLS handshake failed.
     Handshake(io::Error),
 }
 
@@ -166,8 +171,11 @@ impl Dialer for Encryption {
     }
 }
 
-/// The connections that a listener accepts, after their handshakes, of which at most `handshakes_max`
-/// run at a time. At that limit, the oldest handshake is abandoned in favour of the next connection.
+/// Returns a stream of the connections that `listener` accepts, after their TLS handshakes have
+/// completed.
+///
+/// At most `handshakes_max` handshakes run concurrently. When the limit is reached, the oldest
+/// handshake is aborted so that a new connection can be accepted.
 pub fn accept_encrypted(
     listener: TcpListener,
     encryption: Encryption,

@@ -4,41 +4,42 @@ use std::sync::Arc;
 use squorum_types::NodeId;
 use thiserror::Error;
 
-/// Why there is no connection to ask for.
+/// An error returned when a connection to a peer cannot be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum PeerError {
     #[error("the address of node {} is not known", .0.0)]
     UnknownNode(NodeId),
 }
 
-/// Why a request got no answer.
+/// An error returned when a request to a peer produces no usable response.
 #[derive(Debug, Clone, Error)]
 pub enum ConnectError {
-    /// Not dialled, because the last attempt failed a moment ago.
-    #[error("the peer did not answer a moment ago")]
+    /// No connection was attempted, because the backoff after the last failure has not expired.
+    #[error("waiting to reconnect after a recent connection failure")]
     Paused,
 
-    #[error("cannot connect: {0}")]
+    #[error("could not connect: {0}")]
     Dial(Arc<io::Error>),
 
-    /// The peer closed the connection before the request was on it.
+    /// The peer closed the connection before the request was sent.
     #[error("the connection closed before the request was sent")]
     NotSent,
 
-    #[error("too many requests are under way on this connection")]
+    #[error("too many requests are in flight on this connection")]
     Busy,
 
-    /// The request was sent, or a part of it.
-    #[error("the connection broke: {0}")]
+    /// The connection failed after all or part of the request was sent.
+    #[error("connection lost: {0}")]
     Broken(Arc<hyper::Error>),
 
-    /// Another start of the node answered, which does not count.
-    #[error("another start of the node answers than the one that is a member, or a copy of it")]
+    /// The response came from an incarnation of the node that has not been admitted.
+    #[error("the response came from an unverified process, which may be a restarted member or a \
+         copy of one")]
     OtherStart,
 }
 
 impl ConnectError {
-    /// Whether the peer may have done what it was asked for.
+    /// Returns `true` if the peer may have executed the request.
     pub fn may_have_been_processed(&self) -> bool {
         matches!(self, ConnectError::Broken(_) | ConnectError::OtherStart)
     }

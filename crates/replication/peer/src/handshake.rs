@@ -6,29 +6,32 @@ use squorum_types::NodeId;
 
 use crate::start::Incarnation;
 
-/// What both sides of a connection must speak: the messages in `/proto` and how they are used.
-/// Messages may grow fields without a new version.
+/// The version of the peer protocol, which covers the messages in `proto/` and their semantics.
+/// Both sides of a connection must use the same version. Adding a field to a message does not
+/// require a new version.
 pub const PROTOCOL_VERSION: u32 = 1;
 
 const HEADER: HeaderName = HeaderName::from_static("squorum-greeting");
 
-/// Who calls whom, told with every RPC in one header:
-/// `version;feature level;caller;target or -;cluster or -`, then the caller's [`Incarnation`] if it counts them.
+/// The identities of the caller and the intended recipient, sent in a header with every RPC.
+///
+/// The format is `version;feature level;caller;target;cluster`, followed by the caller's
+/// [`Incarnation`] if it has one. An unknown target or cluster is written as `-`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Handshake {
     pub protocol_version: u32,
-    /// The highest feature level that the caller's program has.
+    /// The highest feature level that the caller's binary supports.
     pub feature_level: u32,
     pub caller: NodeId,
-    /// Whom the caller believes to call, if it knows.
+    /// The ID of the node that the caller expects to reach, if known.
     pub target: Option<NodeId>,
-    /// The caller's cluster, if it is in one.
+    /// The caller's cluster ID, if the caller is in a cluster.
     pub cluster: Option<[u8; 16]>,
-    /// The caller's start. The first release does not tell it.
+    /// The caller's incarnation. Version 0.1.0 does not send it.
     pub start: Option<Incarnation>,
 }
 
-/// Who called, if the RPC came through [`serve`](crate::serve).
+/// Returns the caller's node ID if the request was received through [`serve`](crate::serve).
 pub fn caller<T>(request: &tonic::Request<T>) -> Option<NodeId> {
     let handshake = request.extensions().get::<Handshake>();
     handshake.map(|handshake| handshake.caller)
@@ -37,17 +40,17 @@ pub fn caller<T>(request: &tonic::Request<T>) -> Option<NodeId> {
 impl Handshake {
     pub(crate) fn insert_into(&self, headers: &mut HeaderMap) {
         let text = HeaderValue::from_str(&self.to_string());
-        headers.insert(HEADER, text.expect("digits and separators"));
+        headers.insert(HEADER, text.expect("a handshake is a valid header value"));
     }
 
     pub(crate) fn read_from(headers: &HeaderMap) -> Result<Handshake, String> {
-        let value = headers.get(HEADER).ok_or("the caller did not greet")?;
+        let value = headers.get(HEADER).ok_or("the request has no handshake header")?;
         let handshake = value.to_str().ok().and_then(|text| text.parse().ok());
-        handshake.ok_or_else(|| "the caller's greeting is malformed".to_string())
+        handshake.ok_or_else(|| "the handshake header is malformed".to_string())
     }
 
-    /// Whether a node that is `node` of `cluster` may serve the caller; if not, what differs.
-    /// `for_members`: the call is for members of the same cluster alone.
+    /// Checks whether `node`, a member of `cluster`, may serve the caller. The error describes the
+    /// mismatch. `for_members` restricts the request to members of the same cluster.
     pub(crate) fn check(
         &self,
         node: NodeId,
@@ -56,29 +59,30 @@ impl Handshake {
     ) -> Result<(), String> {
         if self.protocol_version != PROTOCOL_VERSION {
             return Err(format!(
-                "node {node} speaks protocol version {PROTOCOL_VERSION}, the caller {}",
+                "node {node} uses protocol version {PROTOCOL_VERSION}, but the caller uses \
+                 version {}",
                 self.protocol_version
             ));
         }
         if self.target.is_some_and(|target| target != node) {
-            return Err(format!("this is node {node}, the caller calls another"));
+            return Err(format!("this is node {node}, but the request is addressed to another node"));
         }
         if !for_members {
             return Ok(());
         }
         let (Some(own), Some(callers)) = (cluster, self.cluster) else {
             let who = if cluster.is_none() { "node" } else { "caller" };
-            return Err(format!("the {who} is in no cluster yet"));
+            return Err(format!("the {who} is not in a cluster yet"));
         };
         if own != callers {
             return Err(format!(
-                "node {node} is in cluster {:032x}, the caller in cluster {:032x}",
+                "node {node} is in cluster {:032x}, but the caller is in cluster {:032x}",
                 u128::from_be_bytes(own),
                 u128::from_be_bytes(callers)
             ));
         }
         if self.target.is_none() {
-            return Err("the caller does not say whom it calls".to_string());
+            return Err("the request does not specify a target node".to_string());
         }
         Ok(())
     }
@@ -106,7 +110,8 @@ impl fmt::Display for Handshake {
 impl FromStr for Handshake {
     type Err = ();
 
-    /// Fields beyond those that this version knows are left to later ones: the version decides.
+    /// Parses a handshake header. Unknown trailing fields are ignored so that later versions can
+    /// add fields. Only the protocol version determines compatibility.
     fn from_str(text: &str) -> Result<Handshake, ()> {
         let mut fields = text.splitn(6, ';');
         let mut field = || fields.next().ok_or(());
@@ -195,7 +200,7 @@ mod tests {
             protocol_version: 2,
             ..HANDSHAKE
         };
-        assert!(check(newer, false).contains("version 1, the caller 2"));
+        assert!(check(newer, false).contains("version 1, but the caller uses version 2"));
         let misled = Handshake {
             target: Some(NodeId(9)),
             ..HANDSHAKE
@@ -211,14 +216,14 @@ mod tests {
             cluster: None,
             ..HANDSHAKE
         };
-        assert!(check(homeless, true).contains("caller is in no cluster"));
+        assert!(check(homeless, true).contains("caller is not in a cluster"));
         let vague = Handshake {
             target: None,
             ..HANDSHAKE
         };
-        assert!(check(vague, true).contains("whom it calls"));
+        assert!(check(vague, true).contains("does not specify a target node"));
         assert_eq!(check(vague, false), "");
         let unfounded = HANDSHAKE.check(NodeId(8), None, true);
-        assert!(unfounded.unwrap_err().contains("node is in no cluster"));
+        assert!(unfounded.unwrap_err().contains("node is not in a cluster"));
     }
 }

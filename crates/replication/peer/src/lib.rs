@@ -1,30 +1,32 @@
-//! Connections between nodes: who is called, over which connection, and who may call.
+//! gRPC transport between nodes: addressing, connection management and caller verification.
 //!
 //! ```text
-//!   generated client ──► Connection ──► Link: one HTTP/2 connection ──► Dialer (TCP, or a simulation)
-//!                            ▲ greeting      dials when used, replaced
-//!                            │               at its first failure
+//!   generated client ──► Connection ──► Link: one HTTP/2 connection ──► Dialer (TCP or simulated)
+//!                            ▲ handshake     opened on first use,
+//!                            │               replaced after a failure
 //!   Peers: addresses, lanes ─┘
 //!
-//!   incoming ──► serve: checks the greeting of every RPC ──► Services
+//!   incoming ──► serve: checks the handshake of every RPC ──► Services
 //! ```
 //!
-//! A peer is reached over several [`Lane`]s, each with a connection of its own, so that a heartbeat
-//! never stands behind a snapshot. What is called and answered is the callers' own business: this
-//! crate carries tonic's generated clients and servers.
+//! Traffic to a peer is divided into [`Lane`]s with separate connections, so that a heartbeat is
+//! never queued behind a snapshot. This crate only provides the transport for generated tonic
+//! clients and servers. The services are defined by the crates that use it.
 //!
-//! Rules that it rests on:
+//! # Guarantees
 //!
-//! 1. A connection that failed or missed a deadline is never used for another call. Calls that are
-//!    under way on it may still end.
-//! 2. Until a peer answers again, it is dialled with a growing pause, which stays below
-//!    [`PAUSE_MAX`]: a node that restarts is found at once. Calls within a pause fail at once.
-//! 3. Every RPC tells who calls whom ([`Handshake`]), and the server checks it before any handler
-//!    sees the call: connections outlive what was true when they were made.
-//! 4. Every answer tells which node gives it. An answer from anybody else at its address means only
-//!    that the outcome is unknown.
-//! 5. A member is one process: the [`Incarnation`] that was admitted. Another process under the same name,
-//!    for example a copy of the node, is not served, and its answers do not count.
+//! 1. A connection that has failed or timed out is never used for a new call. Calls that are
+//!    already in flight on it may still complete.
+//! 2. Reconnection uses exponential backoff, capped at [`BACKOFF_MAX`] so that a restarted node is
+//!    found quickly. Calls made during a backoff period fail immediately.
+//! 3. Every RPC carries a [`Handshake`] that identifies the caller and the target, and the server
+//!    checks it before invoking a handler. The check is made per RPC because membership can change
+//!    during the lifetime of a connection.
+//! 4. Every response identifies the node that sent it. If anything else responds at the peer's
+//!    address, the outcome of the call is unknown.
+//! 5. Each member is represented by one process, its admitted [`Incarnation`]. Requests and
+//!    responses from any other process with the same node ID, such as a copy of the node, are
+//!    rejected.
 
 mod answer;
 mod call;
@@ -53,6 +55,6 @@ pub use self::server::{accept, serve};
 pub use self::services::{CONNECTIONS_MAX, Services};
 pub use self::start::Incarnation;
 
-/// Largest message between nodes, in bytes. Clients and servers have to be told
-/// (`max_decoding_message_size`), because tonic's own limit is lower.
+/// Maximum size of a message between nodes, in bytes. Clients and servers must pass this value to
+/// `max_decoding_message_size`, because tonic's default limit is lower.
 pub const MESSAGE_BYTES_MAX: usize = 16 << 20;

@@ -1,10 +1,11 @@
-//! One HTTP/2 connection to a peer, dialled when it is needed.
+//! A lazily established HTTP/2 connection to a peer.
 //!
-//! Invariants:
-//! 1. At most one dial is under way, and everybody who wants the connection waits for it.
-//! 2. A generation that was reported as failed is never handed out again.
-//! 3. The pause between dials grows until the peer has answered a request: accepting a connection
-//!    is no sign of life, because the kernel does it for a process that is stopped.
+//! # Invariants
+//!
+//! 1. At most one connection attempt is in progress, and all requests wait for that attempt.
+//! 2. A connection generation that has been reported as failed is never used again.
+//! 3. The backoff between attempts grows until the peer responds to a request. A successful connect
+//!    does not reset it, because the kernel accepts connections even for a stopped process.
 
 use std::fmt;
 use std::io;
@@ -29,18 +30,19 @@ use crate::error::ConnectError;
 use crate::peers::Lane;
 use crate::server::HandleExecutor;
 
-/// Longest pause between two attempts to connect.
+/// Maximum delay between two connection attempts.
 pub const PAUSE_MAX: Duration = Duration::from_millis(250);
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 
 const DIAL_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// A connection that is silent for so long is asked for a sign of life.
+/// Idle time after which a keep-alive ping is sent on a connection.
 const PING_INTERVAL: Duration = Duration::from_millis(400);
 
 impl Lane {
-    /// How long the sign of life may take. On a slow link it stands behind what was sent before,
-    /// and a connection that is only slow must not be given up again and again.
+    /// Returns the timeout for keep-alive pings on this lane. A ping is queued behind data that was
+    /// sent earlier, so bulk lanes need a longer timeout to avoid repeatedly closing a connection
+    /// that is merely slow.
     const fn ping_timeout(self) -> Duration {
         match self {
             Lane::Control | Lane::Request => Duration::from_millis(600),
@@ -50,14 +52,15 @@ impl Lane {
     }
 }
 
-/// Most requests of one connection whose answers have not begun.
+/// Maximum number of requests per connection that are waiting for response headers.
 const REQUESTS_MAX: usize = 4096;
 
-/// Bytes that may be on their way to a receiver that does not read: of one call, and of all calls
-/// of a connection. Few enough that a link of 1 MB/s passes them within [`Lane::ping_timeout`].
+/// HTTP/2 flow control windows for one stream and for a whole connection. They are small enough
+/// that a 1 MB/s link can drain them within [`Lane::ping_timeout`].
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
-/// Entries have up to some MiB; in many small frames they would cost more.
+/// Maximum HTTP/2 frame size. Entries can be several MiB, and splitting them into small frames
+/// would add overhead.
 pub(crate) const FRAME_BYTES_MAX: u32 = 256 << 10;
 
 pub(crate) type Sender = SendRequest<Body>;
@@ -107,7 +110,7 @@ impl Link {
         }
     }
 
-    /// From now on the peer is there. An unchanged address keeps the connection.
+    /// Sets the peer's address. The existing connection is retained if the address is unchanged.
     pub(crate) fn set_address(&self, address: &str) {
         let mut state = self.state.lock();
         if state.address != address {
@@ -118,7 +121,7 @@ impl Link {
         }
     }
 
-    /// The generation that a request which begins now will use.
+    /// Returns the generation of the connection that the next request will use.
     pub(crate) fn generation(&self) -> u64 {
         let state = self.state.lock();
         match state.phase {
@@ -127,8 +130,8 @@ impl Link {
         }
     }
 
-    /// The connection of `generation`, or an older one, failed or did not answer in time: the next
-    /// request dials anew, after a pause.
+    /// Discards the current connection after a failure or timeout, unless it is newer than
+    /// `generation`. The next request reconnects after a backoff.
     pub(crate) fn failed(&self, generation: u64) {
         let mut state = self.state.lock();
         if state.generation <= generation && !matches!(state.phase, Phase::Idle) {
@@ -137,7 +140,8 @@ impl Link {
         }
     }
 
-    /// The connection of `generation` was closed properly: the next request dials anew.
+    /// Discards the connection with this generation after a clean close. The next request
+    /// reconnects without a backoff.
     fn closed(&self, generation: u64) {
         let mut state = self.state.lock();
         if state.generation == generation {
@@ -151,7 +155,7 @@ impl Link {
         state.not_before = None;
     }
 
-    /// Sends a request and waits until its answer begins.
+    /// Sends a request and waits for the response headers.
     pub(crate) async fn send(
         self: Arc<Self>,
         mut request: Request<Body>,
@@ -160,7 +164,8 @@ impl Link {
             .requests
             .try_acquire()
             .map_err(|_| ConnectError::Busy)?;
-        // The connection may have been closed since it was last used; then the request comes back.
+        // The connection may have been closed since its last use. In that case, hyper returns the
+        // unsent request and it is retried once.
         for _ in 0..2 {
             let (generation, mut sender) = self.open().await?;
             match sender.try_send_request(request).await {
@@ -183,7 +188,7 @@ impl Link {
         Err(ConnectError::NotSent)
     }
 
-    /// `uri` with the scheme and the host that HTTP/2 wants.
+    /// Returns `uri` with the scheme and authority that HTTP/2 requires.
     pub(crate) fn absolute(&self, uri: Uri) -> Uri {
         let authority = self.state.lock().address.parse::<Authority>().ok();
         let mut parts = uri.into_parts();
@@ -214,7 +219,8 @@ impl Link {
         dialing.await.map(|sender| (generation, sender))
     }
 
-    /// Dials in a task of its own, so that a caller whose deadline is short does not spoil it.
+    /// Starts a connection attempt in a separate task, so that a caller with a short timeout does
+    /// not cancel the attempt for other callers.
     fn start_dial(self: &Arc<Self>, generation: u64, address: &str) -> Dialing {
         let dialing = self.dialer.dial(address);
         let (link, runtime) = (Arc::clone(self), self.runtime.clone());
@@ -226,7 +232,7 @@ impl Link {
         });
         task.map(|result| {
             result.unwrap_or_else(|_| {
-                let stopped = io::Error::other("the runtime stopped");
+                let stopped = io::Error::other("the runtime has shut down");
                 Err(ConnectError::Dial(Arc::new(stopped)))
             })
         })
@@ -246,12 +252,13 @@ impl Link {
                 let is_first = state.pause == PAUSE_MIN;
                 state.grow_pause();
                 let address = &state.address;
-                // A peer that is away is dialled several times a second.
+                // An unreachable peer is retried several times per second, so log only the first
+                // failure at debug level.
                 if is_first {
-                    tracing::debug!(address, %error, "no connection");
+                    tracing::debug!(address, %error, "could not connect to a peer");
                 } else {
                     let pause_ms = state.pause.as_millis();
-                    tracing::trace!(address, %error, pause_ms, "still no connection");
+                    tracing::trace!(address, %error, pause_ms, "could not reconnect to a peer");
                 }
             }
         }
@@ -295,10 +302,11 @@ async fn connect(
         .handshake(TokioIo::new(io))
         .await
         .map_err(|error| dial_error(io::Error::other(error)))?;
-    // Ends when the peer closes it, when it is silent for too long, or when nobody uses it.
+    // The task exits when the peer closes the connection, a ping times out or all senders are
+    // dropped.
     runtime.spawn(async move {
         if let Err(error) = connection.await {
-            tracing::debug!(%error, "a connection to a peer ended");
+            tracing::debug!(%error, "outgoing peer connection closed");
         }
     });
     Ok(sender)

@@ -14,21 +14,21 @@ use crate::handshake::{Handshake, PROTOCOL_VERSION};
 use crate::link::Link;
 use crate::start::Incarnation;
 
-/// What a call is for. Each lane to a peer is a connection of its own, so that none waits for
-/// another's bytes.
+/// A class of traffic between nodes. Each lane to a peer has its own connection, so traffic on one
+/// lane cannot block another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lane {
-    /// Heartbeats and votes: small, and late ones cost elections.
+    /// Heartbeats and votes. These messages are small, and delaying them can trigger an election.
     Control,
     Append,
     Snapshot,
-    /// What gateways ask of leaders.
+    /// Requests from gateways to leaders.
     Request,
 }
 
 const LANES: [Lane; 4] = [Lane::Control, Lane::Append, Lane::Snapshot, Lane::Request];
 
-/// Who this node is, and where the others are. A cheap handle.
+/// This node's identity and the addresses of its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct Peers {
     inner: Arc<Inner>,
@@ -43,21 +43,22 @@ struct Inner {
 
 struct Peer {
     address: String,
-    /// One per lane, in the order of [`LANES`].
+    /// One link per lane, in the order of [`LANES`].
     links: [Arc<Link>; LANES.len()],
 }
 
-/// What this node says of itself.
+/// The identity that this node presents to its peers, and the state used to verify theirs.
 pub(crate) struct Identity {
     pub(crate) node: NodeId,
     feature_level: u32,
     cluster: Mutex<Option<[u8; 16]>>,
     start: OnceLock<Incarnation>,
-    /// Former members.
+    /// The nodes that have been removed from the cluster.
     expelled: Mutex<BTreeSet<NodeId>>,
-    /// The start of each other member that counts, as far as one is known.
+    /// The admitted incarnation of each peer, where known.
     admitted: Mutex<BTreeMap<NodeId, Incarnation>>,
-    /// No node runs the first release any more, which does not tell its start.
+    /// Whether peers must send an incarnation. Set once no member can run version 0.1.0, which does
+    /// not send one.
     all_tell_starts: AtomicBool,
 }
 
@@ -74,7 +75,7 @@ impl Identity {
         self.start.get().copied()
     }
 
-    /// Whether who says that it is `node`, by this start of it, is taken for it.
+    /// Returns `true` if a process with this incarnation is accepted as `node`.
     pub(crate) fn counts(&self, node: NodeId, start: Option<Incarnation>) -> bool {
         let admitted = self.admitted.lock().get(&node).copied();
         match (admitted, start) {
@@ -97,8 +98,10 @@ impl Identity {
 }
 
 impl Peers {
-    /// Must be called within the runtime that shall carry the connections. `feature_level`: the
-    /// highest that this program has.
+    /// Creates an empty address book for `node`. `feature_level` is the highest level that this
+    /// binary supports.
+    ///
+    /// Must be called from the runtime that will drive the connections.
     pub fn new(node: NodeId, feature_level: u32, dialer: Arc<dyn Dialer>) -> Peers {
         let identity = Identity {
             node,
@@ -123,8 +126,8 @@ impl Peers {
         self.inner.identity.node
     }
 
-    /// This node is in `cluster`. Before this call it serves and reaches only what needs no
-    /// cluster.
+    /// Sets this node's cluster ID. Until then, the node can only serve and call services that are
+    /// open to non-members.
     pub fn set_cluster(&self, cluster: [u8; 16]) {
         *self.inner.identity.cluster.lock() = Some(cluster);
     }
@@ -133,17 +136,22 @@ impl Peers {
         self.inner.identity.cluster()
     }
 
-    /// Tells others from now on which start of this node it is. Once.
+    /// Sets the incarnation that this node sends with every request and response.
+    ///
+    /// # Panics
+    ///
+    /// Panics if called more than once.
     pub fn set_start(&self, start: Incarnation) {
         let is_first = self.inner.identity.start.set(start).is_ok();
-        assert!(is_first, "a process is one start");
+        assert!(is_first, "the incarnation is set only once per process");
     }
 
     pub fn start(&self) -> Option<Incarnation> {
         self.inner.identity.start()
     }
 
-    /// From now on this start of a member counts, and no other. As long as none was admitted, all do.
+    /// Accepts `incarnation` as the only valid incarnation of `node`. Until an incarnation has been
+    /// admitted for a member, all of its incarnations are accepted.
     pub fn admit(&self, node: NodeId, start: Incarnation) {
         self.inner.identity.admitted.lock().insert(node, start);
     }
@@ -152,18 +160,20 @@ impl Peers {
         self.inner.identity.admitted.lock().get(&node).copied()
     }
 
-    /// Whether who says that it is `node`, by this start of it, is taken for it.
+    /// Returns `true` if a process with this incarnation is accepted as `node`.
     pub fn counts(&self, node: NodeId, start: Option<Incarnation>) -> bool {
         self.inner.identity.counts(node, start)
     }
 
-    /// From now on a member whose start was admitted counts only if it tells its start.
+    /// Stops accepting messages without an incarnation from members that have an admitted
+    /// incarnation.
     pub fn expect_starts(&self) {
         let all_tell_starts = &self.inner.identity.all_tell_starts;
         all_tell_starts.store(true, Ordering::Relaxed);
     }
 
-    /// `node` is reached at `address`, a `host:port`. An unchanged address keeps connections.
+    /// Sets the address of `node`, in the form `host:port`. Existing connections are retained if
+    /// the address is unchanged.
     pub fn set_address(&self, node: NodeId, address: String) {
         let mut book = self.inner.book.lock();
         let peer = book.entry(node).or_insert_with(|| Peer {
@@ -176,7 +186,8 @@ impl Peers {
         peer.address = address;
     }
 
-    /// A former member: it is not reached any more, and is told so when it calls.
+    /// Marks `node` as removed from the cluster. Its address is deleted, and its requests are
+    /// rejected with a status that reports the removal.
     pub fn expel(&self, node: NodeId) {
         self.inner.identity.expelled.lock().insert(node);
         self.inner.identity.admitted.lock().remove(&node);
@@ -188,7 +199,8 @@ impl Peers {
         book.get(&node).map(|peer| peer.address.clone())
     }
 
-    /// A lane to a node whose address is known. It follows changes of the address.
+    /// Returns a connection to `node` on the given lane. The connection follows later changes of
+    /// the node's address.
     pub fn connection(&self, node: NodeId, lane: Lane) -> Result<Connection, PeerError> {
         let book = self.inner.book.lock();
         let peer = book.get(&node).ok_or(PeerError::UnknownNode(node))?;
@@ -197,15 +209,16 @@ impl Peers {
         Ok(Connection::new(link, identity, Some(node)))
     }
 
-    /// A new connection to an address where a member may be that was elsewhere.
+    /// Creates a separate connection to `node` at `address`, to check whether the member has moved
+    /// there.
     pub fn connection_at(&self, node: NodeId, address: &str) -> Connection {
         let identity = Arc::clone(&self.inner.identity);
         let link = self.link(address, Lane::Request);
         Connection::new(Arc::new(link), identity, Some(node))
     }
 
-    /// A new connection to an address, whoever is there: seeds, before the cluster is founded.
-    /// Reaches only services for anyone.
+    /// Creates a connection to an unidentified node at `address`, such as a seed during bootstrap.
+    /// The connection can only call services that are open to non-members.
     pub fn connection_to(&self, address: &str) -> Connection {
         let identity = Arc::clone(&self.inner.identity);
         Connection::new(Arc::new(self.link(address, Lane::Control)), identity, None)

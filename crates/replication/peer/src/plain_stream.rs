@@ -7,7 +7,7 @@ use tokio::net::TcpStream;
 
 use crate::Encryption;
 
-/// A connection without TLS, which carries no byte more once the cluster requires TLS.
+/// A plaintext connection whose reads and writes fail once the cluster requires TLS.
 pub(crate) struct PlainStream {
     stream: TcpStream,
     encryption: Encryption,
@@ -22,7 +22,7 @@ impl PlainStream {
 
     fn allowed(&mut self) -> io::Result<Pin<&mut TcpStream>> {
         match self.encryption.is_required() {
-            true => Err(io::Error::other("the cluster has ended plain connections")),
+            true => Err(io::Error::other("the cluster requires TLS between nodes")),
             false => Ok(Pin::new(&mut self.stream)),
         }
     }

@@ -1,4 +1,4 @@
-//! Serves the RPCs of other nodes.
+//! The gRPC server for the peer port.
 
 use std::future::Future;
 use std::io;
@@ -35,24 +35,25 @@ use crate::peers::{Identity, Peers};
 use crate::services::Services;
 use crate::strangers::Strangers;
 
-/// A peer connects only when it has a request. A connection without one is closed after this time, so
-/// that idle strangers cannot occupy the port.
+/// Time after which a connection that has not sent any request is closed, so that idle connections
+/// cannot exhaust the port. Peers connect only when they have a request to send.
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Most calls of one connection that are under way.
+/// Maximum number of concurrent calls per connection.
 const STREAMS_MAX: u32 = 1024;
 
-/// Callers look after their connections themselves; this only clears what they left behind.
+/// Interval between server-side pings. Clients monitor their own connections, so these pings only
+/// clean up abandoned ones.
 const PING_INTERVAL: Duration = Duration::from_secs(5);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long calls that are under way may go on after the shutdown began.
+/// Time that in-flight calls are given to complete during shutdown.
 const GRACE: Duration = Duration::from_millis(500);
 
-/// Pause after an accept that failed, because there are no file descriptors for example.
+/// Delay after a failed accept, for example when the process has run out of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(10);
 
-/// Serves until `shutdown`, then lets calls that are under way end for a moment.
+/// Serves `services` until `shutdown` completes, then waits briefly for in-flight calls to finish.
 pub async fn serve(
     peers: Peers,
     incoming: impl Stream<Item = io::Result<BoxedIo>> + Send,
@@ -86,10 +87,10 @@ pub async fn serve(
                     strangers.push(connections.spawn_on(connection, peers.runtime()), is_member);
                 }
                 Some(Err(error)) if is_of_one_connection(&error) => {
-                    tracing::debug!(%error, "a peer's connection ended before it was accepted");
+                    tracing::debug!(%error, "peer connection closed before it was accepted");
                 }
                 Some(Err(error)) => {
-                    tracing::warn!(%error, "cannot accept a peer's connection");
+                    tracing::warn!(%error, "could not accept a peer connection");
                     tokio::time::sleep(ACCEPT_PAUSE).await;
                 }
                 None => break,
@@ -102,7 +103,7 @@ pub async fn serve(
     connections.shutdown().await;
 }
 
-/// The connections that a listener accepts.
+/// Returns a stream of the plaintext connections that `listener` accepts.
 pub fn accept(listener: TcpListener) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     stream::unfold(listener, async |listener| {
         let accepted = listener.accept().await.and_then(|(stream, _)| {
@@ -151,11 +152,12 @@ async fn serve_connection(
         () = unused => return,
     };
     if let Err(error) = result {
-        tracing::debug!(%error, "a connection of a peer ended");
+        tracing::debug!(%error, "incoming peer connection closed");
     }
 }
 
-/// Spawns hyper's tasks on the runtime of the connections, whoever polls them.
+/// A hyper executor that spawns tasks on the peer runtime, regardless of which runtime polls the
+/// connection.
 #[derive(Debug, Clone)]
 pub(crate) struct HandleExecutor(pub(crate) Handle);
 
@@ -169,15 +171,15 @@ where
     }
 }
 
-/// Lets a call through to a service only if its caller may call that service.
+/// Middleware that checks the handshake of each request before routing the request to a service.
 #[derive(Clone)]
 struct Greeted {
     identity: Arc<Identity>,
     services: Services,
     routes: Routes,
-    /// Set by the first request of the connection.
+    /// Whether the connection has received at least one request.
     is_used: Arc<AtomicBool>,
-    /// Set by the first accepted request that only a member of the cluster may make.
+    /// Whether a members-only request has been accepted on the connection.
     is_member: Arc<AtomicBool>,
 }
 
@@ -194,7 +196,7 @@ impl Greeted {
         let needs_start = for_members && !self.services.is_for_any_start(request.uri().path());
         if needs_start && !self.identity.counts(handshake.caller, handshake.start) {
             let caller = handshake.caller;
-            let reason = format!("this start of node {caller} is not admitted here");
+            let reason = format!("the current incarnation of node {caller} has not been admitted");
             return Err(Status::unavailable(reason));
         }
         if for_members {
@@ -222,7 +224,7 @@ impl Service<Request<Incoming>> for Greeted {
             }
             Err(rejection) => {
                 let (reason, path) = (rejection.message(), request.uri().path());
-                tracing::debug!(reason, path, "a caller was refused");
+                tracing::debug!(reason, path, "rejected a peer request");
                 Either::Right(futures::future::ready(Ok(rejection.into_http())))
             }
         };

@@ -11,7 +11,7 @@ use tower::Service;
 /// Default maximum number of connections from peers.
 pub const CONNECTIONS_MAX: usize = 1024;
 
-/// What a node serves to its peers, and to whom.
+/// The gRPC services on the peer port, and the callers that may use each one.
 #[derive(Clone, Default)]
 pub struct Services {
     routes: Routes,
@@ -25,8 +25,8 @@ impl Services {
         Services::default()
     }
 
-    /// Limits the number of open connections. At the limit, the oldest connection that no member
-    /// has used is closed.
+    /// Sets the maximum number of open connections. When the limit is reached, the server closes
+    /// the oldest connection that no member has used.
     #[must_use]
     pub fn with_connections_max(mut self, count: usize) -> Services {
         self.connections_max = Some(count);
@@ -37,8 +37,8 @@ impl Services {
         self.connections_max.unwrap_or(CONNECTIONS_MAX)
     }
 
-    /// Adds a service that only members of the same cluster may call, and only those that know
-    /// which node this is.
+    /// Adds a service that only members of the same cluster may call. Callers must also address
+    /// their requests to this node's ID.
     #[must_use]
     pub fn for_members<S>(mut self, service: S) -> Services
     where
@@ -50,7 +50,8 @@ impl Services {
         self
     }
 
-    /// Adds a service that needs no cluster. Callers must speak this protocol version nevertheless.
+    /// Adds a service that is open to non-members. Callers must still use the same protocol
+    /// version.
     #[must_use]
     pub fn for_anyone<S>(mut self, service: S) -> Services
     where
@@ -62,7 +63,7 @@ impl Services {
         self.for_members(service)
     }
 
-    /// Adds a service that members may call before their start is admitted.
+    /// Adds a service that members may call before their incarnation has been admitted.
     #[must_use]
     pub fn for_any_start<S>(mut self, service: S) -> Services
     where
@@ -74,12 +75,12 @@ impl Services {
         self.for_members(service)
     }
 
-    /// Whether a path belongs to a service for anyone.
+    /// Returns `true` if `path` belongs to a service that is open to non-members.
     pub(crate) fn is_for_anyone(&self, path: &str) -> bool {
         service_of(path).is_some_and(|name| self.for_anyone.contains(&name))
     }
 
-    /// Whether a path belongs to a service for members by whatever start.
+    /// Returns `true` if `path` belongs to a service that accepts any incarnation of a member.
     pub(crate) fn is_for_any_start(&self, path: &str) -> bool {
         service_of(path).is_some_and(|name| self.for_any_start.contains(&name))
     }

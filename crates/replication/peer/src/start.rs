@@ -1,18 +1,19 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// One start of a node's process. The data directory counts them, so that a copy of it can be told from
-/// the node itself.
+/// Identifies one run of a node's process. Peers use incarnations to distinguish a node from a copy
+/// of its data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Incarnation {
-    /// Higher than that of every start before it from the same data directory.
+    /// The boot counter, which is higher than that of every earlier run from the same data
+    /// directory.
     pub count: u64,
-    /// Random: no other start has it.
+    /// A random value that is unique to this run.
     pub number: u64,
 }
 
-/// The text always has the same length, so that a file that holds one start can take another
-/// without more room.
+/// Formats the incarnation with a fixed length, so that the file that stores it can be overwritten
+/// even when the disk is full.
 impl fmt::Display for Incarnation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x};{:016x}", self.count, self.number)
@@ -22,7 +23,7 @@ impl fmt::Display for Incarnation {
 impl FromStr for Incarnation {
     type Err = ();
 
-    /// Text after the known fields is ignored: later versions may add some.
+    /// Parses an incarnation. Trailing fields are ignored so that later versions can add fields.
     fn from_str(text: &str) -> Result<Incarnation, ()> {
         let mut fields = text.split(';');
         let mut field = || u64::from_str_radix(fields.next().ok_or(())?, 16).map_err(drop);

@@ -1,4 +1,4 @@
-//! Keeps connections that no member has used from filling the peer port.
+//! Evicts connections that no member has used, so that they cannot exhaust the peer port.
 
 use std::collections::VecDeque;
 use std::future::pending;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep_until};
 
-/// The time in which a new connection cannot be evicted.
+/// Minimum age of a connection before it can be evicted.
 const GRACE: Duration = Duration::from_millis(250);
 
 /// The tasks of connections that may be evicted, oldest first.
@@ -33,7 +33,8 @@ impl Stranger {
 }
 
 impl Strangers {
-    /// At most `tasks_max` tasks run at a time.
+    /// Creates an empty queue for a server that runs at most `tasks_max` connection tasks
+    /// concurrently.
     pub(crate) fn new(tasks_max: usize) -> Strangers {
         let tasks = VecDeque::new();
         Strangers { tasks, tasks_max }
@@ -51,8 +52,8 @@ impl Strangers {
         });
     }
 
-    /// Aborts the oldest task after its grace period. This never returns: the caller waits for any
-    /// task to end, and then drops this future.
+    /// Aborts the oldest evictable task once its grace period has expired. The future never
+    /// completes. The caller is expected to drop it as soon as any task exits.
     pub(crate) async fn evict_oldest(&mut self) {
         while let Some(oldest) = self.tasks.front() {
             let due = oldest.accepted_at + GRACE;

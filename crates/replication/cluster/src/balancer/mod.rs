@@ -1,11 +1,13 @@
-//! Brings leaderships back to the nodes that should have them, after restarts and elections.
+//! Moves the leadership of each Raft group back to its preferred node after restarts and elections.
 //!
-//! Each node gives away what it leads itself: nobody tells it to, so two never move one group.
-//! [`plan`] says what goes where; here is when, one transfer after the other.
+//! Each node transfers only the groups that it leads, so two nodes never move the same group and no
+//! coordinator is needed. [`plan`] chooses the target of each transfer. This module decides when to
+//! start the transfers and runs them one at a time.
 //!
-//! A member whose wall clock is wrong gets no leadership, and gives away those that it has: something
-//! is amiss with that machine. It leads again where no other member can, and when its clock is right. A
-//! member in standby gets no leadership either, because it does not replicate.
+//! A wrong wall clock suggests a faulty machine, so a member with a wrong clock receives no
+//! leaderships and transfers the ones it has. That member leads again when its clock is corrected,
+//! or when no other member can lead. A member in standby receives no leaderships either, because it
+//! does not replicate.
 
 mod steadiness;
 #[cfg(test)]
@@ -26,25 +28,26 @@ use super::{ClusterView, MembersClock, MembershipWatch};
 use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(500);
-/// Pause for a group after its transfer has failed.
+/// Delay before the balancer retries a group whose leadership transfer failed.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(10);
 
-/// The groups of this node, as the balancer needs them.
+/// The balancer's interface to the Raft groups on this node.
 pub trait Leaderships: Send + Sync + 'static {
-    /// The groups that this node leads and serves, in the order of their ids; none if it is not to
-    /// give any away now.
+    /// Returns the groups that this node leads and serves, ordered by ID. The list is empty while
+    /// the node must not transfer any leadership.
     fn led(&self) -> Vec<LedGroup>;
 
-    /// Returns when `to` leads, or when it is known that `to` will not lead yet.
+    /// Transfers the leadership of a group. Completes when the target node is the leader or the
+    /// transfer has failed.
     fn transfer(&self, transfer: Transfer) -> BoxFuture<'_, Result<(), TransferError>>;
 }
 
-/// A group that this node leads.
+/// The replication progress of a Raft group that this node leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LedGroup {
     pub group: GroupId,
     pub last_log_index: u64,
-    /// Index of the last entry that each other member surely has.
+    /// The index of the last entry known to be replicated to each of the other members.
     pub matched_indexes: BTreeMap<NodeId, u64>,
 }
 
@@ -60,12 +63,12 @@ impl<L: Leaderships> Balancer<L> {
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.balance() => {}
-            // A transfer that is under way goes on.
+            // Shutting down does not abort a transfer that has already started.
             () = stopped(&mut shutdown) => {}
         }
     }
 
-    /// The members that may lead groups.
+    /// Returns the members that are eligible to lead groups.
     fn members(&self) -> Vec<NodeId> {
         let members = plan::leaders(&self.membership.get());
         let wrong = self.clocks.wrong();
@@ -100,9 +103,9 @@ impl<L: Leaderships> Balancer<L> {
             };
             let Transfer { group, to } = *transfer;
             match self.leaderships.transfer(*transfer).await {
-                Ok(()) => tracing::info!(%group, %to, "leadership went to its preferred node"),
+                Ok(()) => tracing::info!(%group, %to, "transferred leadership to the preferred node"),
                 Err(error) => {
-                    tracing::info!(%group, %to, %error, "leadership cannot go to its preferred node");
+                    tracing::info!(%group, %to, %error, "could not transfer leadership to the preferred node");
                     paused.insert(group, Instant::now() + PAUSE_AFTER_FAILURE);
                 }
             }

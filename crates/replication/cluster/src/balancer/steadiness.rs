@@ -6,18 +6,22 @@ use tokio::time::Instant;
 use super::LedGroup;
 use crate::ClusterView;
 
-/// What a member may lack and still be caught up: entries are on their way all the time.
+/// Maximum lag at which a member is considered caught up. Some lag is normal because entries are
+/// always in flight.
 const LAG_ENTRIES_MAX: u64 = 1_000;
 
-/// Since when members are alive and caught up in the groups that this node leads. A member that lacks
-/// much in any other group is not caught up: it needs its disk and its cores for that.
+/// Tracks how long each member has been alive and caught up in the groups that this node leads.
+///
+/// A member that lags far behind in any other group is not considered caught up, because it needs
+/// its disk and CPU to catch up in that group.
 #[derive(Debug, Default)]
 pub(super) struct Steadiness {
     since: BTreeMap<(GroupId, NodeId), Instant>,
 }
 
 impl Steadiness {
-    /// Must be called often: what happens between two calls is not seen.
+    /// Samples the progress of each member. Call this frequently, because changes between two calls
+    /// are not detected.
     pub(super) fn observe(&mut self, led: &[LedGroup], view: &ClusterView, now: Instant) {
         let mut since = BTreeMap::new();
         let others = view.others().into_iter();

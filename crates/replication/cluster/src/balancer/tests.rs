@@ -13,7 +13,7 @@ use crate::report::{GroupReport, NodeReport};
 use crate::testing::{TestClock, membership_of};
 use crate::view::ClockOffset;
 
-/// Groups 0 to 3 of the members 1, 2 and 3, all led by node 1 at first.
+/// Four mock groups (0 to 3) with members 1, 2 and 3. Node 1 initially leads all four.
 #[derive(Clone, Default)]
 struct Groups {
     inner: Arc<Mutex<Inner>>,
@@ -23,9 +23,9 @@ struct Groups {
 struct Inner {
     given: Vec<(Instant, Transfer)>,
     attempts: Vec<(Instant, Transfer)>,
-    /// Entries that node 3 lacks.
+    /// Number of entries by which node 3 lags.
     lag_entries: u64,
-    /// The group whose transfer fails.
+    /// The group for which leadership transfers fail, if any.
     fails: Option<GroupId>,
 }
 
@@ -75,7 +75,7 @@ fn start(groups: &Groups) -> (ClusterView, watch::Sender<bool>) {
     start_with_clocks(groups, [0, 0, 0])
 }
 
-/// The members' wall clocks are ahead by so much.
+/// Starts a balancer. `ahead_ms` contains the offset of each member's wall clock.
 fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch::Sender<bool>) {
     let membership = membership_of(1..=3);
     let view = ClusterView::new(NodeId(1), &membership);
@@ -98,13 +98,14 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
     (view, stop)
 }
 
-/// Time passes, while these nodes are heard.
+/// Advances time while the given nodes respond to gossip.
 async fn pass(view: &ClusterView, nodes: &[u64], milliseconds: u64) {
     let reports: Vec<_> = nodes.iter().map(|node| (*node, LAGS)).collect();
     pass_reported(view, &reports, milliseconds).await;
 }
 
-/// The nodes say how much they have applied of a group that node 1 does not lead.
+/// Advances time while each of the given nodes reports its applied index for a group that node 1
+/// does not lead.
 async fn pass_reported(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u64) {
     let end = Instant::now() + Duration::from_millis(milliseconds);
     while Instant::now() < end {
@@ -182,7 +183,7 @@ async fn who_was_away_or_lags_must_be_steady_anew() {
     let groups = Groups::default();
     let (view, _stop) = start(&groups);
     pass(&view, &[2, 3], 4_000).await;
-    // 2 is silent for a moment, 3 falls behind.
+    // Node 2 briefly stops responding, and node 3 falls behind.
     groups.inner.lock().lag_entries = LAGS;
     pass(&view, &[3], 2_000).await;
     groups.inner.lock().lag_entries = 0;

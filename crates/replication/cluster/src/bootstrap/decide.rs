@@ -1,21 +1,24 @@
-//! What a node does next on the way to its cluster. Pure.
+//! Decides the next bootstrap step of a node. The functions in this module perform no I/O.
 //!
-//! Every node asks all seeds who they are, again and again, and decides by its own state and the
-//! answers of one round. Nobody is told anything: what a node has written, it answers when asked.
+//! Every node polls all seeds for their introductions and decides based on its own state and the
+//! responses of a single round. The cluster record is never pushed to a node. Instead, each node
+//! includes its persisted record in its introduction. A node without a record is called *empty*.
 //!
-//! 1. The empty node with the lowest id founds, once every seed has answered, is empty and agrees:
-//!    it writes a record that names the members.
-//! 2. An empty member takes the record over from the founder alone, and only while the founder has
-//!    not seen all members hold it. So a member that lost its disk later is never taken for one
-//!    that has not heard yet.
-//! 3. The founder calls the cluster founded when every member holds the record, on disk. The others
-//!    hear of it from anyone. No group runs before that: two founders can name the same node, but
-//!    that node holds one record, so at most one of the two clusters ever runs.
-//! 4. A node that finds a founded cluster without it founds none. It asks to be taken in, and takes the
-//!    record over once it is admitted. A member in any later state has had the record: if it is empty,
-//!    it has lost it, and fails.
-//! 5. A node that has lost what a member had promised to keep founds no cluster, and nobody founds one
-//!    with it: it was part of one, and the others may all have lost theirs too.
+//! 1. Once every seed has responded, is empty and has matching settings, the node with the lowest
+//!    ID becomes the bootstrap node. It writes a record that lists the members.
+//! 2. An empty member copies the record only from the bootstrap node, and only until the bootstrap
+//!    node has confirmed that all members have it. As a result, a member that later loses its disk
+//!    is never mistaken for a member that has not received the record yet.
+//! 3. The bootstrap node marks the cluster as bootstrapped once every member has the record on
+//!    disk. The other members can learn this from any node. No Raft group runs before that point.
+//!    Two bootstrap nodes may list the same member, but that member stores only one record, so at
+//!    most one of the two clusters ever runs.
+//! 4. A node that finds a bootstrapped cluster of which it is not a member does not create a new
+//!    cluster. It requests to join, and copies the record once it is admitted. A member in any
+//!    later state has already stored the record, so if such a member is empty, it has lost its data
+//!    and fails to start.
+//! 5. A node that has lost the data it stored as a member never takes part in bootstrapping a new
+//!    cluster, because the other members of its old cluster may have lost their data too.
 
 use std::collections::BTreeSet;
 
@@ -28,31 +31,33 @@ use crate::error::BootstrapError;
 use crate::view::majority;
 use crate::{ClusterRecord, Stage};
 
-/// What was heard from an address.
+/// The result of requesting an introduction from one address.
 #[derive(Clone, Debug)]
 pub(super) struct SeedReply {
     pub address: String,
-    /// An error says why nothing was heard.
+    /// The introduction, or the reason that the request failed.
     pub introduction: Result<Introduction, String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum BootstrapStep {
-    /// The cluster is founded; this node's record says so.
+    /// Bootstrap is complete according to this node's own record.
     Done(ClusterRecord),
-    /// Write this record to disk before anyone is told of it.
+    /// Write this record to disk before reporting it to any other node.
     Write(ClusterRecord),
-    /// Wait; the text says for what.
+    /// Wait for the next round. The string describes what the node is waiting for.
     Wait(String),
-    /// Ask the members at these addresses to take this node into their founded cluster.
+    /// Send a join request to the members of an existing cluster at these addresses.
     Apply {
         addresses: Vec<String>,
         reason: String,
     },
 }
 
-/// `answers`: of this round, of every address of [`places`], in the same order. `new_id`: for the
-/// cluster that this node may found now.
+/// Returns the next bootstrap step for the node described by `own`.
+///
+/// `replies` must contain the current round's result for every address in [`addresses_to_poll`], in
+/// the same order. `new_id` is used as the cluster ID if this node creates the cluster.
 pub(super) fn decide(
     own: &Introduction,
     answers: &[SeedReply],
@@ -75,7 +80,7 @@ pub(super) fn decide(
     }
 }
 
-/// The addresses that a node must ask.
+/// Returns the addresses of the seeds and of all members in the node's record.
 pub(super) fn places(own: &Introduction) -> Vec<String> {
     let members = own.record.iter().flat_map(|record| &record.members);
     let members = members.map(|member| member.address.clone());
@@ -96,7 +101,7 @@ fn heard(answers: &[SeedReply]) -> impl Iterator<Item = (&str, &Introduction)> {
     })
 }
 
-/// This node has its cluster's record, which some other member may not have yet.
+/// Decides the next step for a node that has a cluster record that other members may not have yet.
 fn follow(
     own: &Introduction,
     record: &ClusterRecord,
@@ -119,10 +124,10 @@ fn follow(
     }
     if record.bootstrap_node != own.node {
         let reason = lacking(record, record.bootstrap_node, answers)
-            .unwrap_or_else(|| "other members do not have its record yet".to_owned());
+            .unwrap_or_else(|| "some members have not stored the cluster record yet".to_owned());
         let bootstrap_node = record.bootstrap_node;
         return Ok(BootstrapStep::Wait(format!(
-            "node {bootstrap_node} is founding the cluster: {reason}"
+            "node {bootstrap_node} is bootstrapping the cluster: {reason}"
         )));
     }
     let lacking = record
@@ -130,23 +135,24 @@ fn follow(
         .filter(|node| *node != own.node)
         .find_map(|node| lacking(record, node, answers));
     Ok(match lacking {
-        Some(reason) => BootstrapStep::Wait(format!("this node is founding the cluster: {reason}")),
+        Some(reason) => BootstrapStep::Wait(format!("this node is bootstrapping the cluster: {reason}")),
         None => BootstrapStep::Write(record.at(Stage::Bootstrapped)),
     })
 }
 
-/// Why it is not known that a member holds the record.
+/// Returns a reason to keep waiting if the member `node` has not confirmed that it stores the
+/// record.
 fn lacking(record: &ClusterRecord, node: NodeId, answers: &[SeedReply]) -> Option<String> {
-    const START_OVER: &str = "unless that node comes back with its data directory, stop all seeds, \
-                              empty their data directories and start again";
+    const START_OVER: &str = "restart the original node with its data directory, or stop all seeds, empty their \
+         data directories and start them again";
     let member = record.member(node)?;
     if let Some((address, found)) = heard(answers).find(|(_, other)| other.node == node) {
         return match &found.record {
             Some(_) => None,
             None if node == record.bootstrap_node => Some(format!(
-                "it is at {address} and has lost the record; {START_OVER}"
+                "the node at {address} has lost the cluster record; {START_OVER}"
             )),
-            None => Some(format!("{address} does not have the record yet")),
+            None => Some(format!("{address} has not stored the cluster record yet")),
         };
     }
     let address = &member.address;
@@ -154,13 +160,14 @@ fn lacking(record: &ClusterRecord, node: NodeId, answers: &[SeedReply]) -> Optio
     Some(match &answer.introduction {
         Err(reason) => waiting_for(address, reason),
         Ok(other) => format!(
-            "at {address} is node {}, not {}; {START_OVER}",
+            "the node at {address} has ID {}, but {} was expected; {START_OVER}",
             other.node, node
         ),
     })
 }
 
-/// This node is empty. `None` if nobody whom it hears has a record.
+/// Decides the next step for an empty node whose seeds already have a cluster record. Returns
+/// `None` if no responding seed has one.
 fn join(
     own: &Introduction,
     answers: &[SeedReply],
@@ -180,22 +187,23 @@ fn join(
         let bootstrap_node = record.bootstrap_node;
         if record.member(own.node).is_none() {
             waits = Some(format!(
-                "seed {address} takes part in founding a cluster without this node: stop all seeds, \
-                 empty their data directories and start again"
+                "seed {address} is bootstrapping a cluster without this node; stop all \
+                 seeds, empty their data directories and start them again"
             ));
         } else if let Some(reason) = lost(own, &[]) {
             waits = Some(reason);
         } else if other.node == record.bootstrap_node {
             return Ok(Some(BootstrapStep::Write(record.clone())));
         } else {
-            let text = format!("waiting for node {bootstrap_node}, which is founding the cluster");
+            let text = format!("waiting for node {bootstrap_node}, which is bootstrapping the cluster");
             waits.get_or_insert(text);
         }
     }
     Ok(waits.map(BootstrapStep::Wait))
 }
 
-/// Why no cluster may be founded with these: one of them was a member of another.
+/// Returns a reason not to bootstrap if this node or one of the seeds lost its data while it was a
+/// member of another cluster.
 fn lost(own: &Introduction, answers: &[SeedReply]) -> Option<String> {
     let others = heard(answers).map(|(_, other)| other);
     let lost = others
@@ -203,13 +211,15 @@ fn lost(own: &Introduction, answers: &[SeedReply]) -> Option<String> {
         .find_map(|one| Some((one.node, one.replaces?)));
     let (node, member) = lost?;
     Some(format!(
-        "node {node} has lost what it had promised to keep as member {member} of a cluster, and finds \
-         none that could take it in: start the other members, or restore what it has under `lost` in \
-         its data directory; to give all of it up, remove `replaces` there"
+        "node {node} has lost the data that it stored as member {member} and cannot find a \
+         running cluster to rejoin; start the other members, or restore the quarantined \
+         data under `lost` in its data directory; to discard that data and start over, \
+         delete the file `replaces` from its data directory"
     ))
 }
 
-/// `record`: the newest that was heard of, at `address`.
+/// Decides the next step for an empty node that has found an existing cluster. `record` is the
+/// newest record of the round, and `address` is the seed that returned it.
 fn join_bootstrapped(
     own: &Introduction,
     address: &str,
@@ -225,8 +235,8 @@ fn join_bootstrapped(
             Ok(BootstrapStep::Apply {
                 addresses: addresses.into_iter().collect(),
                 reason: format!(
-                    "this node, {node}, is no member of cluster {cluster}, which seed {address} \
-                     belongs to; {}",
+                    "this node ({node}) is not a member of cluster {cluster}, which seed \
+                     {address} belongs to; {}",
                     joining_advice(node, record, answers)
                 ),
             })
@@ -242,7 +252,8 @@ fn join_bootstrapped(
     }
 }
 
-/// What the operator of the empty node `node` can do about the cluster of `record`.
+/// Returns advice for the operator on how the empty node `node` can join the cluster described by
+/// `record`.
 fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -> String {
     let other_cluster = heard(answers).find_map(|(address, seed)| {
         let other = seed.record.as_ref()?.cluster_id;
@@ -250,10 +261,11 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -
     });
     if let Some((address, other)) = other_cluster {
         return format!(
-            "seed {address} belongs to another cluster, {other}: run `squorum status` there"
+            "seed {address} belongs to another cluster ({other}); run `squorum status` on \
+             that seed"
         );
     }
-    // A member whose address is not a seed was not asked, and may be running.
+    // A member whose address is not a seed was not polled, so it may be running.
     let is_missing = |member: &&Member| {
         answers
             .iter()
@@ -265,17 +277,18 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -
     let (all, missing) = (voters.clone().count(), voters.filter(is_missing).count());
     if all - missing < majority(all) {
         return format!(
-            "{missing} of its {all} members do not respond, and no node can join without a majority: \
-             start them with their data directories"
+            "{missing} of the {all} members are not responding, and a node cannot join \
+             without a majority; start those members with their data directories"
         );
     }
     format!(
-        "at a member, `squorum node replace OLD-ID` takes it in for one that is lost, \
-         `squorum node add {node}` beside the others"
+        "on any member, run `squorum node add {node}` to add this node, or `squorum node \
+         replace OLD-ID` to replace a lost member with it"
     )
 }
 
-/// Nobody whom this node hears has a record.
+/// Decides whether this node creates a new cluster. Called when no responding seed has a cluster
+/// record.
 fn found(own: &Introduction, answers: &[SeedReply], new_id: ClusterId) -> BootstrapStep {
     let mut members = Vec::new();
     for answer in answers {
@@ -298,7 +311,7 @@ fn found(own: &Introduction, answers: &[SeedReply], new_id: ClusterId) -> Bootst
     members.sort_by_key(|member| member.node);
     let bootstrap_node = members[0].node;
     if bootstrap_node != own.node {
-        return BootstrapStep::Wait(format!("node {} founds the cluster", bootstrap_node));
+        return BootstrapStep::Wait(format!("waiting for node {} to bootstrap the cluster", bootstrap_node));
     }
     let stage = match members.len() {
         1 => Stage::Bootstrapped,
@@ -311,7 +324,7 @@ fn found(own: &Introduction, answers: &[SeedReply], new_id: ClusterId) -> Bootst
         bootstrap_node,
         stage,
         membership_version: 0,
-        // All have the same: see `disagreement`.
+        // `disagreement` has checked that all seeds have the same feature level.
         feature_level: own.feature_level,
     })
 }

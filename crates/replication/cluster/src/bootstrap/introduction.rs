@@ -4,21 +4,23 @@ use squorum_types::NodeId;
 
 use crate::{ClusterRecord, Seeds};
 
-/// What a node says of itself to whoever asks.
+/// A node's identity, bootstrap settings and cluster record, which the node returns to any caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Introduction {
     pub node: NodeId,
-    /// Where the node wants to be reached, if that is not wherever it was found.
+    /// The node's advertised address. If `None`, peers use the address at which they reached the
+    /// node.
     pub address: Option<String>,
     pub seeds: Seeds,
-    /// Number of shards of a cluster that this node would found.
+    /// Number of shards that this node would create in a new cluster.
     pub shard_count: u16,
     pub feature_level: u32,
-    /// The record that the node has on disk. `None`: the node is empty.
+    /// The cluster record on the node's disk, or `None` if the node has never been in a cluster.
     pub record: Option<ClusterRecord>,
-    /// The member that the node was before it lost what it had promised to keep.
+    /// The ID that the node had as a member before it lost its data, if any.
     pub replaces: Option<NodeId>,
-    /// Of the root access keys of a cluster that this node would found; empty: it would have none.
+    /// Digest of the root access keys that this node would give a new cluster. Empty if no root
+    /// keys are configured.
     pub root_keys_digest: Bytes,
 }
 

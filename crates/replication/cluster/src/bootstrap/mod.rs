@@ -1,4 +1,6 @@
-//! How a node comes to its cluster: see [`decide`] for the rules, here is what moves.
+//! Bootstraps a new cluster or joins an existing one.
+//!
+//! This module performs the network and disk I/O. See [`decide`] for the protocol.
 
 mod decide;
 mod disagreement;
@@ -30,23 +32,28 @@ use super::{ClusterRecord, Stage};
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
 const ASK_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Brings this node to its cluster. The [`Introducer`]'s service must be served meanwhile, and for
-/// as long as the node runs: other members may not have heard yet.
+/// The task that bootstraps or joins a cluster on behalf of this node.
+///
+/// The [`Introducer`] service must be available during bootstrap and for the rest of the node's
+/// lifetime, because other members may finish bootstrapping later than this node.
 pub struct Bootstrap<S> {
     pub peers: Peers,
     pub store: S,
     pub entropy: Arc<dyn Entropy>,
     pub introducer: Introducer,
-    /// What the node waits for, in words; `None` once it is in its cluster.
+    /// A description of what the node is waiting for, or `None` once the node is in a cluster.
     pub progress: watch::Sender<Option<String>>,
 }
 
 impl<S: Store> Bootstrap<S> {
-    /// Returns when the cluster is founded, for as long as that takes, and tells [`Peers`] of the
-    /// cluster. Dropping it half-way is as good as a crash: nothing is lost.
+    /// Waits without a timeout until this node is in a bootstrapped cluster, then sets the cluster
+    /// ID in [`Peers`].
     ///
-    /// Writes the record on the worker that it runs on: that blocks for a flush or two, once in a
-    /// node's life, while nothing else runs.
+    /// Dropping the future is equivalent to a crash and loses no state.
+    ///
+    /// The record is written on the current worker thread, which blocks for one or two flushes.
+    /// This is acceptable because it happens once in a node's lifetime, before any other work has
+    /// started.
     pub async fn run(self) -> Result<ClusterRecord, BootstrapError> {
         let mut rounds = interval(ROUND_INTERVAL);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -66,7 +73,7 @@ impl<S: Store> Bootstrap<S> {
                 }
                 BootstrapStep::Write(record) => {
                     let cluster = record.cluster_id;
-                    tracing::info!(%cluster, stage = ?record.stage, "record of the cluster is written");
+                    tracing::info!(%cluster, stage = ?record.stage, "wrote the cluster record");
                     self.introducer.record(&self.store, record)?;
                 }
                 BootstrapStep::Wait(reason) => self.tell(Some(reason)),
@@ -83,7 +90,7 @@ impl<S: Store> Bootstrap<S> {
         self.tell(None);
     }
 
-    /// Says once what the node waits for.
+    /// Publishes the reason that the node is waiting, and logs the reason if it has changed.
     fn tell(&self, reason: Option<String>) {
         self.progress.send_if_modified(|current| {
             if *current == reason {
@@ -97,7 +104,7 @@ impl<S: Store> Bootstrap<S> {
         });
     }
 
-    /// Whoever does not answer hears it in the next round.
+    /// Sends a join request to `address`. A failed request is repeated in the next round.
     async fn apply(&self, address: &str, own: &Introduction) {
         let connection = self.peers.connection_to(address);
         let mut client = FoundingClient::new(connection.clone());
@@ -105,7 +112,7 @@ impl<S: Store> Bootstrap<S> {
             introduction: Some(own.into()),
         };
         if let Err(error) = call(&connection, ASK_TIMEOUT, client.apply(request)).await {
-            tracing::debug!(address, %error, "a member was not asked to take this node in");
+            tracing::debug!(address, %error, "could not send a join request");
         }
     }
 
@@ -125,7 +132,7 @@ impl<S: Store> Bootstrap<S> {
     }
 }
 
-/// Asks whoever is at an address who it is.
+/// Requests an introduction from the node at `address`.
 pub(crate) async fn introduction_of(
     peers: &Peers,
     address: &str,
@@ -143,12 +150,12 @@ pub(crate) async fn introduction_of(
     Introduction::try_from(introduction).map_err(|_| AskError::Malformed)
 }
 
-/// Why nobody introduced itself.
+/// An error returned when a request for an introduction fails.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AskError {
     #[error(transparent)]
     Call(#[from] CallError),
-    #[error("it answers what no node of this version would")]
+    #[error("the response is malformed or comes from an incompatible version")]
     Malformed,
 }
 

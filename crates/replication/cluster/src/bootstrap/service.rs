@@ -11,17 +11,17 @@ use super::Introduction;
 use crate::joining_nodes::{JoiningNode, JoiningNodes};
 use crate::{ClusterRecord, Stage, write_record};
 
-/// Says who this node is. A cheap handle.
+/// Serves this node's introduction and receives join requests. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Introducer {
     introduction: Arc<Mutex<Introduction>>,
     joining_nodes: JoiningNodes,
-    /// Held while the record is changed and written.
+    /// Serializes updates to the cluster record. Held until the write is durable.
     writing: Arc<Mutex<()>>,
 }
 
 impl Introducer {
-    /// `introduction`: with the record as it is on disk.
+    /// Creates an introducer. The record in `introduction` must match the record on disk.
     pub fn new(introduction: Introduction) -> Introducer {
         Introducer {
             introduction: Arc::new(Mutex::new(introduction)),
@@ -30,7 +30,8 @@ impl Introducer {
         }
     }
 
-    /// For anyone: callers have no cluster yet.
+    /// Returns the gRPC service. It must be open to non-members, because its callers are not in a
+    /// cluster yet.
     pub fn service(&self) -> FoundingServer<Introducer> {
         FoundingServer::new(self.clone())
     }
@@ -39,7 +40,7 @@ impl Introducer {
         self.introduction.lock().clone()
     }
 
-    /// Nodes that have asked to be taken in.
+    /// Returns the nodes that have requested to join the cluster.
     pub fn joining_nodes(&self) -> &JoiningNodes {
         &self.joining_nodes
     }
@@ -50,14 +51,16 @@ impl Introducer {
         stage >= Some(Stage::Started)
     }
 
-    /// Writes this node's record, then tells of it. Blocks for a flush.
+    /// Persists the cluster record, then includes it in this node's introduction. Blocks until the
+    /// store is flushed.
     pub fn record<S: Store>(&self, store: &S, record: ClusterRecord) -> Result<(), StoreError> {
         write_record(store, &record)?;
         self.introduction.lock().record = Some(record);
         Ok(())
     }
 
-    /// Changes the record that this node has, writes it, then tells of it. Blocks for a flush.
+    /// Applies `change` to the cluster record, then persists and publishes the result. Blocks until
+    /// the store is flushed.
     pub fn amend<S: Store>(
         &self,
         store: &S,
@@ -91,7 +94,7 @@ impl founding_server::Founding for Introducer {
         let introduction = introduction.and_then(|one| Introduction::try_from(one).ok());
         let introduction = introduction.filter(|one| caller == Some(one.node));
         let introduction = introduction
-            .ok_or_else(|| Status::invalid_argument("introduction is not the caller's"))?;
+            .ok_or_else(|| Status::invalid_argument("the introduction does not match the caller's node ID"))?;
         if introduction.record.is_none()
             && let Some(address) = introduction.address
         {

@@ -1,10 +1,10 @@
-//! Notices that time did something that timers do not know of.
+//! Detects machine suspension and wall clock steps, neither of which is visible to timers.
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The median may change by so much because of how clocks are read.
+/// Largest change in the median that is attributed to measurement error instead of a clock step.
 const READING_ERROR_MS_MAX: u64 = 100;
 
 #[derive(Debug, Default)]
@@ -16,7 +16,7 @@ pub(super) struct Jumps {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Look {
     woke_at: Option<Instant>,
-    /// How far the wall clock was ahead of the steady one, if that was known.
+    /// The offset of the wall clock from the monotonic clock, if known.
     wall_ahead_ms: Option<i64>,
 }
 
@@ -25,7 +25,8 @@ impl Jumps {
         self.count.subscribe()
     }
 
-    /// How the clocks are now, and when the machine woke up last.
+    /// Records the current clock offset and the time at which the machine last resumed. Notifies
+    /// watchers if either value has jumped.
     pub(super) fn look(&self, woke_at: Option<Instant>, wall_ahead_ms: Option<i64>) {
         let look = Look {
             woke_at,

@@ -1,8 +1,9 @@
-//! What time it is, as the members say together.
+//! Derives a cluster-wide wall clock time from the clocks of all members.
 //!
-//! Each member's wall clock is known by how far it was ahead of this machine's steady clock when the
-//! member was last heard. So a step of this node's own clock moves no other, and a member that is away
-//! still counts: what it said goes on at the same pace.
+//! Each member's wall clock is stored as an offset from this machine's monotonic clock, measured
+//! when the member last responded. A step of the local wall clock therefore does not affect the
+//! other readings, and the reading of an unreachable member remains usable because it advances with
+//! the monotonic clock.
 
 mod jumps;
 #[cfg(test)]
@@ -23,13 +24,14 @@ use tokio::time::sleep;
 use self::jumps::Jumps;
 use super::view::{ClusterView, SILENCE_MAX};
 
-/// A clock that is off by more is wrong; less may be due to how it is read.
+/// Largest offset from the median that is attributed to measurement error. A clock with a larger
+/// offset is considered wrong.
 pub(crate) const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
 
-/// Pause between two checks whether enough members were heard.
+/// Interval between checks for whether enough members have reported their clocks.
 const KNOWN_PAUSE: Duration = Duration::from_millis(10);
 
-/// The wall clocks of the members. A cheap handle.
+/// A clock that combines the wall clocks of all members. Cheap to clone.
 #[derive(Clone)]
 pub struct MembersClock {
     inner: Arc<Inner>,
@@ -39,17 +41,17 @@ struct Inner {
     clock: Arc<dyn Clock>,
     view: ClusterView,
     began_ms: u64,
-    // Held for a few instructions, never across an await.
+    // This lock is held only briefly and never across an await point.
     others: Mutex<BTreeMap<NodeId, Heard>>,
     sleep: SleepWatch,
     jumps: Jumps,
 }
 
-/// How far a member's wall clock is ahead of this machine's steady one.
+/// The offset of a member's wall clock from this machine's monotonic clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Heard {
     ahead_ms: i64,
-    /// It may be off by so much.
+    /// Maximum error of the offset.
     uncertainty_ms: u64,
 }
 
@@ -67,7 +69,7 @@ impl MembersClock {
         }
     }
 
-    /// Milliseconds of a clock that never steps.
+    /// Returns the time of the monotonic clock in milliseconds.
     pub fn steady_ms(&self) -> u64 {
         self.inner.clock.monotonic_ms()
     }
@@ -76,7 +78,8 @@ impl MembersClock {
         self.inner.sleep.clone()
     }
 
-    /// A member said what its wall clock shows, at some moment between two of the steady clock.
+    /// Records a member's wall clock time, which the member read at some point during the monotonic
+    /// interval `round_trip`.
     pub(super) fn heard(&self, node: NodeId, asked: &Range<u64>, wall: Timestamp) {
         let half_ms = asked.end.saturating_sub(asked.start) / 2;
         let heard = Heard {
@@ -90,12 +93,15 @@ impl MembersClock {
         *known = known.and(heard);
     }
 
-    /// The median of the members' wall clocks. Of an even number it is the earlier one of the two in the
-    /// middle: a clock that is late keeps messages for longer, one that is ahead would delete them. But not
-    /// one that is before `reached`, where the wall clock has been already.
+    /// Returns the median of the members' wall clocks.
     ///
-    /// `None` for as long as this node has not heard enough of them: all, or a majority when the others had
-    /// time to answer.
+    /// With an even number of clocks, the earlier of the two middle values is used, because a slow
+    /// clock only retains messages longer, whereas a fast clock deletes them early. The later value
+    /// is used if the earlier one is before `reached`, a time that the wall clock is known to have
+    /// passed.
+    ///
+    /// Returns `None` until enough members have reported their clocks. All members are required at
+    /// first, and a majority is sufficient once the others have had time to respond.
     pub fn wall(&self, reached: Timestamp) -> Option<Timestamp> {
         let steady_ms = self.steady_ms();
         let (clocks, members) = self.clocks(steady_ms);
@@ -106,20 +112,22 @@ impl MembersClock {
             let median = median(clocks, |clock| {
                 clock.at(steady_ms).plus_ms(CLOCK_OFFSET_MS_MAX) < reached
             });
-            // What this machine reads itself is exact.
+            // Prefer the local reading when the two agree, because it has no measurement error.
             let agree = own.ahead_ms.abs_diff(median.ahead_ms) <= median.uncertainty_ms;
             if agree { own } else { median }.at(steady_ms)
         })
     }
 
-    /// Returns when enough members were heard to say what time it is.
+    /// Waits until enough members have reported their clocks to determine the time.
     pub async fn known(&self) {
         while self.wall(Timestamp(0)).is_none() {
             sleep(KNOWN_PAUSE).await;
         }
     }
 
-    /// Members whose clock is surely off the median. Of two clocks nobody can say which one is wrong.
+    /// Returns the members whose clocks differ from the median by more than measurement error can
+    /// explain. The set is empty with fewer than three clocks, because the wrong clock cannot be
+    /// identified.
     pub(super) fn wrong(&self) -> BTreeSet<NodeId> {
         let (clocks, _) = self.clocks(self.steady_ms());
         if clocks.len() < 3 {
@@ -133,7 +141,7 @@ impl MembersClock {
         wrong.map(|(node, _)| *node).collect()
     }
 
-    /// This node's clock and those that were heard, and how many members there are.
+    /// Returns all known clock readings, including the local one, and the total number of members.
     fn clocks(&self, steady_ms: u64) -> (Vec<(NodeId, Heard)>, usize) {
         let members = self.inner.view.others();
         let others = self.inner.others.lock();
@@ -150,14 +158,15 @@ impl MembersClock {
         }
     }
 
-    /// Notices jumps of time that timers do not see. Must be called often.
+    /// Checks for time jumps that are not visible to timers. Must be called frequently.
     pub(super) fn look_for_jumps(&self) {
         let wall = self.wall(Timestamp(0));
         let ahead_ms = wall.map(|wall| signed(wall.0) - signed(self.steady_ms()));
         self.inner.jumps.look(self.inner.sleep.woke_at(), ahead_ms);
     }
 
-    /// Changes soon after the machine slept or the wall clock stepped.
+    /// Returns a receiver that is notified shortly after the machine resumes from suspension or the
+    /// wall clock steps.
     pub fn watch_jumps(&self) -> watch::Receiver<u64> {
         self.inner.jumps.watch()
     }
@@ -168,7 +177,8 @@ impl Heard {
         Timestamp(steady_ms.saturating_add_signed(self.ahead_ms))
     }
 
-    /// The earlier reading stands if the new one does not contradict it and is no more certain.
+    /// Merges a new reading into this one. The existing reading is retained unless the new one
+    /// contradicts it or is more precise.
     fn and(self, new: Heard) -> Heard {
         let agree = self.ahead_ms.abs_diff(new.ahead_ms) <= new.uncertainty_ms;
         if agree && self.uncertainty_ms <= new.uncertainty_ms {
@@ -179,7 +189,8 @@ impl Heard {
     }
 }
 
-/// Of two in the middle the earlier one, unless it is too early.
+/// Returns the median reading. If there are two middle values, returns the earlier one unless
+/// `is_too_early` rejects it.
 fn median(mut clocks: Vec<(NodeId, Heard)>, is_too_early: impl Fn(Heard) -> bool) -> Heard {
     clocks.sort_by_key(|(_, clock)| clock.ahead_ms);
     let (_, earlier) = clocks[(clocks.len() - 1) / 2];

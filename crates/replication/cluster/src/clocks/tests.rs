@@ -9,7 +9,7 @@ use crate::log_clock::LogClock;
 use crate::testing::{TestClock, membership_of};
 
 const HOUR_MS: u64 = 3_600_000;
-/// Where the own clock stands at first.
+/// The initial time of the local wall clock.
 const OWN: Timestamp = Timestamp(1_000_000 + HOUR_MS);
 
 fn members_clock(members: u64) -> MembersClock {
@@ -35,7 +35,7 @@ async fn one_wrong_clock_of_three_counts_for_nothing_also_when_another_member_ha
     hear(&clock, 3, right.plus_ms(2));
     assert_eq!(clock.wall(OWN), Some(right.plus_ms(2)));
     assert_eq!(clock.wrong(), BTreeSet::from([NodeId(1)]));
-    // Nobody is heard for a day.
+    // No member responds for a day.
     let day = Duration::from_secs(24 * 3600);
     sleep(day).await;
     assert_eq!(clock.wall(OWN), Some(right.plus_ms(2 + 24 * HOUR_MS)));

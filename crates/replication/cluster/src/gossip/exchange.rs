@@ -1,4 +1,4 @@
-//! One question and its answer: how both are, and whether each takes the other for a member.
+//! A single gossip exchange, in which two nodes swap reports and verify each other's identity.
 
 use std::time::Duration;
 
@@ -12,23 +12,24 @@ use crate::report::NodeReport;
 use crate::starts::{Admission, IdentityConflict, Told};
 
 const TIMEOUT: Duration = Duration::from_millis(500);
-/// The asked node may have to read its disk.
+/// Timeout for an identity check. It is longer than the gossip timeout because the peer may have to
+/// read from disk.
 const RECOGNITION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Why a member did not say how it is.
+/// An error returned when a gossip exchange does not yield a usable report.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GossipError {
     #[error(transparent)]
     Peer(#[from] squorum_peer::PeerError),
     #[error(transparent)]
     Call(#[from] CallError),
-    #[error("it answers what no node of this version would")]
+    #[error("the response is malformed or comes from an incompatible version")]
     Malformed,
-    #[error("who answers is not the member: {0}")]
+    #[error("the responding node is not the member that it claims to be: {0}")]
     Stranger(#[from] IdentityConflict),
-    #[error("it has started anew and does not take part yet")]
+    #[error("the member has restarted and is waiting for its identity to be verified")]
     Waits,
-    #[error("it does not take this node for a member")]
+    #[error("the member has not accepted this node's identity")]
     NotReceived,
 }
 
@@ -39,7 +40,8 @@ pub(super) struct GossipReply {
     lacks: Option<proto::EntryId>,
 }
 
-/// Asks a member how it is. `own`: how this node is, which does not run.
+/// Requests a member's report on behalf of a node that is not running. `own` is the report to send
+/// for that node.
 pub(crate) async fn report_of(
     peers: &Peers,
     node: NodeId,
@@ -55,7 +57,7 @@ pub(crate) async fn report_of(
 }
 
 impl Gossip {
-    /// Tells the other node this node's `report`, and hears how the other one is.
+    /// Sends this node's `report` to `node` and returns the response.
     pub(super) async fn exchange(
         &self,
         node: NodeId,
@@ -74,7 +76,8 @@ impl Gossip {
         answer
     }
 
-    /// Whoever answers has to be the member: no copy of it, and nothing that was restored from an old backup.
+    /// Verifies that the responding process is the member itself, and not a copy or a restored
+    /// backup.
     pub(super) async fn recognise(
         &self,
         node: NodeId,

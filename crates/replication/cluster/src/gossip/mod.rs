@@ -1,7 +1,7 @@
-//! Members ask each other all the time how they are.
+//! Periodic exchange of reports between the members of a cluster.
 //!
-//! Each peer has a loop of its own, all in one task: one that does not answer delays no other.
-//! Loops begin and end as members come and go.
+//! Each peer is polled by a separate loop, so an unresponsive peer does not delay the others. All
+//! loops run in one task, and they start and stop as members join and leave.
 
 mod exchange;
 mod search;
@@ -32,10 +32,10 @@ use super::view::{ClockOffset, ClusterView};
 use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(200);
-/// Pause before asking again a member that has yet to check who this node is.
+/// Delay before polling a member again while that member is still verifying this node's identity.
 const UNDECIDED_PAUSE: Duration = Duration::from_millis(50);
 
-/// Asks the other members how they are, and tells the [`ClusterView`].
+/// The task that polls the other members and records their reports in the [`ClusterView`].
 #[derive(Clone, Debug)]
 pub struct Gossip {
     pub peers: Peers,
@@ -43,12 +43,13 @@ pub struct Gossip {
     pub clocks: MembersClock,
     pub reporter: Reporter,
     pub starts: Incarnations,
-    /// Where members that moved are looked for.
+    /// Addresses to try when a member no longer responds at its known address.
     pub seeds: Seeds,
 }
 
 impl Gossip {
-    /// Answers the other members; also before this node has come to its cluster.
+    /// Returns the service that handles gossip requests. The service can run before this node has
+    /// joined its cluster.
     pub fn service(
         peers: Peers,
         reporter: Reporter,
@@ -62,7 +63,7 @@ impl Gossip {
         MembersServer::new(answering).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Runs until `shutdown`.
+    /// Runs until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.ask_all() => {}
@@ -94,18 +95,19 @@ impl Gossip {
         }
     }
 
-    /// Asks `node` how it is until `node` is no member any more; then returns its id.
+    /// Polls `node` until it leaves the cluster, then returns its ID.
     async fn ask_while_member(&self, node: NodeId) -> NodeId {
         let mut others = self.view.watch_others();
         tokio::select! {
             () = self.ask_repeatedly(node) => {}
-            // The view lives as long as this node.
+            // This cannot fail, because the view owns the sender and lives as long as the node.
             _ = others.wait_for(|others| !others.contains(&node)) => {}
         }
         node
     }
 
-    /// Silence makes no event by itself.
+    /// Periodically publishes the set of live members. A timer is needed because a member that
+    /// stops responding triggers no event.
     async fn publish_silence(&self) {
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -128,12 +130,13 @@ impl Gossip {
             }
             let result = self.ask(node).await;
             let is_alive = self.view.is_alive(node);
-            // One of the two has just started, and is being recognised.
+            // These errors mean that one of the two nodes has just started and is still being
+            // verified.
             let is_there = matches!(&result, Err(GossipError::Waits | GossipError::NotReceived));
             match &result {
-                Ok(()) if !was_alive => tracing::info!(%node, "member is heard again"),
+                Ok(()) if !was_alive => tracing::info!(%node, "member is reachable again"),
                 Err(error) if was_alive && !is_alive && !is_there => {
-                    tracing::warn!(%node, %error, "member is not heard any more");
+                    tracing::warn!(%node, %error, "member is unreachable");
                 }
                 _ => {}
             }
@@ -149,7 +152,8 @@ impl Gossip {
         }
     }
 
-    /// Returns when the next question to `node` should not wait: somebody has yet to be recognised.
+    /// Completes when `node` should be polled early because an identity check is pending on either
+    /// side.
     async fn is_waited_for(&self, node: NodeId) {
         let own = async {
             match self.starts.admissions.is_undecided(node) {
@@ -169,7 +173,8 @@ impl Gossip {
         self.ask_at(node, &address, connection).await.map(drop)
     }
 
-    /// Asks whoever is at `address` by the member's name. Answers where the member wants to be reached.
+    /// Gossips with the member `node` at `address`. Returns the member's advertised address, if it
+    /// has one.
     async fn ask_at(
         &self,
         node: NodeId,
@@ -201,7 +206,8 @@ impl Gossip {
     }
 }
 
-/// The peer read its clock at some moment of the round trip; the middle is the best guess.
+/// Estimates the offset of a peer's clock, assuming that the peer read its clock halfway through
+/// the round trip.
 fn clock_offset(asked_at: Timestamp, round_trip: Duration, peers: Timestamp) -> ClockOffset {
     let half_ms = round_trip.as_millis() as u64 / 2;
     let own_ms = asked_at.0.saturating_add(half_ms);

@@ -6,12 +6,12 @@ use tokio::time::Instant;
 use super::Gossip;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// A member whose start is known may have moved when it was silent for so long: a machine that only restarts must
-/// not lose its place to a copy.
+/// Minimum time that a member with a known incarnation must be unreachable before other addresses
+/// are tried. The delay prevents a copy from displacing a member that is only restarting.
 const SILENCE_MIN: Duration = Duration::from_secs(5);
 
-/// Looks for a member that does not answer where it was: where somebody says that it is the member, and at one
-/// seed after the other.
+/// Searches for a member that no longer responds at its known address. Each step tries the
+/// addresses of all processes that claim to be the member, followed by the next seed.
 #[derive(Debug, Default)]
 pub(super) struct Search {
     last: Option<Instant>,
@@ -34,10 +34,11 @@ impl Search {
                 continue;
             }
             let connection = gossip.peers.connection_at(node, &place);
-            // Whoever does not answer is not there, and who is no member is told so.
+            // The exchange fails if nothing responds, or if the process is rejected as a copy of
+            // the member.
             if let Ok(address) = gossip.ask_at(node, &place, connection).await {
                 let address = address.unwrap_or(place);
-                tracing::info!(%node, former, address, "member has moved");
+                tracing::info!(%node, former, address, "member address changed");
                 gossip.peers.set_address(node, address);
                 return;
             }

@@ -7,10 +7,12 @@ use tonic::{Request, Response, Status};
 use crate::report::Reporter;
 use crate::starts::{Admission, Incarnations, Told};
 
-/// A host name of 253 bytes, a colon and a port. What a node says of its address goes on to all others.
+/// Maximum length of an advertised address: a 253-byte host name, a colon and a port. The limit is
+/// needed because addresses are passed on to all other members.
 const ADDRESS_BYTES_MAX: usize = 259;
 
-/// Says how this node is, and learns where the caller wants to be reached.
+/// Responds to gossip requests with this node's report, and records the caller's advertised
+/// address.
 pub(super) struct GossipService {
     pub(super) peers: Peers,
     pub(super) reporter: Reporter,
@@ -28,9 +30,9 @@ impl Members for GossipService {
         let report = request.report;
         let report = report.filter(|report| caller == Some(NodeId(report.node)));
         let report =
-            report.ok_or_else(|| Status::invalid_argument("report is not the caller's"))?;
+            report.ok_or_else(|| Status::invalid_argument("the report does not match the caller's node ID"))?;
         if report.address.len() > ADDRESS_BYTES_MAX {
-            let reason = format!("the address has more than {ADDRESS_BYTES_MAX} bytes");
+            let reason = format!("the address is longer than {ADDRESS_BYTES_MAX} bytes");
             return Err(Status::invalid_argument(reason));
         }
         let (node, told) = (NodeId(report.node), request.start.map(Into::into));
@@ -53,7 +55,7 @@ impl Members for GossipService {
 }
 
 impl GossipService {
-    /// Notes a member's new address; ignores nodes that the address book does not have.
+    /// Updates a member's address. Nodes that are not in the address book are ignored.
     fn learn_address(&self, node: NodeId, address: String) {
         let Some(former) = self.peers.address(node) else {
             return;
@@ -61,7 +63,7 @@ impl GossipService {
         if address.is_empty() || address == former {
             return;
         }
-        tracing::info!(%node, former, address, "member has moved");
+        tracing::info!(%node, former, address, "member address changed");
         self.peers.set_address(node, address);
     }
 }

@@ -20,7 +20,7 @@ use crate::{
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
-/// What members have acknowledged to their leader and told nobody else.
+/// An entry that members have acknowledged to their leader but have not reported in gossip.
 const LATELY: (GroupId, LogId) = (GroupId(7), LogId { term: 4, index: 99 });
 
 struct Source(NodeId);
@@ -127,7 +127,8 @@ fn record() -> ClusterRecord {
     }
 }
 
-/// `advertise`: the node says itself where it is reached.
+/// Starts a node at the address `at`. If `advertise` is set, the node includes that address in its
+/// reports.
 fn start(network: &Network, node: NodeId, at: &str, advertise: bool) -> Node {
     start_after(network, node, at, advertise, Past::default())
 }
@@ -243,7 +244,8 @@ async fn a_member_that_dies_is_missed_and_found_again() {
     first.sees_alive(&[1, 2]).await;
 }
 
-/// A connection in one direction is not enough: neither node hears the other answer.
+/// A node that accepts connections but cannot open any receives no responses, so it must consider
+/// itself cut off.
 #[tokio::test(start_paused = true)]
 async fn a_node_that_cannot_ask_is_cut_off_though_it_is_asked() {
     let network = Network::default();
@@ -267,7 +269,7 @@ async fn a_member_that_comes_back_elsewhere_is_found() {
         first.sees_alive(&[1, 2]).await;
         let third = start(&network, NodeId(3), "new:1", advertise);
         if !advertise {
-            // It asks nobody, so that it must be looked for.
+            // Stop the node's own gossip so that the other members have to search for it.
             third.gossip.abort();
         }
         for node in [&first, &second] {
@@ -303,7 +305,7 @@ async fn a_node_that_does_not_run_learns_whether_the_others_serve_without_it() {
     let _second = start(NodeId(2));
     let reason = ask().await.unwrap_err();
     assert!(
-        reason.contains("node0000000000000003:9326 does not answer"),
+        reason.contains("node0000000000000003:9326 is not responding"),
         "{reason}"
     );
     let _third = start(NodeId(3));

@@ -1,11 +1,14 @@
-//! Whether the other members of a cluster serve without a node. Pure.
+//! Decides whether a cluster is available without a given node. The functions in this module
+//! perform no I/O.
 //!
-//! 1. A member does if it hears a majority of the members without that node, and the leader of every group
-//!    among them.
-//! 2. As many must do so as make a majority: together they have all that was ever acknowledged.
-//! 3. A member of the first release does not say whom it hears. It is taken to hear those that have answered
-//!    here in the same round.
-//! 4. A node that was removed is needed for nothing, and one member's word is enough for that.
+//! 1. A member is available without the node if it can reach a majority that excludes the node, and
+//!    if every group has a leader among the members that it reaches.
+//! 2. A majority of the members must be available in this sense. Together, those members have every
+//!    acknowledged entry.
+//! 3. Members running version 0.1.0 do not report which peers they can reach. They are assumed to
+//!    reach the members that responded in the same round.
+//! 4. A node that has been removed from the cluster is never needed. One member's response is
+//!    sufficient evidence of the removal.
 
 use std::collections::BTreeSet;
 
@@ -15,17 +18,17 @@ use squorum_types::{GroupId, NodeId};
 use crate::view::majority;
 use crate::{ClusterRecord, NodeReport};
 
-/// What came of asking a member how it is.
+/// The result of requesting a report from a member.
 #[derive(Clone, Debug)]
 pub(super) enum MemberReply {
     Report(Box<NodeReport>),
-    /// The node that asked is no member any more.
+    /// The requesting node has been removed from the cluster.
     Removed,
-    /// Why there was no answer.
+    /// The request failed for the given reason.
     Nothing(String),
 }
 
-/// Of the records that seeds have, the newest of the cluster that `node` is a member of, if there is one.
+/// Returns the newest of `records`, preferring records that list `node` as a member.
 pub(super) fn newest(
     node: NodeId,
     records: impl IntoIterator<Item = ClusterRecord>,
@@ -34,7 +37,8 @@ pub(super) fn newest(
     records.max_by_key(|record| (record.member(node).is_some(), record.membership_version))
 }
 
-/// `answers`: of the other members. An error says why `node` is needed, or why nobody knows.
+/// Checks the replies of the other members to determine whether the cluster is available without
+/// `node`. The error explains why the node is still needed, or why that could not be determined.
 pub(super) fn serve_without(
     node: NodeId,
     record: &ClusterRecord,
@@ -47,7 +51,7 @@ pub(super) fn serve_without(
     if record.member(node).is_none() {
         let cluster = record.cluster_id;
         return Err(format!(
-            "the seeds lead to cluster {cluster}, which does not know this node"
+            "the seeds belong to cluster {cluster}, which does not list this node as a member"
         ));
     }
     let needed = majority(record.membership().active().count());
@@ -57,7 +61,7 @@ pub(super) fn serve_without(
     for (member, answer) in counting {
         let objection = match answer {
             MemberReply::Report(report) => objection(record, report, &heard(node, report, answers)),
-            MemberReply::Nothing(reason) => Some(format!("does not answer: {reason}")),
+            MemberReply::Nothing(reason) => Some(format!("is not responding: {reason}")),
             MemberReply::Removed => None,
         };
         match objection {
@@ -69,12 +73,13 @@ pub(super) fn serve_without(
         return Ok(());
     }
     Err(match objections.is_empty() {
-        true => "there are none".to_owned(),
+        true => "the cluster has no other members".to_owned(),
         false => objections.join("; "),
     })
 }
 
-/// Whom a member hears, but for `node`, which may have been there a moment ago.
+/// Returns the members that the author of `report` can reach. `node` is excluded, because the
+/// report may predate its failure.
 fn heard(node: NodeId, report: &NodeReport, answers: &[(Member, MemberReply)]) -> BTreeSet<NodeId> {
     let answered = answers.iter();
     let answered = answered.filter(|(_, answer)| matches!(answer, MemberReply::Report(_)));
@@ -86,7 +91,8 @@ fn heard(node: NodeId, report: &NodeReport, answers: &[(Member, MemberReply)]) -
     heard
 }
 
-/// Why a member does not serve with those whom it hears.
+/// Returns the reason that a member cannot serve requests with only the peers that it can reach, if
+/// any.
 fn objection(
     record: &ClusterRecord,
     report: &NodeReport,
@@ -94,7 +100,7 @@ fn objection(
 ) -> Option<String> {
     let active = record.membership().active_set();
     if active.intersection(heard).count() < majority(active.len()) {
-        return Some("hears no majority without this node".to_owned());
+        return Some("cannot reach a majority without this node".to_owned());
     }
     let is_led = |group: &GroupId| {
         let mut reports = report.groups.iter().filter(|report| report.group == *group);
@@ -102,7 +108,7 @@ fn objection(
         leader.is_some_and(|leader| heard.contains(&leader))
     };
     let leaderless = record.groups().find(|group| !is_led(group))?;
-    Some(format!("hears no leader of {leaderless}"))
+    Some(format!("cannot reach a leader of {leaderless}"))
 }
 
 #[cfg(test)]
@@ -129,7 +135,8 @@ mod tests {
         }
     }
 
-    /// Of a member that hears these, of whom the last leads all groups.
+    /// Returns the report of a member that can reach the given nodes. The last of those nodes leads
+    /// all groups.
     fn report(node: u64, hears: &[u64]) -> MemberReply {
         let hears: Vec<_> = hears.iter().copied().map(NodeId).collect();
         let group = |group| GroupReport {
@@ -169,7 +176,8 @@ mod tests {
         MemberReply::Nothing("refused".to_owned())
     }
 
-    /// What the members from the second on answered; nothing if they serve without the first.
+    /// Evaluates the replies of members 2 and up. Returns the error message, or an empty string if
+    /// the cluster is available without member 1.
     fn judged(record: &ClusterRecord, answers: &[MemberReply]) -> String {
         let others = record.members.iter().filter(|member| member.node != NODE);
         let answers: Vec<_> = others.cloned().zip(answers.iter().cloned()).collect();
@@ -182,23 +190,24 @@ mod tests {
         let (second, third) = (report(2, &[2, 3]), report(3, &[2, 3]));
         assert_eq!(judged(&record(3), &[second.clone(), third]), "");
         let alone = judged(&record(3), &[second, silence()]);
-        assert_eq!(alone, "node3:9326 does not answer: refused");
-        assert!(judged(&record(2), &[report(2, &[2])]).contains("hears no majority"));
-        assert_eq!(judged(&record(1), &[]), "there are none");
+        assert_eq!(alone, "node3:9326 is not responding: refused");
+        assert!(judged(&record(2), &[report(2, &[2])]).contains("cannot reach a majority"));
+        assert_eq!(judged(&record(1), &[]), "the cluster has no other members");
         let all = [2, 3, 4, 5].map(|node| report(node, &[2, 3, 4, 5]));
         let with_silence = |count| [&all[..count], &[silence(), silence()]].concat();
         assert_eq!(judged(&record(5), &with_silence(3)), "");
         assert_ne!(judged(&record(5), &with_silence(2)), "");
     }
 
-    /// The node died a moment ago, and one of the others may have been down for long.
+    /// The node has only just failed, so reports still list it, while another member may have been
+    /// down for a long time.
     #[test]
     fn who_counts_on_the_node_does_not_serve_without_it() {
         let third = report(3, &[1, 2, 3]);
         let judged = |second| judged(&record(3), &[second, third.clone()]);
         assert_eq!(judged(report(2, &[1, 2, 3])), "");
-        assert!(judged(report(2, &[1, 2])).contains("hears no majority"));
-        assert!(judged(report(2, &[2, 3, 1])).contains("hears no leader of meta"));
+        assert!(judged(report(2, &[1, 2])).contains("cannot reach a majority"));
+        assert!(judged(report(2, &[2, 3, 1])).contains("cannot reach a leader of meta"));
     }
 
     #[test]
@@ -211,7 +220,7 @@ mod tests {
             other => other,
         };
         assert_eq!(judged(&record(3), &[older(2), older(3)]), "");
-        assert!(judged(&record(3), &[older(2), silence()]).contains("hears no majority"));
+        assert!(judged(&record(3), &[older(2), silence()]).contains("cannot reach a majority"));
     }
 
     #[test]

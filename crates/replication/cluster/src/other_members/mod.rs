@@ -1,8 +1,8 @@
-//! Asks the other members of a cluster whether they serve without this node, which cannot open what it has
-//! on disk. What their answers mean is decided in [`decide`].
+//! Lets a node that cannot open its data check whether the cluster is available without it. See
+//! [`decide`] for the rules.
 //!
-//! It finds them by its seeds alone, as it will have to without its data. It answers nobody meanwhile, so
-//! nobody takes it for alive.
+//! The node finds the other members through its seeds only, as it would have to with an empty data
+//! directory. It serves no requests during the check, so no member considers it alive.
 
 mod decide;
 
@@ -20,17 +20,17 @@ use super::bootstrap::introduction_of;
 use super::gossip::{GossipError, report_of};
 use super::{ClusterRecord, Seeds, Stage};
 
-/// The members of a node's cluster but for the node itself, which does not run.
+/// A client that queries the other members of a cluster on behalf of a node that is not running.
 pub struct OtherMembers {
     peers: Peers,
     seeds: Seeds,
-    /// The address of the node that does not run.
+    /// The address of the node that is not running.
     address: String,
 }
 
 impl OtherMembers {
-    /// Must be called within the runtime that shall carry the connections. `node` is reached at `address`
-    /// when it runs.
+    /// Creates a client for `node`, whose normal address is `address`. Must be called from the
+    /// runtime that will drive the connections.
     pub fn new(
         node: NodeId,
         address: String,
@@ -44,7 +44,8 @@ impl OtherMembers {
         }
     }
 
-    /// Asks them once. An error says why the node is needed, or why nobody knows.
+    /// Queries each member once to determine whether the cluster is available without this node.
+    /// The error explains why the node is still needed, or why that could not be determined.
     pub async fn serve_without_it(&self) -> Result<(), String> {
         let record = self.record().await?;
         self.peers.set_cluster(record.cluster_id.0);
@@ -54,7 +55,7 @@ impl OtherMembers {
         serve_without(node, &record, &join_all(asked).await)
     }
 
-    /// The cluster's record, as its seeds know it.
+    /// Fetches the newest cluster record from the seeds.
     async fn record(&self) -> Result<ClusterRecord, String> {
         let seeds = self.seeds.addresses().iter();
         let others = seeds.filter(|seed| **seed != self.address);
@@ -64,7 +65,7 @@ impl OtherMembers {
             let introduction = match answer {
                 Ok(introduction) => introduction,
                 Err(error) => {
-                    reasons.push(format!("{seed} does not answer: {error}"));
+                    reasons.push(format!("{seed} is not responding: {error}"));
                     continue;
                 }
             };
@@ -73,7 +74,7 @@ impl OtherMembers {
             let record = introduction.record;
             match record.filter(|record| record.stage >= Stage::Bootstrapped) {
                 Some(record) => records.push(record),
-                None => reasons.push(format!("{seed} is in no cluster")),
+                None => reasons.push(format!("{seed} is not in a cluster")),
             }
         }
         newest(self.peers.node(), records).ok_or_else(|| reasons.join("; "))
@@ -81,7 +82,7 @@ impl OtherMembers {
 
     async fn ask(&self, member: &Member) -> MemberReply {
         let (node, own) = (member.node, self.peers.node());
-        // A seed knows better where it is.
+        // An address obtained from a seed is more recent than the address in the record.
         if self.peers.address(node).is_none() {
             self.peers.set_address(node, member.address.clone());
         }

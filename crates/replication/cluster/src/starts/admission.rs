@@ -1,4 +1,4 @@
-//! How the other members receive this start of this node.
+//! Tracks whether the other members have admitted this node's current incarnation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,30 +10,32 @@ use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// Time for members to check who this node is. A member that cannot reach this node never does.
+/// Maximum time to wait for a member to verify this node's identity. A member that cannot connect
+/// to this node never completes the check.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// Time for members that are there to answer at all. One may hang, and the others need this node.
+/// Maximum time to wait for a member's first response. The wait is short because one member may be
+/// hung while the rest of the cluster needs this node.
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What another member says to who calls it.
+/// A member's decision about the identity of a node that contacts it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Admission {
     Fine,
-    /// It has yet to look who this is.
+    /// The member has not verified the caller's identity yet.
     Undecided,
-    /// It takes the caller for a copy of the member that it claims to be.
+    /// The member has determined that the caller is a copy or an old backup, for the given reason.
     Rejected(String),
-    /// It takes connections and does not answer in time.
+    /// The member accepted the connection but did not respond in time.
     Silent,
-    /// No member is there.
+    /// The member could not be reached at its address.
     Absent,
 }
 
-/// What each member said last, and which start of it.
+/// The latest decision of each member, and the incarnation of the member that made the decision.
 type Said = BTreeMap<NodeId, (Option<Incarnation>, Admission)>;
 
-/// What the others say. A cheap handle.
+/// The decisions of the other members about this node's identity. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Admissions {
     said: Arc<watch::Sender<Said>>,
@@ -43,8 +45,8 @@ pub struct Admissions {
 impl Admissions {
     pub fn hear(&self, member: NodeId, start: Option<Incarnation>, admission: Admission) {
         self.said.send_if_modified(|said| {
-            // A refusal holds until the same process takes it back: not when it is away, nor because a copy of
-            // it is there.
+            // Only the process that rejected this node can withdraw the rejection. The rejection
+            // remains in effect if that process becomes unreachable or a copy of it responds.
             let holds = |(by, former): &(Option<Incarnation>, Admission)| {
                 matches!(former, Admission::Rejected(_)) && *by != start || *former == admission
             };
@@ -52,32 +54,37 @@ impl Admissions {
                 return false;
             }
             if let Admission::Rejected(reason) = &admission {
-                tracing::warn!(%member, reason, "a member refuses this node");
+                tracing::warn!(%member, reason, "a member rejected this node");
             }
             said.insert(member, (start, admission));
             true
         });
     }
 
-    /// Whether the member has yet to look who this is.
+    /// Returns `true` if `member` is still verifying this node's identity.
     pub fn is_undecided(&self, member: NodeId) -> bool {
         let said = self.said.borrow();
         matches!(said.get(&member), Some((_, Admission::Undecided)))
     }
 
-    /// Who refuses this node, and why, if anybody does.
+    /// Returns a message with the rejecting member and its reason, if any member has rejected this
+    /// node.
     pub fn rejection(&self) -> Option<String> {
         let said = self.said.borrow();
         said.iter().find_map(rejection)
     }
 
-    /// Whether this node votes, leads and serves, or waits to hear that it may.
+    /// Returns `true` if this node has passed the identity check and may vote, lead and serve
+    /// requests.
     pub fn takes_part(&self) -> bool {
         self.takes_part.load(Ordering::Relaxed)
     }
 
-    /// Returns when this node may take part: nobody who can be asked refuses it. Until then copies of members
-    /// would find each other and be a cluster of their own. `progress` says what it waits for.
+    /// Waits until the reachable members have checked this node's identity and none of them rejects
+    /// it. The reason for waiting is published to `progress`.
+    ///
+    /// Without this wait, copies of several members could find each other and form a second
+    /// cluster.
     pub async fn settle(
         &self,
         others: &BTreeSet<NodeId>,
@@ -97,7 +104,8 @@ impl Admissions {
     }
 }
 
-/// What a node waits for that has started so long ago; nothing: it may take part.
+/// Returns the reason that a node must keep waiting after `waited` has elapsed, or `None` if the
+/// node may participate.
 fn waits_for(others: &BTreeSet<NodeId>, said: &Said, waited: Duration) -> Option<String> {
     let is_open = |member: &&NodeId| match said.get(member).map(|(_, admission)| admission) {
         Some(Admission::Undecided) => waited < PATIENCE,
@@ -107,7 +115,7 @@ fn waits_for(others: &BTreeSet<NodeId>, said: &Said, waited: Duration) -> Option
     said.iter().find_map(rejection).or_else(|| {
         let member = others.iter().find(is_open)?;
         Some(format!(
-            "node {member} has yet to look whether this node is the member that it was"
+            "waiting for node {member} to verify this node's identity"
         ))
     })
 }
@@ -119,8 +127,8 @@ fn rejection(
         return None;
     };
     Some(format!(
-        "node {member} refuses this node: {reason}; stop this node, keep its data directory, and run \
-         `squorum status` on node {member} for the next step"
+        "node {member} rejected this node: {reason}; stop this node, keep its data \
+         directory, and run `squorum status` on node {member} for advice"
     ))
 }
 
@@ -143,11 +151,11 @@ mod tests {
         let (silent, undecided) = (Some(Admission::Silent), Some(Admission::Undecided));
         for (open, seconds) in [(None, 2), (silent, 2), (undecided, 15)] {
             let looks = waits(fine.clone(), open.clone(), seconds - 1);
-            assert!(looks.contains("3 has yet to look"), "{looks}");
+            assert!(looks.contains("3 to verify"), "{looks}");
             assert_eq!(waits(fine.clone(), open, seconds), "");
         }
         let rejected = Some(Admission::Rejected("a copy".to_owned()));
-        assert!(waits(rejected, fine, 3_600).contains("2 refuses this node: a copy"));
+        assert!(waits(rejected, fine, 3_600).contains("2 rejected this node: a copy"));
     }
 
     #[test]

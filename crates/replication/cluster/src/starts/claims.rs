@@ -1,4 +1,4 @@
-//! Who claims to be a member by a start that is not known here.
+//! Tracks processes that claim to be a member but whose incarnation this node has not admitted.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,16 +13,16 @@ use tokio::time::Instant;
 
 use super::{Admission, IdentityConflict, Told};
 
-/// A claimant that has not called for this long has given up.
+/// Time after which a claim expires if the claimant sends no further requests.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// At most this many claimants are remembered.
+/// Maximum number of claims to track.
 const COUNT_MAX: usize = 16;
 
-/// Somebody who is not taken for a member.
+/// A process that claimed to be the member `node` and was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RejectedPeer {
     pub node: NodeId,
-    /// Where it says that it is reached.
+    /// The advertised address of the rejected process.
     pub address: String,
     pub reason: String,
 }
@@ -34,13 +34,13 @@ struct IdentityClaim {
     count: u64,
     since: Instant,
     heard_at: Instant,
-    /// When a later start of the member was first seen.
+    /// The time at which a later incarnation of the member was first observed.
     superseded_at: Option<Instant>,
-    /// Absent until somebody has looked.
+    /// The result of the identity check, or `None` while the check is pending.
     verdict: Option<Result<(), IdentityConflict>>,
 }
 
-/// Those that have called lately. A cheap handle.
+/// The recent identity claims of unadmitted incarnations. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
     claims: Arc<Mutex<BTreeMap<(NodeId, u64), IdentityClaim>>>,
@@ -48,8 +48,8 @@ pub struct Claims {
 }
 
 impl Claims {
-    /// Somebody calls as `node`. Answers what is known of the caller; if that is nothing, has the
-    /// members asked at once.
+    /// Records a request from a process that claims to be `node`, and returns the current decision
+    /// on that claim. If there is no decision yet, triggers an immediate gossip round.
     pub(super) fn hear(&self, node: NodeId, told: Told, address: String) -> Admission {
         let now = Instant::now();
         let mut claims = self.claims.lock();
@@ -83,24 +83,24 @@ impl Claims {
         }
     }
 
-    /// Has the members asked at once.
+    /// Triggers an immediate gossip round.
     pub(super) fn wake(&self) {
         self.woken.notify_waiters();
     }
 
-    /// Returns when somebody waits to be recognised.
+    /// Waits until a pending identity check requires an immediate gossip round.
     pub async fn woken(&self) {
         self.woken.notified().await;
     }
 
-    /// Addresses of those who claim to be the member.
+    /// Returns the addresses of all processes that claim to be `node`.
     pub fn addresses(&self, node: NodeId) -> Vec<String> {
         let claims = self.claims.lock();
         let claims = claims.iter().filter(|((of, _), _)| *of == node);
         claims.map(|(_, claim)| claim.address.clone()).collect()
     }
 
-    /// Somebody has looked.
+    /// Records the result of an identity check.
     pub(super) fn decide(
         &self,
         node: NodeId,
@@ -112,11 +112,13 @@ impl Claims {
         }
     }
 
-    /// The member has answered at `address`, by this start, what it was asked at `asked_at`. Who claimed to
-    /// be it before that is a copy: two processes never run on one data directory.
+    /// Records that `incarnation` of the member responded at `address` to a request sent at
+    /// `sent_at`.
     ///
-    /// A claimant with a lower boot counter may be the member's previous process. It is a copy only if it
-    /// calls again after its successor has responded.
+    /// Any other process that claimed to be the member before `sent_at` must be a copy, because two
+    /// processes never run on the same data directory. The exception is a claimant with a lower
+    /// boot counter, which may be the member's previous process. Such a claimant is treated as a
+    /// copy only if it sends another request after its successor has responded.
     pub fn runs(&self, node: NodeId, start: Incarnation, address: &str, asked_at: Instant) {
         let mut claims = self.claims.lock();
         for ((of, number), claim) in claims.iter_mut() {
@@ -130,7 +132,7 @@ impl Claims {
         }
     }
 
-    /// In the order of their ids.
+    /// Returns the recently active claimants that were rejected, ordered by node ID.
     pub fn rejected(&self) -> Vec<RejectedPeer> {
         let (claims, now) = (self.claims.lock(), Instant::now());
         let recent = claims
@@ -169,17 +171,19 @@ impl From<proto::RejectedNode> for RejectedPeer {
 }
 
 impl IdentityClaim {
-    /// Records that a later start of the member is running. Returns whether the claimant has called since
-    /// that was first seen.
+    /// Records that a later incarnation of the member is running. Returns `true` if the claimant
+    /// has sent a request since the later incarnation was first observed.
     fn outlives_successor(&mut self) -> bool {
         if self.superseded_at.is_none() {
-            // It must be verified again if it is still alive.
+            // Discard an earlier approval so that the claimant is verified again if it is still
+            // running.
             self.verdict.take_if(|verdict| verdict.is_ok());
         }
         self.heard_at > *self.superseded_at.get_or_insert_with(Instant::now)
     }
 
-    /// Whoever was there beside the member stays a copy, whatever else is found out of it.
+    /// Stores the result of an identity check. A claimant that was seen running at the same time as
+    /// the member stays rejected, regardless of later results.
     fn decide(&mut self, node: NodeId, verdict: Result<(), IdentityConflict>) {
         if matches!(self.verdict, Some(Err(IdentityConflict::Runs { .. }))) {
             return;
@@ -187,7 +191,7 @@ impl IdentityClaim {
         let address = &self.address;
         match &verdict {
             Err(reason) if self.verdict.as_ref() != Some(&verdict) => {
-                tracing::warn!(%node, address, %reason, "somebody who claims to be a member is refused");
+                tracing::warn!(%node, address, %reason, "rejected a node that claims to be a member");
             }
             _ => {}
         }

@@ -8,10 +8,12 @@ use super::Incarnations;
 use super::notes::write_notes;
 use crate::stopped;
 
-/// Between two looks at what the members have acknowledged.
+/// Interval between checks for newly acknowledged entries.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Writes what is noted of the members. A new start is on disk at once, the rest with the next checkpoint.
+/// The task that persists the incarnations and acknowledged entries of the other members. A newly
+/// admitted incarnation is flushed immediately. Other changes become durable at the next
+/// checkpoint.
 #[derive(Debug)]
 pub struct NotesKeeper<S> {
     pub starts: Incarnations,
@@ -20,7 +22,7 @@ pub struct NotesKeeper<S> {
 }
 
 impl<S: Store> NotesKeeper<S> {
-    /// Runs until `shutdown`.
+    /// Runs until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut admissions = self.starts.members.watch_admissions();
         let mut written = self.starts.notes();
@@ -41,8 +43,9 @@ impl<S: Store> NotesKeeper<S> {
             };
             match self.apply_on.run(write).await {
                 Ok(()) => written = notes,
-                // The store's failures end the node by themselves.
-                Err(error) => tracing::warn!(%error, "the members cannot be noted"),
+                // Logging is sufficient, because a store failure stops the node through a separate
+                // path.
+                Err(error) => tracing::warn!(%error, "could not save the incarnations of the other members"),
             }
         }
     }

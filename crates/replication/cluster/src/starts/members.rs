@@ -11,17 +11,18 @@ use tokio::sync::watch;
 use super::notes::{Note, Notes, encode_entries};
 use crate::report::{GroupReport, NodeReport};
 
-/// What is known of the other members. Which start of each counts, [`Peers`] know. A cheap handle.
+/// The incarnations and acknowledged entries of the other members. The admitted incarnations
+/// themselves are stored in [`Peers`]. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct PeerIncarnations {
     peers: Peers,
-    /// The last committed entries that each has acknowledged.
+    /// The last committed entry that each member has acknowledged in each group.
     acknowledged: Arc<Mutex<BTreeMap<NodeId, BTreeMap<GroupId, LogId>>>>,
     admissions: watch::Sender<u64>,
 }
 
 impl PeerIncarnations {
-    /// `notes`: what was known before this node started.
+    /// Restores the state from `notes`, which were persisted before this node started.
     pub(super) fn new(peers: Peers, notes: Notes) -> PeerIncarnations {
         let acknowledged = notes.into_iter().map(|(node, note)| {
             peers.admit(node, note.start);
@@ -35,7 +36,8 @@ impl PeerIncarnations {
         }
     }
 
-    /// From now on the member is this start of it. `is_restored`: what it acknowledged before is forgotten.
+    /// Admits `incarnation` as the member's current process. If `is_restored` is set, the member's
+    /// previous acknowledgements are discarded.
     pub(super) fn admit(&self, node: NodeId, start: Incarnation, is_restored: bool) {
         {
             let mut acknowledged = self.acknowledged.lock();
@@ -48,14 +50,16 @@ impl PeerIncarnations {
         self.admissions.send_modify(|count| *count += 1);
     }
 
-    /// Sees every admission, the last one at least.
+    /// Returns a receiver that is notified when an incarnation is admitted. Consecutive
+    /// notifications may be coalesced.
     pub(super) fn watch_admissions(&self) -> watch::Receiver<u64> {
         self.admissions.subscribe()
     }
 
-    /// A member has said how it is: what it has applied it will have for ever.
+    /// Records the applied entries in a member's report. Applied entries are committed, so the
+    /// member must never lose them.
     pub(super) fn note(&self, report: &NodeReport) {
-        // The first release does not say the term.
+        // Skip groups without a term, which version 0.1.0 does not report.
         let groups = report.groups.iter().filter(|group| group.applied_term > 0);
         let applied = |group: &GroupReport| LogId::new(group.applied_term, group.applied_index);
         self.note_entries(
@@ -64,7 +68,7 @@ impl PeerIncarnations {
         );
     }
 
-    /// The member will have these entries for ever, and all before them.
+    /// Records that the member has durably stored `entries` and all entries that precede them.
     pub(super) fn note_entries(
         &self,
         node: NodeId,
@@ -84,7 +88,7 @@ impl PeerIncarnations {
         acknowledged.map(encode_entries).unwrap_or_default()
     }
 
-    /// What is to be on disk.
+    /// Returns the state to persist.
     pub(super) fn notes(&self) -> Notes {
         let mut acknowledged = self.acknowledged.lock();
         acknowledged.retain(|node, _| self.peers.admitted(*node).is_some());

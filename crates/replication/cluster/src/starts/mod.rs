@@ -1,21 +1,27 @@
-//! Which process is the member: a copy of its data directory, or one that was restored from an old backup,
-//! says so too.
+//! Distinguishes a member from copies and old backups of its data directory, which have the same
+//! node ID.
 //!
 //! ```text
-//!  a node starts: "I am member 7, start 9" ──► members: known? ──yes──► it counts
-//!        ▲                                        │ no
-//!        │ entries that member 7 acknowledged     ▼
-//!        └──────────── does it have them? ──── judge ──► admitted, or refused by name
+//!  starting node ── "member 7, incarnation 9" ──► peer: known incarnation? ──yes──► accepted
+//!        ▲                                          │ no
+//!        │  entries that member 7 has acknowledged  │
+//!        ├──────────────────────────────────────────┘
+//!        └── first missing entry, if any ──► peer: verify ──► admitted, or rejected with a reason
 //! ```
 //!
-//! 1. A data directory counts its starts, each has a random number, and members note them. Of two that say the
-//!    same count one is a copy; who says a lower one is out of date.
-//! 2. A copy's first start counts as much as the member's next one. But a copy lacks what the member
-//!    acknowledged since; and while the member answers where it is known to be, nobody else is it.
-//! 3. Who is not known neither votes here nor acknowledges anything: see [`Peers`].
-//! 4. A node takes part only once nobody refuses it ([`Admissions`]).
-//! 5. Members whose cluster has committed nothing since they started refuse nobody for what they have noted.
-//!    They have nobody to protect, and all of them may have been restored, each from a backup of another moment.
+//! 1. Each run of a node's process is an *incarnation*, identified by a boot counter from the data
+//!    directory and a random nonce. Members persist each other's incarnations. If two incarnations
+//!    have the same counter, one of them is a copy. An incarnation with a lower counter is
+//!    outdated.
+//! 2. The first incarnation of a copy has the same counter as the member's own next incarnation, so
+//!    two further checks apply. A copy is missing the entries that the member acknowledged after
+//!    the copy was made. In addition, while the member responds at its known address, no other
+//!    process is admitted in its place.
+//! 3. Votes and acknowledgements from an unadmitted incarnation are ignored. See [`Peers`].
+//! 4. A node starts participating only if no member rejects it. See [`Admissions`].
+//! 5. A member does not reject a peer based on persisted state until the cluster has committed an
+//!    entry since that member started. Before that point there are no new writes to protect, and
+//!    all members may have been restored from backups taken at different times.
 
 mod admission;
 mod claims;
@@ -53,20 +59,20 @@ pub(crate) use self::testing::Past;
 pub(crate) use self::told::Told;
 use super::report::NodeReport;
 
-/// What this node knows of the starts of all members, its own among them. A cheap handle.
+/// Tracks and verifies the incarnations of all members, including this node. Cheap to clone.
 #[derive(Clone)]
 pub struct Incarnations {
     peers: Peers,
     members: PeerIncarnations,
     own_log: OwnLog,
-    /// Who says that it is a member and is not known by its start.
+    /// Processes that claim to be a member but whose incarnation has not been admitted.
     pub claims: Claims,
-    /// How this node is received by the others.
+    /// The decisions of the other members about this node's incarnation.
     pub admissions: Admissions,
 }
 
 impl Incarnations {
-    /// Reads what the node has noted, and tells [`Peers`] who counts.
+    /// Loads the persisted incarnations of the other members and admits them in [`Peers`].
     pub fn open<S: Store>(
         store: &S,
         log: &Log,
@@ -82,14 +88,15 @@ impl Incarnations {
         })
     }
 
-    /// What this node says of itself.
+    /// Returns the incarnation and participation state that this node reports in gossip.
     pub fn told(&self) -> Option<Told> {
         let start = self.peers.start()?;
         let takes_part = self.admissions.takes_part();
         Some(Told { start, takes_part })
     }
 
-    /// Returns when this node may take part. One that does not count its starts always may.
+    /// Waits until this node may participate in the cluster. Returns immediately if the node has no
+    /// incarnation.
     pub async fn settle(
         &self,
         others: &BTreeSet<NodeId>,
@@ -101,18 +108,19 @@ impl Incarnations {
         }
     }
 
-    /// Somebody calls and says that it is `node`, to be reached at `address`.
+    /// Returns this node's decision about a caller that claims to be `node` and advertises
+    /// `address`.
     pub fn receive(&self, node: NodeId, told: Option<Told>, address: &str) -> Admission {
         if self.peers.counts(node, told.map(|told| told.start)) {
             return Admission::Fine;
         }
         match told {
             Some(told) => self.claims.hear(node, told, address.to_owned()),
-            None => Admission::Rejected("it runs an older version than the cluster".to_owned()),
+            None => Admission::Rejected("it runs an older version than the cluster requires".to_owned()),
         }
     }
 
-    /// Whether who answers as `node` needs no second look.
+    /// Returns `true` if the process that responded as `node` needs no further identity check.
     pub fn knows(&self, node: NodeId, told: Option<Told>) -> bool {
         match told {
             Some(told) => self.peers.admitted(node) == Some(told.start),
@@ -120,20 +128,24 @@ impl Incarnations {
         }
     }
 
-    /// What a member has acknowledged, for who says that it is the member by a start that is not known.
-    /// `lately`: to this node as a leader, which it may not have told anybody before it died.
+    /// Returns the entries that a new incarnation of `node` must have in order to be admitted.
+    ///
+    /// `recent` contains the entries that the member acknowledged to this node as its leader. The
+    /// member may have stopped before it reported those entries in gossip.
     pub fn acknowledged(&self, node: NodeId, lately: Vec<(GroupId, LogId)>) -> Vec<proto::EntryId> {
         self.members.note_entries(node, lately);
         self.members.acknowledged(node)
     }
 
-    /// The first of the entries that this node does not have, though it is said to have acknowledged them.
+    /// Returns the first of `entries` that is missing from this node's log. A peer has recorded
+    /// that this node acknowledged all of them.
     pub async fn lacks(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
         self.own_log.lacks(entries).await
     }
 
-    /// Who answers as `node` has told its start, and what it lacks of what the member acknowledged. Admits it
-    /// if it is the member and takes part.
+    /// Verifies the process that responded as `node`, given its incarnation and the first
+    /// acknowledged entry that it is missing. Admits the process if it passes the check and is
+    /// already participating.
     pub fn check_peer(
         &self,
         node: NodeId,
@@ -152,17 +164,17 @@ impl Incarnations {
         verdict
     }
 
-    /// A member that counts has said how it is.
+    /// Records the applied entries in the report of an admitted member.
     pub fn note(&self, report: &NodeReport) {
         self.members.note(report);
     }
 
-    /// This node says how it is.
+    /// Checks this node's own report for entries committed since startup.
     pub fn note_own(&self, report: &NodeReport) {
         self.own_log.note(report);
     }
 
-    /// What is noted of the others.
+    /// Returns the state to persist for the other members.
     pub fn notes(&self) -> Notes {
         self.members.notes()
     }

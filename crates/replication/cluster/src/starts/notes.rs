@@ -1,7 +1,8 @@
-//! What a node notes of the other members: a row of its own in the state store.
+//! Persists the incarnations and acknowledged entries of the other members in a node-local row of
+//! the state store.
 //!
-//! The row lies beside the [record](crate::record) of the cluster. The first release does not ask for
-//! it and keeps it.
+//! The row is stored next to the [cluster record](crate::record). Version 0.1.0 neither reads nor
+//! deletes it.
 
 use std::collections::BTreeMap;
 
@@ -17,15 +18,15 @@ use crate::record::{NOTES, own_row};
 
 const FORMAT: u8 = 1;
 
-/// Members by their ids.
+/// The persisted state of the other members, keyed by node ID.
 pub(super) type Notes = BTreeMap<NodeId, Note>;
 
-/// What is known of a member.
+/// The persisted state of one member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
-    /// The start that counts.
+    /// The member's admitted incarnation.
     pub start: Incarnation,
-    /// The last committed entry that it has acknowledged, of each group.
+    /// The last committed entry that the member has acknowledged in each group.
     pub acknowledged: BTreeMap<GroupId, LogId>,
 }
 
@@ -38,13 +39,13 @@ pub(super) fn read_notes<V: View>(store: &V) -> Result<Notes, StoreError> {
         _ => None,
     };
     let notes = notes.ok_or_else(|| {
-        StoreError::Corruption("what the node has noted of the other members".to_owned())
+        StoreError::Corruption("could not decode the stored incarnations of the other members".to_owned())
     })?;
     let notes = notes.members.into_iter();
     Ok(notes.map(|note| (NodeId(note.node), note.into())).collect())
 }
 
-/// Durable with the store's next flush.
+/// Writes `notes` to the store. The write becomes durable at the next flush.
 pub(super) fn write_notes<S: Store>(store: &S, notes: &Notes) -> Result<(), StoreError> {
     let members = notes.iter().map(|(node, note)| proto::MemberNote {
         node: node.0,
@@ -99,7 +100,7 @@ mod tests {
 
     use super::*;
 
-    /// The persisted format: a change here needs another format number.
+    /// Pins the on-disk encoding. Any change to the encoding requires a new format version.
     #[test]
     fn golden() {
         let note = Note {

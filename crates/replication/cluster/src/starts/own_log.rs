@@ -13,12 +13,13 @@ use crate::report::NodeReport;
 
 type Holds = dyn Fn(GroupId, LogId) -> bool + Send + Sync;
 
-/// What this node's own log says of its past. A cheap handle.
+/// Answers the queries about this node's write-ahead log that identity checks require. Cheap to
+/// clone.
 #[derive(Clone)]
 pub(super) struct OwnLog {
     holds: Arc<Holds>,
     apply_on: ApplyOn,
-    /// Where the log ended when the node started.
+    /// The last log index of each group when the node started.
     ends: Arc<BTreeMap<GroupId, u64>>,
     has_served: Arc<AtomicBool>,
 }
@@ -29,7 +30,8 @@ impl OwnLog {
         let ends = groups.filter_map(|group| Some((group, log.state(group).last?.index)));
         let ends = ends.collect();
         let (log, store) = (log.clone(), store.clone());
-        // A log that cannot be read ends the node by itself.
+        // A read error can be ignored, because an unreadable log stops the node through a separate
+        // path.
         let holds = move |group, entry| holds_entry(group, entry, &log, &store).unwrap_or(true);
         OwnLog::new(Arc::new(holds), apply_on, ends)
     }
@@ -47,7 +49,7 @@ impl OwnLog {
         }
     }
 
-    /// The first of these entries that this node does not have.
+    /// Returns the first of `entries` that this node does not have.
     pub(super) async fn lacks(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
         if entries.is_empty() {
             return None;
@@ -61,7 +63,7 @@ impl OwnLog {
         self.apply_on.run(look).await
     }
 
-    /// This node says how it is.
+    /// Checks this node's own report for entries committed since startup.
     pub(super) fn note(&self, report: &NodeReport) {
         let end = |group| self.ends.get(group).copied().unwrap_or(0);
         let mut groups = report.groups.iter();
@@ -70,7 +72,7 @@ impl OwnLog {
         }
     }
 
-    /// Whether the cluster has committed anything since this node started.
+    /// Returns `true` if the cluster has committed an entry since this node started.
     pub(super) fn has_served(&self) -> bool {
         self.has_served.load(Ordering::Relaxed)
     }

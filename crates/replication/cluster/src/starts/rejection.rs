@@ -1,25 +1,26 @@
-//! Whether who claims to be a member is it. Pure.
+//! The rules that decide whether a process is the member that it claims to be.
 
 use squorum_peer::Incarnation;
 use squorum_types::GroupId;
 use thiserror::Error;
 
-/// Why somebody is not taken for the member that it claims to be.
+/// The reason that a process was rejected as a copy or an old backup of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum IdentityConflict {
-    #[error("its data is an old backup or a copy: the member was started since it was made")]
+    #[error("its data directory is an old backup or a copy, and the member has been restarted \
+         since it was made")]
     Outdated,
     #[error(
-        "its data is an old backup or a copy: it lacks entry {index} of {group}, which the member had \
-         acknowledged"
+        "its data directory is an old backup or a copy, and is missing entry {index} of \
+         {group}, which the member had acknowledged"
     )]
     LessLog { group: GroupId, index: u64 },
-    #[error("its data is a copy: the member itself runs at {address}")]
+    #[error("its data directory is a copy, and the original is running at {address}")]
     Runs { address: String },
 }
 
-/// `known`: the start of the member that counts here. `lacks`: what the member acknowledged and the claimant
-/// does not have.
+/// Checks the `claimed` incarnation against `known`, the member's last admitted incarnation.
+/// `missing_entry` is the first entry that the member acknowledged and the claimant does not have.
 pub(super) fn judge(
     known: Incarnation,
     claimed: Incarnation,
@@ -31,7 +32,8 @@ pub(super) fn judge(
     if claimed.count <= known.count {
         return Err(IdentityConflict::Outdated);
     }
-    // A copy's first start counts as much as the next one of the member: only the log tells.
+    // A copy's first incarnation has the same boot counter as the member's next one, so only the
+    // log can distinguish them.
     match lacks {
         Some((group, index)) => Err(IdentityConflict::LessLog { group, index }),
         None => Ok(()),
@@ -58,6 +60,6 @@ mod tests {
             Err(IdentityConflict::Outdated)
         );
         let less = judge(known, start(9, 2), lacks).map_err(|rejection| rejection.to_string());
-        assert!(less.is_err_and(|rejection| rejection.contains("lacks entry 7 of shard-0")));
+        assert!(less.is_err_and(|rejection| rejection.contains("missing entry 7 of shard-0")));
     }
 }

@@ -8,17 +8,17 @@ use super::notes::Notes;
 use super::own_log::OwnLog;
 use super::{Admissions, Claims, Incarnations, PeerIncarnations};
 
-/// More than any test has.
+/// An upper bound on the number of groups in any test.
 const GROUPS: u32 = 8;
 
-/// What a node finds on its disk when it starts.
+/// The simulated contents of a node's disk at startup.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
     pub start: Option<Incarnation>,
     pub notes: Notes,
-    /// Of each group.
+    /// The last log index of every group.
     pub log_end: u64,
-    /// The disk is an older one.
+    /// Whether the disk is an old backup that is missing acknowledged entries.
     pub is_old: bool,
 }
 

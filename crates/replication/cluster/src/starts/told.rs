@@ -1,11 +1,12 @@
 use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 
-/// What a node says of its start.
+/// The incarnation and participation state that a node reports in gossip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Told {
     pub start: Incarnation,
-    /// False while it waits to hear that nobody refuses it.
+    /// Whether the node has started participating. This is `false` while the node waits for the
+    /// other members to verify its identity.
     pub takes_part: bool,
 }
 

@@ -13,31 +13,31 @@ use super::{
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
-/// What a status is made of.
+/// The inputs from which a [`ClusterStatus`] is computed.
 #[derive(Debug)]
 pub struct StatusInput<'a> {
     pub record: &'a ClusterRecord,
     pub membership: &'a ClusterMembership,
     pub waiting: &'a [JoiningNode],
     pub this_node: NodeId,
-    /// This node's seeds, without its own address.
+    /// This node's seeds, excluding its own address.
     pub other_seeds: &'a [Seed],
-    /// All members in the order of their ids.
+    /// All members, ordered by ID.
     pub members: &'a [ObservedMember],
-    /// Where members are reached now.
+    /// The current address of each member.
     pub addresses: &'a BTreeMap<NodeId, String>,
     pub feature_levels: FeatureLevels,
 }
 
-/// A group as its replicas together show it.
+/// The state of a Raft group, combined from the reports of its replicas.
 pub(super) struct GroupSituation<'a> {
     pub(super) group: GroupId,
     /// The group's leader, if it is alive.
     pub(super) leader: Option<NodeId>,
     pub(super) term: u64,
-    /// Where the log ends, as far as it is known.
+    /// The highest log index that any replica has reported.
     pub(super) last_log_index: u64,
-    /// What each member last said, if anything.
+    /// Each member and its latest report for this group, if any.
     pub(super) replicas: Vec<(&'a ObservedMember, Option<&'a GroupReport>)>,
 }
 
@@ -49,7 +49,8 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     status
 }
 
-/// Whether the cluster is healthy, apart from warnings about its size and seeds, which can be permanent.
+/// Returns `true` if the cluster is healthy, ignoring warnings about its size and seeds, which can
+/// be permanent.
 pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
     operational_status(input).health == ClusterHealth::Healthy
 }
@@ -86,23 +87,24 @@ pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
     alive_count(input) >= majority(counting(input).count())
 }
 
-/// Whether a majority remains if `member` is lost, so that the member can be replaced.
+/// Returns `true` if the cluster has a majority without `member`, which is required to replace that
+/// member.
 pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
     let others = counting(input).filter(|other| other.is_alive && other.node != member);
     others.count() >= majority(counting(input).count())
 }
 
-/// Members that count for a majority.
+/// Returns the active members, which are the only ones that count toward a majority.
 pub(super) fn counting<'a>(input: &StatusInput<'a>) -> impl Iterator<Item = &'a ObservedMember> {
     input.members.iter().filter(|member| member.counts)
 }
 
-/// How many of the members that count are alive.
+/// Returns the number of active members that are alive.
 pub(super) fn alive_count(input: &StatusInput<'_>) -> usize {
     counting(input).filter(|member| member.is_alive).count()
 }
 
-/// Where a member is reached, for people.
+/// Returns a member's address for display, or an empty string if the address is unknown.
 pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
     let recorded = || {
         input
@@ -114,7 +116,8 @@ pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
     address.unwrap_or_default()
 }
 
-/// Those who are alive say who leads; whoever knows the highest term knows best.
+/// Combines the members' reports for `group`. The leader is taken from the live replica with the
+/// highest term.
 fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation<'a> {
     let report = |member: &'a ObservedMember| {
         let report = member.report.as_deref()?;
@@ -127,7 +130,7 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation
         .collect();
     let alive = replicas.iter().filter(|(member, _)| member.is_alive);
     let alive = alive.filter_map(|(_, report)| *report);
-    // Of one term there is one leader at most.
+    // Each term has at most one leader, so prefer a report that includes one.
     let newest = alive.max_by_key(|report| (report.term, report.leader));
     let is_alive = |node: &NodeId| input.members.iter().any(|m| m.node == *node && m.is_alive);
     let leader = newest.and_then(|report| report.leader).filter(is_alive);
@@ -177,7 +180,6 @@ fn node_status(
     }
 }
 
-/// The name that the member reports, or else the stored one.
 fn name(input: &StatusInput<'_>, member: &ObservedMember) -> Option<String> {
     let reported = member.report.as_ref().map(|report| &report.name);
     let stored = input
@@ -225,7 +227,8 @@ fn group_status(group: &GroupSituation<'_>) -> GroupStatus {
 }
 
 impl GroupSituation<'_> {
-    /// As the leader says, or else whoever has applied most.
+    /// Returns the voters according to the leader or, without a leader, the replica with the
+    /// highest applied index.
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {
         let reports = self.replicas.iter();
         let reports = reports.filter_map(|(member, report)| Some((member.node, (*report)?)));

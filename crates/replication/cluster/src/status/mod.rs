@@ -1,6 +1,7 @@
-//! How the cluster is, as one node sees it: for people, scripts and the `status` command.
+//! The cluster status that `GET /status` returns and `squorum status` displays.
 //!
-//! Made by pure functions of what the members last said of themselves; [`findings`] judges.
+//! The status is a pure function of the members' latest reports, as seen by one node. The
+//! [`findings`] module detects problems, and [`FindingKind`] lists and documents them.
 
 mod build;
 mod findings;
@@ -15,28 +16,30 @@ pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
 pub use self::upgrade::FeatureLevels;
 
-/// Node ids and digests are 16 hexadecimal digits, cluster ids 32.
+/// The status of a cluster as seen by one node. Node IDs and digests are formatted as 16
+/// hexadecimal digits, and cluster IDs as 32.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterStatus {
-    /// `None`: the node that answers is in no cluster yet.
+    /// The cluster ID, or `None` if the responding node is not in a cluster yet.
     pub cluster_id: Option<String>,
-    /// The node that answers.
+    /// The ID of the responding node.
     pub this_node: Option<String>,
-    /// Of its program.
+    /// The version of the responding node's binary.
     pub version: String,
-    /// Feature level that meta and all shards use, as the answering node knows. Rises after an update.
+    /// The lowest feature level among the metadata group and all shards, as known to the responding
+    /// node. It increases when an upgrade is finished.
     #[serde(default)]
     pub feature_level: Option<u32>,
     #[serde(rename = "verdict")]
     pub health: ClusterHealth,
-    /// The members, in the order of their ids.
+    /// The members, ordered by ID.
     pub nodes: Vec<NodeStatus>,
-    /// Nodes that would like to be members, in the order of their ids.
+    /// The nodes that are waiting to be added to the cluster, ordered by ID.
     #[serde(default)]
     pub waiting: Vec<WaitingNode>,
-    /// Meta, then the shards.
+    /// The metadata group, followed by the shards.
     pub groups: Vec<GroupStatus>,
-    /// The worst first.
+    /// The findings, ordered from most to least severe.
     pub findings: Vec<Finding>,
 }
 
@@ -45,33 +48,36 @@ pub struct ClusterStatus {
 pub enum ClusterHealth {
     #[serde(rename = "well")]
     Healthy,
-    /// All is served, but there is something to do.
+    /// The cluster is available, but at least one warning or critical finding needs attention.
     Degraded,
-    /// The node that answers reaches no majority, or no group has a leader: nothing is served.
+    /// The responding node cannot serve requests, because it cannot reach a majority or no group
+    /// has a leader.
     NoQuorum,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
     pub id: String,
-    /// What people call it, as it said itself.
+    /// The node's human-readable name, if known.
     #[serde(default)]
     pub name: Option<String>,
     pub address: String,
     pub state: NodeState,
     #[serde(default)]
     pub membership: MembershipStatus,
-    /// The member whose place it takes.
+    /// The ID of the member that this node is replacing, if any.
     #[serde(default)]
     pub replaces: Option<String>,
-    /// `None`: not heard since the node that answers started.
+    /// Time since the node last responded, or `None` if it has not responded since the reporting
+    /// node started.
     pub last_heard_ms: Option<u64>,
     pub version: Option<String>,
-    /// Number of groups that it leads.
+    /// Number of Raft groups that the node leads.
     pub leads: u32,
     pub disk_free_bytes: Option<u64>,
     pub disk_total_bytes: Option<u64>,
-    /// How far its wall clock is ahead of that of the node that answers.
+    /// The offset of the node's wall clock from the responding node's clock. A positive value means
+    /// that the node is ahead.
     pub clock_offset_ms: Option<i64>,
 }
 
@@ -82,18 +88,18 @@ pub enum NodeState {
     Unreachable,
 }
 
-/// How a node takes part.
+/// The stage of a node's membership in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum MembershipStatus {
-    /// A voter of every group.
+    /// The node is a voter in every group.
     #[default]
     Active,
     Joining,
     Leaving,
 }
 
-/// A node that is in no cluster.
+/// A node that is waiting to be added to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingNode {
     pub id: String,
@@ -102,7 +108,7 @@ pub struct WaitingNode {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupStatus {
-    /// `meta`, `shard-0`, ...
+    /// The name of the group, such as `meta` or `shard-0`.
     pub name: String,
     pub leader: Option<String>,
     pub term: u64,
@@ -112,14 +118,14 @@ pub struct GroupStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaStatus {
     pub node: String,
-    /// As the group's leader has it.
+    /// Whether the replica is a voter according to the group's leader.
     #[serde(default)]
     pub votes: bool,
-    /// Index of the last entry that it has applied, when it was last heard.
+    /// The index of the last applied entry in the node's latest report.
     pub applied: Option<u64>,
-    /// Entries between `applied` and the end of the group's log.
+    /// Number of entries in the group's log that the replica has not applied.
     pub lag_entries: Option<u64>,
-    /// Digest of the replica's state after the entry `digest_index`.
+    /// A digest of the replica's state after the entry at `digest_index` was applied.
     pub digest: Option<String>,
     pub digest_index: Option<u64>,
 }
@@ -132,7 +138,7 @@ pub struct Finding {
     pub next_step: String,
 }
 
-/// In rising order.
+/// The severity of a finding. The variants are ordered from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
@@ -142,7 +148,8 @@ pub enum Severity {
 }
 
 impl ClusterStatus {
-    /// The status of a node that is in no cluster yet. `reason`: what it waits for, if it has said so.
+    /// Returns the status of a node that is not in a cluster yet. `reason` describes what the node
+    /// is waiting for, if known.
     pub fn waiting(reason: Option<String>) -> ClusterStatus {
         let finding = Finding {
             severity: Severity::Critical,
@@ -166,7 +173,7 @@ impl ClusterStatus {
         }
     }
 
-    /// Adds what only a node's own parts know, with its effect on the verdict.
+    /// Adds a finding and updates the overall health accordingly.
     pub fn add(&mut self, finding: Finding) {
         if self.health == ClusterHealth::Healthy && finding.severity > Severity::Info {
             self.health = ClusterHealth::Degraded;

@@ -18,7 +18,8 @@ use crate::{
 
 const GIB: u64 = 1 << 30;
 
-/// Three nodes of two groups, all well: node 1 leads meta, node 2 the shard.
+/// A healthy cluster with three nodes and two groups. Node 1 leads the metadata group, and node 2
+/// leads the shard.
 struct Scene {
     record: ClusterRecord,
     membership: ClusterMembership,
@@ -102,7 +103,8 @@ impl Scene {
         })
     }
 
-    /// The one finding that there is.
+    /// Asserts that the cluster has the given health and exactly one finding, and returns that
+    /// finding.
     #[track_caller]
     fn finding(&self, verdict: ClusterHealth) -> Finding {
         let status = self.status();
@@ -177,7 +179,7 @@ fn a_cluster_that_is_well_has_no_findings() {
     assert!(lags.eq([Some(3), Some(2), Some(1)]));
 }
 
-/// What scripts read.
+/// Scripts depend on these field names and values.
 #[test]
 fn the_words_in_json_stay_as_they_are() {
     let mut scene = Scene::new();
@@ -213,7 +215,7 @@ fn one_node_of_three_may_be_missing() {
     let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Warning);
     assert!(finding.what.contains("0000000000000003 at moved:1"));
-    assert!(finding.why.contains("12 s") && finding.why.contains("cannot lose another"));
+    assert!(finding.why.contains("12 s") && finding.why.contains("cannot tolerate another"));
 }
 
 #[test]
@@ -226,9 +228,9 @@ fn a_leader_that_is_gone_leads_no_more() {
     assert!(
         status.findings[0]
             .what
-            .contains("no leader is known of shard-0")
+            .contains("shard-0 has no leader")
     );
-    // Those who stayed elect: whoever knows the newer term knows better.
+    // The remaining nodes elect a new leader, and the report with the higher term takes precedence.
     scene.change(3, |report| {
         report.groups[1].term = 4;
         report.groups[1].leader = Some(NodeId(3));
@@ -254,17 +256,17 @@ fn without_a_majority_nothing_is_well() {
     );
     let whats: Vec<_> = all.map(|finding| finding.what.as_str()).collect();
     assert!(
-        whats.contains(&"this node reaches no majority of the cluster"),
+        whats.contains(&"this node cannot reach a majority of the cluster"),
         "{whats:?}"
     );
     assert!(
         status.findings[1]
             .why
-            .contains("not heard since this node started")
+            .contains("not responded since this node started")
     );
 }
 
-/// All are there, and nobody leads anything: as bad as no majority.
+/// A cluster in which no group has a leader is unavailable even if all members are reachable.
 #[test]
 fn no_leader_anywhere_is_no_quorum() {
     let mut scene = Scene::new();
@@ -274,7 +276,7 @@ fn no_leader_anywhere_is_no_quorum() {
         });
     }
     let finding = scene.finding(ClusterHealth::NoQuorum);
-    assert_eq!(finding.what, "no leader is known of meta, shard-0");
+    assert_eq!(finding.what, "meta, shard-0 have no leader");
 }
 
 #[test]
@@ -295,7 +297,7 @@ fn a_replica_far_behind_is_a_finding() {
         "{}",
         finding.what
     );
-    // Of a node that is away it goes without saying.
+    // The lag of an unreachable node is not reported separately.
     scene.silence(3);
     assert!(
         scene
@@ -323,7 +325,7 @@ fn whose_clock_is_wrong_is_judged_by_the_median() {
         "{}",
         finding.what
     );
-    // This node is the odd one out.
+    // In this case, the local clock is the wrong one.
     scene.member(2).clock_offset = offset(60_000, 5);
     scene.member(3).clock_offset = offset(60_010, 5);
     let finding = scene.finding(ClusterHealth::Degraded);
@@ -383,7 +385,7 @@ fn replicas_that_differ_are_critical() {
             .what
             .contains("shard-0 on nodes 0000000000000001 and 0000000000000003")
     );
-    // At another index it says nothing.
+    // Digests at different indexes are not comparable.
     scene.change(3, |report| report.groups[1].fixed_digests[0].index = 2048);
     assert_eq!(scene.status().health, ClusterHealth::Healthy);
 }
@@ -423,7 +425,7 @@ fn a_node_with_an_older_version_is_not_taken_in() {
     assert!(
         finding
             .next_step
-            .contains("needs feature level 2, it has 1")
+            .contains("requires feature level 2, but the node supports only level 1")
     );
 }
 
@@ -466,9 +468,9 @@ fn a_copy_that_is_refused_is_named() {
     assert!(
         finding
             .what
-            .contains("copy:9326 says that it is node 0000000000000002")
+            .contains("copy:9326 was rejected as a copy of node 0000000000000002")
     );
-    assert!(finding.next_step.contains("end the node at copy:9326"));
+    assert!(finding.next_step.contains("Stop the node at copy:9326"));
 }
 
 #[test]
@@ -481,12 +483,12 @@ fn members_on_their_way_are_no_fault_and_do_not_count() {
     assert!(
         finding
             .what
-            .contains("taking the place of node 0000000000000007")
+            .contains("is replacing node 0000000000000007")
     );
-    assert!(finding.why.contains("voter of 2 of 2 groups"));
+    assert!(finding.why.contains("voter in 2 of 2 Raft groups"));
     let joins = &scene.status().nodes[2];
     assert_eq!(joins.membership, MembershipStatus::Joining);
-    // Of the two that count one is not enough.
+    // One of the two active members is not a majority.
     scene.silence(2);
     assert_eq!(scene.status().health, ClusterHealth::NoQuorum);
 }
@@ -509,7 +511,7 @@ fn a_node_that_is_alone_although_it_has_seeds() {
     });
     let finding = scene.finding(ClusterHealth::Degraded);
     assert!(
-        finding.what.contains("the only one of its cluster"),
+        finding.what.contains("the only member of its cluster"),
         "{finding:?}"
     );
     assert!(finding.next_step.contains("b:1, c:1"), "{finding:?}");
@@ -517,7 +519,7 @@ fn a_node_that_is_alone_although_it_has_seeds() {
     let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Critical);
     assert!(
-        finding.why.starts_with("c:1 is in cluster 0202"),
+        finding.why.starts_with("Seed c:1 is in cluster 0202"),
         "{finding:?}"
     );
     scene.other_seeds.truncate(1);
@@ -533,7 +535,7 @@ fn two_members_are_a_warning_that_does_not_delay_an_upgrade() {
     let finding = scene.finding(ClusterHealth::Degraded);
     assert_eq!(
         finding.what,
-        "a cluster of two members tolerates no failure"
+        "a cluster with two members cannot tolerate any failure"
     );
     assert!(scene.evaluate(is_stable));
 }

@@ -8,7 +8,7 @@ use tonic::Code;
 
 use crate::echo::{CLUSTER, Node, PATIENCE, Switch, ask, ask_within, peers, peers_over};
 
-/// Asks until there is an answer.
+/// Repeats a request until it succeeds, and returns the number of attempts.
 async fn ask_until_answered(connection: &Connection, timeout: Duration) -> u32 {
     let started = Instant::now();
     for attempts in 1.. {
@@ -33,12 +33,12 @@ async fn a_node_that_restarts_is_found_again() {
     let connection = peers.connection(NodeId(2), Lane::Request).unwrap();
     ask(&connection, "hello").await.unwrap();
 
-    // It restarts between two calls: nobody notices.
+    // A restart between two calls is invisible to the caller.
     node.stop().await;
     let node = Node::start_at(2, Some(CLUSTER), address).await;
     ask(&connection, "hello").await.unwrap();
 
-    // It is away, however often it is called: a pause, no more.
+    // Many failed calls must not increase the backoff beyond its maximum.
     node.stop().await;
     for _ in 0..200 {
         let error = ask(&connection, "hello").await.unwrap_err();
@@ -69,8 +69,9 @@ async fn an_address_that_changes_is_followed() {
     assert_eq!(second.echo.calls.load(Ordering::SeqCst), 1);
 }
 
-/// A stopped process accepts connections and says nothing. Neither does its old connection starve
-/// the calls after it has come back, nor is it dialled without end.
+/// A stopped process accepts connections but never responds. The client must back off instead of
+/// reconnecting continuously, and the old connection must not block calls after the process
+/// resumes.
 #[tokio::test]
 async fn a_silent_connection_is_replaced() {
     let node = Node::start(2, Some(CLUSTER)).await;
@@ -84,7 +85,7 @@ async fn a_silent_connection_is_replaced() {
     let started = Instant::now();
     let mut late = 0;
     while started.elapsed() < Duration::from_millis(500) || dials() < 2 {
-        assert!(started.elapsed() < PATIENCE, "it is not replaced");
+        assert!(started.elapsed() < PATIENCE, "the connection was not replaced");
         match ask_within(&connection, "/test.Echo/Ask", "hello", short).await {
             Err(CallError::TimedOut { .. }) => late += 1,
             Err(error) => assert!(!error.may_have_been_processed(), "{error}"),
@@ -92,17 +93,18 @@ async fn a_silent_connection_is_replaced() {
         }
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-    // Pauses double, so that the sixth dial comes after 310 ms; from then on each is the longest.
+    // The backoff doubles, so the sixth attempt comes after 310 ms. Every later attempt waits for
+    // the maximum backoff.
     let longest = started.elapsed().as_millis() / PAUSE_MAX.as_millis();
     let dials = dials();
     assert!(u128::from(dials) <= 6 + longest, "{dials} dials");
-    assert!(late >= dials, "every connection got its chance");
+    assert!(late >= dials, "every connection carried at least one request");
 
     switch.is_deaf.store(false, Ordering::SeqCst);
     ask_until_answered(&connection, PATIENCE).await;
 }
 
-/// Nobody sets a deadline, yet the call ends: the peer does not answer pings.
+/// The call fails long before its own timeout, because the peer does not respond to pings.
 #[tokio::test]
 async fn pings_find_a_silent_peer() {
     let switch = Switch::default();
@@ -141,7 +143,7 @@ async fn a_deadline_ends_one_call_and_spares_the_others() {
         .unwrap_err();
     assert!(matches!(error, CallError::TimedOut { .. }), "{error}");
     assert!(error.may_have_been_processed());
-    // The next call has a new connection, the one that is under way keeps the old.
+    // The next call opens a new connection, while the in-flight call continues on the old one.
     ask_until_answered(&connection, PATIENCE).await;
     assert_eq!(switch.dials.load(Ordering::SeqCst), 2);
     let error = other.await.unwrap().unwrap_err();
@@ -161,7 +163,7 @@ async fn a_refusal_keeps_the_connection() {
             CallError::Rejected { code, message } => {
                 assert_eq!(
                     (code, message.as_str()),
-                    (Code::ResourceExhausted, "as asked for")
+                    (Code::ResourceExhausted, "rejected on request")
                 );
             }
             other => panic!("{other}"),
@@ -170,7 +172,7 @@ async fn a_refusal_keeps_the_connection() {
     assert_eq!(switch.dials.load(Ordering::SeqCst), 1);
 }
 
-/// A node that ends lets calls go on for a moment, but no call holds it up.
+/// Shutdown gives in-flight calls a short grace period but does not wait for them indefinitely.
 #[tokio::test]
 async fn a_shutdown_does_not_wait_for_ever() {
     let node = Node::start(2, Some(CLUSTER)).await;

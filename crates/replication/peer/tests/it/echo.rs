@@ -1,4 +1,4 @@
-//! A service that answers what it was asked, and the nodes that serve it.
+//! An echo service and test nodes that serve it.
 
 use std::convert::Infallible;
 use std::io;
@@ -67,7 +67,7 @@ impl Decoder for Raw {
     }
 }
 
-/// Answers `<caller>:<body>`; a body of `sleep` never.
+/// A service that responds with `<caller>:<body>`. It never responds if the body is `sleep`.
 #[derive(Clone, Default)]
 pub(crate) struct Echo {
     pub(crate) calls: Arc<AtomicU64>,
@@ -84,7 +84,7 @@ impl UnaryService<Bytes> for Echo {
         async move {
             match body.as_ref() {
                 b"sleep" => std::future::pending().await,
-                b"refuse" => Err(Status::resource_exhausted("as asked for")),
+                b"refuse" => Err(Status::resource_exhausted("rejected on request")),
                 body => {
                     let answer = [format!("{from}:").as_bytes(), body].concat();
                     Ok(tonic::Response::new(answer.into()))
@@ -114,7 +114,7 @@ impl NamedService for Echo {
     const NAME: &'static str = "test.Echo";
 }
 
-/// The same for anyone.
+/// A variant of the echo service that is open to non-members.
 #[derive(Clone, Default)]
 struct OpenEcho(Echo);
 
@@ -136,7 +136,7 @@ impl NamedService for OpenEcho {
     const NAME: &'static str = "test.OpenEcho";
 }
 
-/// A node that serves.
+/// A running test server.
 pub(crate) struct Node {
     pub(crate) address: SocketAddr,
     pub(crate) echo: Echo,
@@ -190,12 +190,12 @@ pub(crate) fn peers_over(id: u64, cluster: Option<[u8; 16]>, dialer: Arc<dyn Dia
     peers
 }
 
-/// Calls the service for members.
+/// Calls the members-only echo service.
 pub(crate) async fn ask(connection: &Connection, body: &str) -> Result<String, CallError> {
     ask_within(connection, "/test.Echo/Ask", body, PATIENCE).await
 }
 
-/// Calls the service for anyone.
+/// Calls the echo service that is open to non-members.
 pub(crate) async fn ask_as_anyone(
     connection: &Connection,
     body: &str,
@@ -216,7 +216,8 @@ pub(crate) async fn ask_within(
     Ok(String::from_utf8(answer.to_vec()).unwrap())
 }
 
-/// Dials over TCP. While it is deaf, connections are made and nothing is ever heard on them.
+/// A TCP dialer that counts its connections. While `is_unresponsive` is set, new connections
+/// succeed but never receive any data.
 #[derive(Clone, Default)]
 pub(crate) struct Switch {
     pub(crate) is_deaf: Arc<AtomicBool>,
@@ -231,7 +232,7 @@ impl Dialer for Switch {
         }
         async {
             let (near, far) = tokio::io::duplex(1 << 16);
-            // Held for ever, so that the stream neither ends nor says anything.
+            // Leak the other end so that the stream stays open without producing data.
             std::mem::forget(far);
             Ok(Box::new(near) as BoxedIo)
         }

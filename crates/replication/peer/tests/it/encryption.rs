@@ -1,4 +1,4 @@
-//! Nodes that get their certificates one by one.
+//! Tests for enabling TLS one node at a time.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -18,7 +18,7 @@ fn encryption(directory: &Path, name: &str) -> Encryption {
     Encryption::new(NodeIdentity::open(&issued.directory).unwrap())
 }
 
-/// Says one word to everybody who is let in.
+/// Starts a server that writes `hello` to every accepted connection.
 async fn serve(encryption: Option<Encryption>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -30,7 +30,7 @@ async fn serve(encryption: Option<Encryption>) -> SocketAddr {
         while let Some(accepted) = incoming.next().await {
             tokio::spawn(async move {
                 let mut stream = accepted.unwrap();
-                // As HTTP/2 does, whoever dials speaks first.
+                // The client sends first, as in HTTP/2.
                 let mut first = [0];
                 let _ = stream.read(&mut first).await;
                 if first == *b"P" {
@@ -99,7 +99,8 @@ async fn unfinished_handshakes_give_way_to_a_node() {
     let mut incoming = accept_encrypted(listener, two, 1).boxed();
     let mut stranger = TcpDialer.dial(&address).await.unwrap();
     stranger.write_all(&[22, 3]).await.unwrap();
-    // The handshake's own timeout is later than this one, and timers fire in order.
+    // This timeout is shorter than the handshake timeout and timers fire in order, so only an
+    // eviction can close the connection in time.
     let closed = tokio::time::timeout(Duration::from_millis(1_900), stranger.read_u8());
     let (closed, dialled, accepted) = tokio::join!(closed, one.dial(&address), incoming.next());
     assert!(closed.unwrap().is_err());

@@ -10,7 +10,7 @@ fn rejection(result: Result<String, CallError>) -> String {
             code: Code::FailedPrecondition,
             message,
         }) => message,
-        other => panic!("not refused: {other:?}"),
+        other => panic!("expected a rejection, got {other:?}"),
     }
 }
 
@@ -41,15 +41,15 @@ async fn strangers_reach_only_what_is_for_anyone() {
 
     let homeless = peers(3, None);
     let connection = homeless.connection_to(&address);
-    assert!(rejection(ask(&connection, "hello").await).contains("in no cluster"));
+    assert!(rejection(ask(&connection, "hello").await).contains("not in a cluster"));
     assert_eq!(
         ask_as_anyone(&connection, "hello").await.unwrap(),
         "3:hello"
     );
-    // Once it has joined, the same connection counts as a member's, but it does not say whom it
-    // means.
+    // After the caller joins, the same connection carries its cluster ID but still has no target
+    // node.
     homeless.set_cluster(CLUSTER);
-    assert!(rejection(ask(&connection, "hello").await).contains("whom it calls"));
+    assert!(rejection(ask(&connection, "hello").await).contains("does not specify a target node"));
 }
 
 #[tokio::test]
@@ -78,7 +78,7 @@ async fn a_former_member_is_refused_and_told_so() {
     assert_eq!(node.peers.address(NodeId(1)), None);
     let rejected = ask(&connection, "hello").await.unwrap_err();
     assert!(rejected.says_removed(NodeId(1)), "{rejected}");
-    // It may still ask who is there.
+    // A removed member can still call services that are open to non-members.
     let answer = ask_as_anyone(&connection, "hello").await;
     assert_eq!(answer.unwrap(), "1:hello");
 }

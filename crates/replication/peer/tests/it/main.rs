@@ -1,4 +1,4 @@
-//! Connections between nodes of one process, over loopback.
+//! Integration tests that connect nodes within one process over the loopback interface.
 #![allow(clippy::unwrap_used)]
 
 mod connections;

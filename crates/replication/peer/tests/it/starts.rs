@@ -1,4 +1,4 @@
-//! A member is one process: what another start of it says, or a copy, does not count.
+//! Tests that only the admitted incarnation of a member is accepted.
 
 use squorum_peer::{CallError, Incarnation, Lane};
 use squorum_types::NodeId;
@@ -17,7 +17,7 @@ async fn a_caller_by_another_start_is_served_only_what_is_for_anyone() {
     caller.set_start(start(1));
     caller.set_address(NodeId(2), node.address.to_string());
     let connection = caller.connection(NodeId(2), Lane::Request).unwrap();
-    // Nobody is known yet.
+    // Any incarnation is accepted until one has been admitted.
     assert_eq!(ask(&connection, "hello").await.unwrap(), "1:hello");
     node.peers.admit(NodeId(1), start(2));
     let rejected = ask(&connection, "hello").await.unwrap_err();
@@ -55,7 +55,7 @@ async fn an_answer_by_another_start_does_not_count() {
     assert_eq!(ask(&connection, "hello").await.unwrap(), "1:hello");
 }
 
-/// It does not tell its start.
+/// Version 0.1.0 does not send an incarnation.
 #[tokio::test]
 async fn the_first_release_counts_until_all_tell_their_starts() {
     let node = Node::start(2, Some(CLUSTER)).await;

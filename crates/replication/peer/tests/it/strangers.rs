@@ -1,4 +1,4 @@
-//! Strangers that answer at a peer's address, or that connect to the peer port.
+//! Tests with non-members that respond at a peer's address or connect to the peer port.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -14,7 +14,7 @@ use tokio::net::TcpListener;
 
 use crate::echo::{CLUSTER, CONNECTIONS_MAX, Node, ask, ask_as_anyone, peers};
 
-/// Answers every request with `status` and `headers`, as proxies do.
+/// Starts a mock proxy that responds to every request with `status` and `headers`.
 async fn stranger(status: u16, headers: &'static [(&'static str, &'static str)]) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -43,7 +43,7 @@ async fn a_strangers_no_leaves_the_outcome_open_and_removes_nobody() {
         (403, &[]),
         (502, &[]),
         (504, &[]),
-        // Without a status and a message.
+        // A gRPC response with neither a status nor a message.
         (200, &[GRPC]),
         (
             200,
@@ -77,7 +77,7 @@ async fn strangers_cannot_fill_the_port() {
     let mut strangers = Vec::new();
     for id in (100..).take(CONNECTIONS_MAX) {
         let (connection, peers) = connect(id, None);
-        // After one request, a connection no longer times out.
+        // Send one request so that the first-request timeout no longer applies to the connection.
         assert!(ask_as_anyone(&connection, "hello").await.is_ok());
         strangers.push((connection, peers));
     }

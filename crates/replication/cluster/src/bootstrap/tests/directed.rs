@@ -95,24 +95,24 @@ fn nodes_say_what_they_wait_for() {
 
     let mut round = all.clone();
     round[1] = Ok(empty(2, 4));
-    let expected = "seed b:9326 has the seeds a:9326,b:9326,c:9326,d:9326, this node";
+    let expected = "seed b:9326 has a:9326,b:9326,c:9326,d:9326, but this node";
     waits(&own, &answers(round), expected);
 
     let mut other = empty(2, 3);
     other.shard_count = 16;
     let mut round = all.clone();
     round[1] = Ok(other);
-    waits(&own, &answers(round), "would make 16 shards, this node 8");
+    waits(&own, &answers(round), "16 shards, but this node is configured for 8");
 
     let mut other = empty(2, 3);
     other.feature_level = 2;
     let mut round = all.clone();
     round[1] = Ok(other);
-    waits(&own, &answers(round), "feature level 2, this node 1");
+    waits(&own, &answers(round), "feature level 2, but this node supports 1");
 
     let mut round = all;
     round[0] = Ok(empty(4, 3));
-    waits(&own, &answers(round), "none of the seeds");
+    waits(&own, &answers(round), "does not include this node");
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn a_node_that_finds_a_bootstrapped_cluster_asks_to_be_taken_in() {
             panic!("{wiped:?}");
         };
         assert_eq!(addresses, ["a:9326", "b:9326", "c:9326"]);
-        // Only the node's id survived.
+        // This node has lost everything except its ID.
         let hollow = decide(&empty(3, 3), &round, NEW).unwrap_err();
         let node = NodeId(3);
         let expected = BootstrapError::MemoryLost {
@@ -142,7 +142,8 @@ fn a_node_that_finds_a_bootstrapped_cluster_asks_to_be_taken_in() {
     }
 }
 
-/// The newest record counts: in an older one the node may still be on its way in.
+/// The decision must use the newest record, because an older record may still list the node as
+/// admitted.
 #[test]
 fn an_admitted_node_takes_the_record_over_and_one_that_had_it_does_not() {
     let with_state = |state, membership_version| {
@@ -192,13 +193,13 @@ fn who_has_lost_a_members_memory_founds_nothing_and_nobody_founds_with_it() {
     let bootstrap_node = Ok(with_record(1, record(&[1, 2, 3], Stage::Bootstrapping)));
     let round = answers([bootstrap_node, Ok(lost(2)), Err("timeout")]);
     waits(&lost(2), &round, "as member 0000000000000007");
-    // Alone with itself as its seed.
+    // A single node whose only seed is itself.
     let alone = Introduction {
         replaces: Some(NodeId(7)),
         ..empty(1, 1)
     };
     waits(&alone, &answers([Ok(alone.clone())]), "has lost");
-    // A cluster that is founded can take it in.
+    // The node can still join an existing cluster.
     let bootstrapped = Ok(with_record(1, record(&[1, 3, 7], Stage::Started)));
     let round = answers([bootstrapped, Ok(lost(2)), Err("timeout")]);
     let decision = decide(&lost(2), &round, NEW).unwrap();
@@ -229,10 +230,10 @@ fn the_founder_waits_until_every_member_has_the_record() {
     let round = answers([holder(1), holder(2), Err("no route")]);
     waits(&own, &round, "waiting for seed c:9326: no route");
     let round = answers([holder(1), holder(2), Ok(empty(3, 3))]);
-    waits(&own, &round, "c:9326 does not have the record yet");
+    waits(&own, &round, "c:9326 has not stored the cluster record yet");
     let round = answers([holder(1), holder(2), Ok(empty(4, 3))]);
-    waits(&own, &round, "at c:9326 is node 0000000000000004");
-    // A member may be found elsewhere.
+    waits(&own, &round, "at c:9326 has ID 0000000000000004");
+    // A member may respond at a different address than the one in the record.
     let round = answers([holder(1), holder(3), holder(2)]);
     let decision = decide(&own, &round, NEW).unwrap();
     assert_eq!(
@@ -257,9 +258,9 @@ fn the_others_hear_from_anyone_that_the_cluster_is_bootstrapped() {
 fn a_founder_that_lost_its_disk_is_not_waited_for_in_silence() {
     let own = with_record(2, record(&[1, 2, 3], Stage::Bootstrapping));
     let round = answers([Ok(empty(1, 3)), Ok(own.clone()), Err("timeout")]);
-    waits(&own, &round, "has lost the record");
+    waits(&own, &round, "has lost the cluster record");
     let round = answers([Ok(empty(7, 3)), Ok(own.clone()), Err("timeout")]);
-    waits(&own, &round, "at a:9326 is node 0000000000000007");
+    waits(&own, &round, "at a:9326 has ID 0000000000000007");
 }
 
 #[test]

@@ -1,9 +1,11 @@
-//! Machines that start, crash, are wiped and lose messages in any order, each running the real
-//! decisions:
+//! Randomized model test of the bootstrap protocol.
 //!
-//! 1. No two disks ever hold the records of two founded clusters.
-//! 2. A node that ran and lost its disk never runs again under its old id in its old cluster.
-//! 3. Once all are up and hear each other, and no disk was lost, all are in one cluster.
+//! Simulated machines run the real decision logic while they start, crash, lose their disks and
+//! drop messages in random order. The test checks three properties:
+//!
+//! 1. The disks never contain records of two different bootstrapped clusters.
+//! 2. A node that ran and then lost its disk never runs again in its old cluster under its old ID.
+//! 3. If no disk was lost, all nodes end up in one cluster once they are running and connected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,12 +18,12 @@ use super::{ADDRESSES, empty};
 use crate::{BootstrapError, Stage};
 
 struct Machine {
-    /// What is on its disk.
+    /// The machine's persistent state.
     disk: Introduction,
     process: Option<Process>,
 }
 
-/// What a process has heard in this round.
+/// A running process and the responses that it has received in the current round.
 #[derive(Default)]
 struct Process {
     heard: BTreeMap<String, Result<Introduction, String>>,
@@ -30,9 +32,10 @@ struct Process {
 struct World {
     random: Random,
     machines: Vec<Machine>,
-    /// Who ran groups of which cluster, with the disk that it has now.
+    /// The nodes that have run Raft groups on their current disk, each paired with its cluster.
     ran: BTreeSet<(NodeId, ClusterId)>,
-    /// Who did so with a disk that is lost.
+    /// The nodes that ran Raft groups on a disk that has since been lost, each paired with its
+    /// cluster.
     forgot: BTreeSet<(NodeId, ClusterId)>,
 }
 
@@ -56,7 +59,8 @@ impl World {
         self.random.below(self.machines.len() as u64) as usize
     }
 
-    /// One process asks one address. Answers of one round may be far apart.
+    /// Polls one random address from `machine`. The responses within a round may be arbitrarily far
+    /// apart in time.
     fn ask(&mut self, machine: usize, fails: bool) {
         if self.machines[machine].process.is_none() {
             return;
@@ -82,7 +86,8 @@ impl World {
         process.heard.insert(place, answer);
     }
 
-    /// A process decides by what it has heard. `dies`: before what it wrote is on disk.
+    /// Runs one decision on `machine` with the responses received so far. If `dies` is set, the
+    /// process crashes before its write reaches the disk.
     fn decide(&mut self, machine: usize, dies: bool) -> Option<BootstrapError> {
         let new_id = ClusterId(u128::from(self.random.next_u64()).to_be_bytes());
         let Machine { disk, process } = &mut self.machines[machine];
@@ -91,13 +96,13 @@ impl World {
             introduction: heard
                 .get(&address)
                 .cloned()
-                .unwrap_or_else(|| Err("no answer".to_owned())),
+                .unwrap_or_else(|| Err("no response".to_owned())),
             address,
         });
         let answers: Vec<_> = answers.collect();
         match decide(disk, &answers, new_id) {
             Ok(BootstrapStep::Wait(reason)) => assert!(!reason.is_empty()),
-            // Nobody admits it here.
+            // The model never admits joining nodes.
             Ok(BootstrapStep::Apply { .. }) => {}
             Ok(BootstrapStep::Done(record)) => {
                 self.ran.insert((disk.node, record.cluster_id));
@@ -157,7 +162,7 @@ impl World {
             "several clusters: {bootstrapped:?}"
         );
         let again = self.ran.intersection(&self.forgot).next();
-        assert_eq!(again, None, "ran again without its memory");
+        assert_eq!(again, None, "a node rejoined under its old ID after losing its disk");
     }
 
     fn step(&mut self, wipes: bool) {
@@ -182,7 +187,7 @@ impl World {
         }
     }
 
-    /// All are up and hear each other: rounds until nobody has anything to do.
+    /// Starts all machines and runs fault-free rounds until bootstrap is complete.
     fn settle(&mut self) {
         for _ in 0..6 {
             for machine in 0..self.machines.len() {
@@ -251,6 +256,6 @@ fn lost_disks_never_lead_to_two_clusters() {
     }
     assert!(
         rejected > 0,
-        "no run was one in which a wiped node had to be refused"
+        "no run rejected a node that had lost its disk"
     );
 }

@@ -1,4 +1,4 @@
-//! Founding as it runs, over connections in memory.
+//! End-to-end tests of bootstrap over an in-memory network.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,11 +20,11 @@ struct Node {
     peers: Peers,
     progress: watch::Receiver<Option<String>>,
     bootstrap: JoinHandle<Result<ClusterRecord, BootstrapError>>,
-    /// Dropped, the process ends.
+    /// Dropping this handle stops the node's server.
     _served: Served,
 }
 
-/// Starts a process on what the store has.
+/// Starts a node with the state in `store`.
 fn start(network: &Network, position: usize, node: u64, store: MemoryStore) -> Node {
     let introducer = Introducer::new(Introduction {
         record: read_record(&store).unwrap(),
@@ -87,7 +87,8 @@ async fn three_nodes_found_one_cluster_though_one_is_minutes_late() {
     }
 }
 
-/// The founder writes its record and dies before, or after, anybody has seen it.
+/// The bootstrap node crashes after writing its record, either before or after another node has
+/// read the record.
 #[tokio::test(start_paused = true)]
 async fn a_founder_that_dies_half_way_goes_on() {
     for seed in 0..20 {

@@ -1,4 +1,4 @@
-//! Copies of members, and members that only restart.
+//! Tests that copies of members are rejected and that restarted members are admitted.
 
 use squorum_peer::Incarnation;
 
@@ -8,14 +8,14 @@ const fn start(count: u64, number: u64) -> Option<Incarnation> {
     Some(Incarnation { count, number })
 }
 
-/// A node that takes part once nobody refuses it, as the program does.
+/// A test node that, like the real server, starts participating only if no member rejects it.
 struct Begun {
     node: Node,
     progress: watch::Receiver<Option<String>>,
     settling: JoinHandle<()>,
 }
 
-/// Each was started five times.
+/// Starts all three members, each with a boot count of five.
 fn begin_all(network: &Network) -> [Begun; 3] {
     NODES.map(|node| begin(network, node, &address(node), past(start(5, node.0))))
 }
@@ -39,7 +39,7 @@ fn begin(network: &Network, node: NodeId, at: &str, past: Past) -> Begun {
 }
 
 impl Begun {
-    /// It waits for ever, and says why.
+    /// Asserts that the node reports `reason` and does not start participating.
     async fn is_refused(&mut self, reason: &str) {
         let says = |progress: &Option<String>| {
             let progress = progress.as_deref();
@@ -74,7 +74,7 @@ async fn a_copy_beside_the_member_is_refused_however_much_it_has() {
             ..past(start(6, 30))
         };
         let mut copy = begin(&network, NodeId(3), "copy:1", past);
-        copy.is_refused("the member itself runs at node0000000000000003:9326")
+        copy.is_refused("the original is running at node0000000000000003:9326")
             .await;
         are_alive(&members).await;
         assert_eq!(rejected().len(), 1);
@@ -85,7 +85,8 @@ async fn a_copy_beside_the_member_is_refused_however_much_it_has() {
     }
 }
 
-/// Also once it is alone, with all that the member had.
+/// The copy stays rejected after the original stops, even though the copy has all of the original's
+/// data.
 #[tokio::test(start_paused = true)]
 async fn who_was_seen_beside_the_member_stays_a_copy() {
     let network = Network::default();
@@ -93,9 +94,9 @@ async fn who_was_seen_beside_the_member_stays_a_copy() {
     are_alive(&members).await;
     let [first, second, third] = members;
     let mut copy = begin(&network, NodeId(3), "copy:1", past(start(6, 30)));
-    copy.is_refused("the member itself runs").await;
+    copy.is_refused("the original is running").await;
     third.end();
-    copy.is_refused("the member itself runs").await;
+    copy.is_refused("the original is running").await;
     for member in [&first, &second] {
         assert!(!member.node.view.is_alive(NodeId(3)));
     }
@@ -109,11 +110,11 @@ async fn an_old_copy_is_refused_while_the_member_is_down() {
     let [first, second, third] = members;
     third.end();
     for (at, started, reason) in [
-        ("copy:1", start(6, 30), "lacks entry 1040 of meta"),
-        ("copy:2", start(5, 31), "was started since"),
-        ("copy:3", start(4, 32), "was started since"),
-        // In the member's place.
-        ("node0000000000000003:9326", start(6, 33), "lacks entry"),
+        ("copy:1", start(6, 30), "missing entry 1040 of meta"),
+        ("copy:2", start(5, 31), "has been restarted since"),
+        ("copy:3", start(4, 32), "has been restarted since"),
+        // This copy runs at the member's own address.
+        ("node0000000000000003:9326", start(6, 33), "missing entry"),
     ] {
         let past = Past {
             is_old: true,
@@ -132,7 +133,7 @@ async fn an_old_copy_is_refused_while_the_member_is_down() {
     are_alive(&[first, second, third]).await;
 }
 
-/// Copies with all that the members have start with them.
+/// Complete copies of all members start at the same time as the members themselves.
 #[tokio::test(start_paused = true)]
 async fn members_that_restart_at_once_are_never_refused() {
     let network = Network::default();
@@ -155,12 +156,13 @@ async fn members_that_restart_at_once_are_never_refused() {
         let back = |node| begin(&network, node, &address(node), after(node, node.0));
         members = NODES.map(back);
         are_alive(&members).await;
-        copies[0].is_refused("refuses this node").await;
+        copies[0].is_refused("rejected this node").await;
         copies.into_iter().for_each(Begun::end);
     }
 }
 
-/// Each from a backup of another moment: nobody has anything to protect.
+/// Each node is restored from a backup taken at a different time. No node is rejected, because none
+/// has committed anything since it started.
 #[tokio::test(start_paused = true)]
 async fn a_cluster_that_was_restored_comes_up() {
     let network = Network::default();
