@@ -1,6 +1,6 @@
 //! Status findings about authentication.
 
-use squorum_cluster::{Finding, Severity};
+use squorum_cluster::{Finding, FindingKind};
 use squorum_identities::AccessState;
 
 /// Returns a finding if authentication is disabled or parts of the cluster are unprotected. The
@@ -9,29 +9,29 @@ use squorum_identities::AccessState;
 /// `security_gaps` contains one sentence for each part that authentication and policies do not
 /// protect.
 pub(crate) fn access_finding(access: AccessState, open_sides: &[&str]) -> Option<Finding> {
-    let why = open_sides.join(", and ");
-    let (what, why, next_step) = match access {
-        AccessState::Open => (
-            "anybody who reaches a port of the cluster may do everything",
-            "it has no access keys",
-            "`squorum secure --prepare` makes keys, `squorum secure` closes the cluster",
-        ),
-        AccessState::Prepared => (
-            "SQS still takes anybody",
-            "the cluster has access keys, and is not closed yet",
-            "`squorum secure --check` shows who would be refused, `squorum secure` closes the cluster",
-        ),
-        AccessState::Closed if open_sides.is_empty() => return None,
-        AccessState::Closed => (
-            "not everything is closed where all requests are judged",
-            &*why,
-            "keep it to those who run the cluster; --cluster-tls-directory and --master-key-file close it",
-        ),
-    };
-    Some(Finding {
-        severity: Severity::Info,
-        what: what.to_owned(),
-        why: why.to_owned(),
-        next_step: next_step.to_owned(),
-    })
+    match access {
+        AccessState::Open => Some(Finding::new(
+            FindingKind::AuthenticationDisabled,
+            "authentication is disabled",
+            "The cluster has no access keys, so anyone who can reach its ports has full \
+             access.",
+            "Run `squorum secure --prepare` to create the root access keys, then run \
+             `squorum secure` to enable authentication.",
+        )),
+        AccessState::Prepared => Some(Finding::new(
+            FindingKind::AuthenticationNotEnforced,
+            "unauthenticated SQS requests are still accepted",
+            "The cluster has access keys, but authentication has not been enabled yet.",
+            "Run `squorum secure --check` to list the clients that would be denied, then \
+             run `squorum secure` to enable authentication.",
+        )),
+        AccessState::Closed if open_sides.is_empty() => None,
+        AccessState::Closed => Some(Finding::new(
+            FindingKind::SecurityIncomplete,
+            "authentication is enabled, but parts of the cluster are unprotected",
+            open_sides.join(" "),
+            "Set --cluster-tls-directory and --master-key-file on every node. Until then, \
+             restrict the peer port and the data directories to the cluster's operators.",
+        )),
+    }
 }

@@ -72,7 +72,8 @@ impl<S: Store> Node<S> {
         if revoke {
             gateway.await_propagation().await?;
         }
-        tracing::info!(?purposes, revoke, "rotated cluster keys");
+        let names: Vec<_> = purposes.iter().copied().map(purpose_name).collect();
+        tracing::info!(purposes = names.join(","), revoke, "rotated cluster keys");
         Ok(())
     }
 
@@ -90,6 +91,15 @@ impl<S: Store> Node<S> {
             key.secret = cluster_keys::random_secret(gateway.entropy());
         }
         Ok(key)
+    }
+}
+
+fn purpose_name(purpose: KeyPurpose) -> &'static str {
+    match purpose {
+        KeyPurpose::Session => "session",
+        KeyPurpose::ReceiptHandle => "receipt-handle",
+        KeyPurpose::Sns => "sns",
+        KeyPurpose::Deduplication => "deduplication",
     }
 }
 

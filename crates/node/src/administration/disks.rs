@@ -1,6 +1,6 @@
 //! Status findings about full disks: members in standby and rejected sends.
 
-use squorum_cluster::{Finding, Severity};
+use squorum_cluster::{Finding, FindingKind};
 use squorum_store::Store;
 
 use crate::node::Node;
@@ -11,28 +11,30 @@ impl<S: Store> Node<S> {
         let alive = members.filter(|member| member.is_alive);
         let standby =
             alive.filter(|member| member.report.as_ref().is_some_and(|it| it.is_standby()));
-        let findings = standby.map(|member| Finding {
-            severity: Severity::Critical,
-            what: format!(
-                "redundancy is reduced: node {} has stopped replicating messages",
-                member.node
-            ),
-            why: "files outside its data directory have filled its disk; sends continue while the \
-                  other members have space"
-                .to_owned(),
-            next_step: "free space on that disk, and the node catches up by itself; do not stop \
-                        another node until it has"
-                .to_owned(),
+        let names = self.inner.members.names();
+        let findings = standby.map(|member| {
+            let node = names.label(member.node);
+            Finding::new(
+                FindingKind::NodeInStandby,
+                format!("redundancy is reduced: node {node} has stopped replicating messages"),
+                "Files outside the node's data directory have filled its disk. Sends \
+                 continue as long as the other members have space.",
+                "Free up space on the full disk, and the node will catch up \
+                 automatically. Do not stop another node until it has.",
+            )
         });
         let rejection = self.gateway().disks.rejection_of_all_sends();
-        let rejection = rejection.map(|why| Finding {
-            severity: Severity::Critical,
-            what: "sends and publishes are rejected for lack of disk space".to_owned(),
-            why,
-            next_step:
-                "free space on that disk or enlarge it; receives and deletes still work, and \
-                        sends resume automatically"
-                    .to_owned(),
+        let rejection = rejection.map(|reason| {
+            Finding::new(
+                FindingKind::SendsRejected,
+                "sends and publishes are being rejected because a disk is full",
+                format!(
+                    "There is no usable space left: {}.",
+                    names.replace_ids(&reason)
+                ),
+                "Free up space on the full disk or enlarge it. Receives and deletes still \
+                 work, and sends resume automatically.",
+            )
         });
         findings.chain(rejection).collect()
     }

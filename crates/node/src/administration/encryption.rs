@@ -1,6 +1,6 @@
 //! Status findings about encryption at rest and TLS.
 
-use squorum_cluster::{Finding, Severity};
+use squorum_cluster::{Finding, FindingKind};
 use squorum_peer::Encryption;
 use squorum_store::Store;
 
@@ -13,17 +13,23 @@ const DAYS_LEFT_MIN: i64 = 21;
 
 /// Returns a finding if a certificate has expired or expires soon. `purpose` completes the phrase
 /// "the certificate …", as in "for peer connections".
-pub fn certificate_finding(whose: &str, seconds_left: i64) -> Option<Finding> {
+pub fn certificate_finding(purpose: &str, seconds_left: i64) -> Option<Finding> {
     let days = seconds_left / 86_400;
-    (days < DAYS_LEFT_MIN).then(|| Finding {
-        severity: Severity::Warning,
-        what: match seconds_left > 0 {
-            true => format!("the certificate {whose} ends in {days} days"),
-            false => format!("the certificate {whose} has ended"),
-        },
-        why: "whoever checks it refuses to connect from then on".to_owned(),
-        next_step: "put a new one into its files, which the node reads by itself; `squorum certificates` makes one"
-            .to_owned(),
+    let expiry = match days {
+        _ if seconds_left <= 0 => "has expired".to_owned(),
+        0 => "expires in less than a day".to_owned(),
+        1 => "expires in 1 day".to_owned(),
+        _ => format!("expires in {days} days"),
+    };
+    (days < DAYS_LEFT_MIN).then(|| {
+        Finding::new(
+            FindingKind::CertificateExpiring,
+            format!("the certificate {purpose} {expiry}"),
+            "Clients and peers that verify this node's certificate cannot connect once it \
+             has expired.",
+            "Replace the certificate files. The node reloads them without a restart. To \
+             issue a new certificate, see `squorum certificates --help`.",
+        )
     })
 }
 
@@ -38,7 +44,8 @@ impl<S: Store> Node<S> {
             None if self.gateway().stores_records() => Stage::NoMasterKey,
             None => Stage::AwaitsUpgrade,
         };
-        findings.extend(kms_findings::findings(&reports, stage));
+        let names = self.inner.members.names();
+        findings.extend(kms_findings::findings(&reports, &names, stage));
         findings.extend(self.unknown_key_findings());
         findings.extend(self.handshake_findings());
         findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {
@@ -56,23 +63,32 @@ impl<S: Store> Node<S> {
         let master_key = &encryption.master_key;
         let nodes = self.node_keys(Some(&encryption)).into_iter();
         let lacking = nodes.filter(|node| !node.can_open);
-        let finding = |node: NodeKeys| Finding {
-            severity: Severity::Warning,
-            what: format!("node {} lacks the master key {master_key}", node.node),
-            why: "it is not ready, because it can neither encrypt nor decrypt".to_owned(),
-            next_step: "put the key into its --master-key-file, or let it reach its --kms-endpoint"
-                .to_owned(),
+        let names = self.inner.members.names();
+        let finding = |keys: NodeKeys| {
+            let node = names.label(keys.node);
+            Finding::new(
+                FindingKind::MasterKeyMissing,
+                format!("node {node} does not have the master key {master_key}"),
+                "The node cannot encrypt or decrypt data, so it is not ready.",
+                "Add the key to the node's --master-key-file, or restore the node's \
+                 access to its --kms-endpoint.",
+            )
         };
         lacking.map(finding).collect()
     }
 
     fn unknown_key_findings(&self) -> impl Iterator<Item = Finding> {
         let queues = self.gateway().queues_with_unknown_keys().into_iter();
-        queues.map(|queue| Finding {
-            severity: Severity::Info,
-            what: format!("the account's key seals the messages of {}", queue.arn()),
-            why: "the key service does not know the queue's KmsMasterKeyId".to_owned(),
-            next_step: "set KmsMasterKeyId to a key of the service, or remove it".to_owned(),
+        queues.map(|queue| {
+            Finding::new(
+                FindingKind::KmsKeyUnknown,
+                format!(
+                    "messages in {} are encrypted with the account key",
+                    queue.arn()
+                ),
+                "The KMS does not recognize the queue's KmsMasterKeyId.",
+                "Set KmsMasterKeyId to a key that exists in the KMS, or remove the attribute.",
+            )
         })
     }
 
@@ -81,24 +97,24 @@ impl<S: Store> Node<S> {
         let Some(encryption) = &self.inner.encryption else {
             return Vec::new();
         };
-        let finding = |(address, why)| {
-            let (severity, what) = match encryption.is_required() {
+        let finding = |(address, error)| {
+            let (kind, what) = match encryption.is_required() {
                 true => (
-                    Severity::Warning,
-                    format!("this node cannot speak TLS to {address}"),
+                    FindingKind::PeerTlsFailed,
+                    format!("this node cannot establish a TLS connection to {address}"),
                 ),
                 false => (
-                    Severity::Info,
-                    format!("this node speaks to {address} without TLS"),
+                    FindingKind::PeerWithoutTls,
+                    format!("this node connects to {address} without TLS"),
                 ),
             };
-            Finding {
-                severity,
+            Finding::new(
+                kind,
                 what,
-                why,
-                next_step: "start that node with a --cluster-tls-directory of the same authority"
-                    .to_owned(),
-            }
+                format!("The TLS handshake failed: {error}."),
+                "Start the peer with a --cluster-tls-directory whose certificate was \
+                 issued by the same CA as this node's.",
+            )
         };
         let failed = encryption.failed_handshakes().into_iter();
         failed.map(finding).collect()

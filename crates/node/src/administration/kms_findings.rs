@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use squorum_cluster::{Finding, NodeReport, Severity};
+use squorum_cluster::{Finding, FindingKind, NodeNames, NodeReport};
 use squorum_proto::cluster::UnreadableMessages;
 
 /// The progress of enabling encryption at rest.
@@ -16,9 +16,10 @@ pub(super) enum Stage {
 
 /// Returns the findings about encryption at rest. `reports` must contain only the reports of live
 /// members.
-pub(super) fn findings(reports: &[&NodeReport], stage: Stage) -> Vec<Finding> {
-    let mut findings: Vec<_> = reports.iter().filter_map(|it| kms_failure(it)).collect();
-    findings.extend(pending(reports, stage));
+pub(super) fn findings(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Vec<Finding> {
+    let failures = reports.iter().filter_map(|it| kms_failure(it, names));
+    let mut findings: Vec<_> = failures.collect();
+    findings.extend(pending(reports, names, stage));
     let mut by_queue = BTreeMap::<&str, &UnreadableMessages>::new();
     for messages in reports.iter().flat_map(|it| &it.encryption.unreadable) {
         // Several nodes may fail on the same messages, so use the highest count instead of the sum.
@@ -31,50 +32,48 @@ pub(super) fn findings(reports: &[&NodeReport], stage: Stage) -> Vec<Finding> {
     findings
 }
 
-fn kms_failure(report: &NodeReport) -> Option<Finding> {
+fn kms_failure(report: &NodeReport, names: &NodeNames) -> Option<Finding> {
     let failure = &report.encryption.kms_failure;
-    (!failure.is_empty()).then(|| Finding {
-        severity: Severity::Warning,
-        what: format!("node {} cannot use its KMS", report.node),
-        why: failure.clone(),
-        next_step: "check the KMS, the key in --kms-key and the node's AWS credentials; do not \
-                    restart nodes meanwhile, because a node needs the KMS to start serving"
-            .to_owned(),
+    (!failure.is_empty()).then(|| {
+        Finding::new(
+            FindingKind::KmsUnavailable,
+            format!("node {} cannot use its KMS", names.label(report.node)),
+            format!(
+                "The last attempt failed: {}.",
+                failure.trim_end_matches('.')
+            ),
+            "Check the KMS, the key in --kms-key and the node's AWS credentials. Do not \
+             restart any node until the problem is fixed, because a node needs the KMS to \
+             start serving requests.",
+        )
     })
 }
 
-fn pending(reports: &[&NodeReport], stage: Stage) -> Option<Finding> {
+fn pending(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Option<Finding> {
     let has_keys = |it: &&NodeReport| it.encryption.is_configured || !it.master_keys.is_empty();
     let (configured, others): (Vec<&NodeReport>, Vec<_>) =
         reports.iter().copied().partition(has_keys);
     if configured.is_empty() || stage == Stage::Encrypting {
         return None;
     }
-    let others: Vec<_> = others.iter().map(|it| it.node.to_string()).collect();
-    // These cases are mostly informational so that the cluster stays healthy during the rolling
-    // restart that enables encryption.
-    let (severity, why) = match others.is_empty() {
-        true if stage == Stage::AwaitsUpgrade => (
-            Severity::Info,
-            "encryption begins after `squorum upgrade finish`".to_owned(),
-        ),
-        true => (
-            Severity::Warning,
-            "the members do not all have the same master key yet".to_owned(),
-        ),
-        false => (
-            Severity::Info,
-            format!("these nodes have no keys: {}", others.join(", ")),
-        ),
+    let others: Vec<_> = others.iter().map(|it| names.label(it.node)).collect();
+    let why = match others.is_empty() {
+        true if stage == Stage::AwaitsUpgrade => {
+            "Encryption begins after you run `squorum upgrade finish`.".to_owned()
+        }
+        true => "The members do not all have the same master key yet.".to_owned(),
+        false => format!("These nodes have no master key: {}.", others.join(", ")),
     };
-    Some(Finding {
-        severity,
-        what: "encryption is pending, and new messages are still stored in plaintext".to_owned(),
+    let finding = Finding::new(
+        FindingKind::EncryptionPending,
+        "encryption is pending, and new messages are still stored in plaintext",
         why,
-        next_step: "start every member with the same --master-key-file or a working \
-                    --kms-endpoint; `squorum keys` shows the keys of each node"
-            .to_owned(),
-    })
+        "Start every member with the same --master-key-file or with a working \
+         --kms-endpoint. Run `squorum keys` to list the keys of each node.",
+    );
+    // Warn only about mismatched keys, so that the cluster stays healthy during the rolling restart
+    // that enables encryption.
+    Some(finding.escalate_if(others.is_empty() && stage != Stage::AwaitsUpgrade))
 }
 
 fn unreadable(messages: &UnreadableMessages) -> Finding {
@@ -84,15 +83,15 @@ fn unreadable(messages: &UnreadableMessages) -> Finding {
         true => " and others",
         false => "",
     };
-    Finding {
-        severity: Severity::Warning,
-        what: format!(
+    let reason = messages.reason.trim_end_matches('.');
+    Finding::new(
+        FindingKind::MessagesUndecryptable,
+        format!(
             "{count} {noun} in {queue} cannot be decrypted: {}{more}",
             messages.message_ids.join(", ")
         ),
-        why: messages.reason.clone(),
-        next_step: "restore access to the KMS key; the messages are kept until their retention \
-                    period ends, and are delivered as soon as the key works"
-            .to_owned(),
-    }
+        format!("Decryption failed: {reason}."),
+        "Restore access to the KMS key. The messages are kept until their retention \
+         period expires, and are delivered as soon as they can be decrypted.",
+    )
 }

@@ -210,7 +210,8 @@ fn chosen(
 }
 
 fn unexpected(outcome: &Outcome) -> ServiceError {
+    tracing::debug!(?outcome, "unexpected outcome of a membership change");
     ServiceError::Internal {
-        reason: format!("meta answered {outcome:?}"),
+        reason: "the metadata group returned an unexpected outcome".to_owned(),
     }
 }

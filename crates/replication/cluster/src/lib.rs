@@ -54,8 +54,9 @@ pub use self::seeds::Seeds;
 pub use self::shutdown::stopped;
 pub use self::starts::{Incarnations, NotesKeeper, RejectedPeer};
 pub use self::status::{
-    ClusterHealth, ClusterStatus, FeatureLevels, Finding, GroupStatus, MembershipStatus, NodeState,
-    NodeStatus, ReplicaStatus, Severity, StatusInput, WaitingNode, cluster_status,
+    ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupStatus,
+    MembershipStatus, NodeNames, NodeState, NodeStatus, ReplicaStatus, Severity, StatusInput,
+    WaitingNode, cluster_status,
 };
 pub use self::stragglers::{Straggler, all_have_stored, straggler};
 pub use self::view::{ClusterView, ObservedMember, SILENCE_MAX};

@@ -5,7 +5,8 @@ use squorum_types::NodeId;
 use crate::status::is_stable;
 use crate::{
     ClusterRecord, ClusterStatus, ClusterView, FeatureLevels, Incarnations, Introducer,
-    JoiningNode, MembershipWatch, ObservedMember, Reporter, SeedWatch, StatusInput, cluster_status,
+    JoiningNode, MembershipWatch, NodeNames, ObservedMember, Reporter, SeedWatch, StatusInput,
+    cluster_status,
 };
 
 /// This node's view of the cluster's members. Cloning is cheap, except that the addresses are
@@ -31,6 +32,11 @@ impl Members {
     /// Returns the current state of every member, including this node.
     pub fn observed(&self) -> Vec<ObservedMember> {
         self.view.observed(self.reporter.report())
+    }
+
+    /// Returns the names of the members, for use in findings.
+    pub fn names(&self) -> NodeNames {
+        NodeNames::new(&self.observed(), &self.membership.get())
     }
 
     /// Returns the nodes that are waiting to be added to the cluster.
@@ -62,13 +68,15 @@ impl Members {
         // start.
         let own = self.reporter.address.clone();
         let addresses = others.chain(own.map(|address| (self.own(), address)));
+        let members = self.observed();
         function(&StatusInput {
             record: &self.record,
             membership: &membership,
             waiting: &self.waiting(),
             this_node: self.own(),
             other_seeds: &self.seeds.seeds(),
-            members: &self.observed(),
+            members: &members,
+            names: &NodeNames::new(&members, &membership),
             addresses: &addresses.collect(),
             feature_levels,
         })

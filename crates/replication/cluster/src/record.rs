@@ -30,6 +30,17 @@ pub enum Stage {
     Started,
 }
 
+impl std::fmt::Display for Stage {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Stage::Bootstrapping => "bootstrapping",
+            Stage::Bootstrapped => "bootstrapped",
+            Stage::Started => "started",
+        })
+    }
+}
+
+/// The identity and members of the cluster that a node belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterRecord {
     pub cluster_id: ClusterId,

@@ -106,13 +106,15 @@ impl SeedWatch {
         if seeds.iter().any(|seed| seed.state == SeedState::Member) {
             return None;
         }
-        seeds.iter().find_map(|Seed { address, state }| match state {
-            SeedState::OtherCluster(other) => Some(format!(
-                "seed {address} belongs to another cluster ({other}); run `squorum status` \
+        seeds
+            .iter()
+            .find_map(|Seed { address, state }| match state {
+                SeedState::OtherCluster(other) => Some(format!(
+                    "seed {address} belongs to another cluster ({other}); run `squorum status` \
                  for advice"
-            )),
-            _ => None,
-        })
+                )),
+                _ => None,
+            })
     }
 
     fn state(&self, address: &str) -> SeedState {

@@ -9,8 +9,10 @@ use super::ObservedMember;
 /// for the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Straggler {
-    #[error("node {node} runs an older version that supports only feature level {known}; upgrade \
-         that node first")]
+    #[error(
+        "node {node} runs an older version that supports only feature level {known}; upgrade \
+         that node first"
+    )]
     Older { node: NodeId, known: u32 },
     #[error(
         "node {0} is unreachable, so its version is unknown; start it with the new \

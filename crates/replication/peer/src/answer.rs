@@ -21,7 +21,10 @@ pub(crate) fn sign(headers: &mut HeaderMap, node: NodeId, start: Option<Incarnat
     headers.insert(NODE, value(node));
     if let Some(start) = start {
         let start = HeaderValue::from_str(&start.to_string());
-        headers.insert(START, start.expect("an incarnation is a valid header value"));
+        headers.insert(
+            START,
+            start.expect("an incarnation is a valid header value"),
+        );
     }
 }
 

@@ -14,7 +14,7 @@ use crate::error::ConnectError;
 #[derive(Debug, Clone, Error)]
 pub enum CallError {
     /// The peer responded with an error status.
-    #[error("refused ({code:?}): {message}")]
+    #[error("request rejected (gRPC status {}): {message}", i32::from(*code))]
     Rejected { code: Code, message: String },
 
     /// The peer reported that `node` was removed from the cluster.
@@ -24,7 +24,7 @@ pub enum CallError {
     /// The error status does not identify the peer as its sender. It may come from a proxy, from
     /// another service at the peer's address, from the local client when a response is truncated,
     /// or from a node running version 0.1.0.
-    #[error("no answer of the peer itself ({code:?}): {message}")]
+    #[error("the response did not come from the peer (gRPC status {}): {message}", i32::from(*code))]
     Unsigned { code: Code, message: String },
 
     /// The response has the expected node ID but comes from an incarnation that has not been

@@ -236,7 +236,7 @@ impl Acceptor {
 
 impl fmt::Debug for Encryption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Encryption")
+        f.debug_struct("PeerTls")
             .field("is_required", &self.is_required())
             .finish_non_exhaustive()
     }

@@ -7,7 +7,7 @@ use thiserror::Error;
 /// An error returned when a connection to a peer cannot be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum PeerError {
-    #[error("the address of node {} is not known", .0.0)]
+    #[error("the address of node {0} is unknown")]
     UnknownNode(NodeId),
 }
 
@@ -33,8 +33,10 @@ pub enum ConnectError {
     Broken(Arc<hyper::Error>),
 
     /// The response came from an incarnation of the node that has not been admitted.
-    #[error("the response came from an unverified process, which may be a restarted member or a \
-         copy of one")]
+    #[error(
+        "the response came from an unverified process, which may be a restarted member or a \
+         copy of one"
+    )]
     OtherStart,
 }
 

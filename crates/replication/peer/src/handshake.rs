@@ -44,7 +44,9 @@ impl Handshake {
     }
 
     pub(crate) fn read_from(headers: &HeaderMap) -> Result<Handshake, String> {
-        let value = headers.get(HEADER).ok_or("the request has no handshake header")?;
+        let value = headers
+            .get(HEADER)
+            .ok_or("the request has no handshake header")?;
         let handshake = value.to_str().ok().and_then(|text| text.parse().ok());
         handshake.ok_or_else(|| "the handshake header is malformed".to_string())
     }
@@ -65,7 +67,9 @@ impl Handshake {
             ));
         }
         if self.target.is_some_and(|target| target != node) {
-            return Err(format!("this is node {node}, but the request is addressed to another node"));
+            return Err(format!(
+                "this is node {node}, but the request is addressed to another node"
+            ));
         }
         if !for_members {
             return Ok(());

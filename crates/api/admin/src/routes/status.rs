@@ -21,10 +21,7 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
     };
     let certificate = state.certificate.as_ref();
     let ends = certificate.and_then(|certificate| {
-        certificate_finding(
-            "that clients of this node are shown",
-            certificate.seconds_left(),
-        )
+        certificate_finding("for client connections", certificate.seconds_left())
     });
     ends.into_iter().for_each(|finding| status.add(finding));
     json(&status)

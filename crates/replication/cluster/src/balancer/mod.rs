@@ -103,7 +103,9 @@ impl<L: Leaderships> Balancer<L> {
             };
             let Transfer { group, to } = *transfer;
             match self.leaderships.transfer(*transfer).await {
-                Ok(()) => tracing::info!(%group, %to, "transferred leadership to the preferred node"),
+                Ok(()) => {
+                    tracing::info!(%group, %to, "transferred leadership to the preferred node")
+                }
                 Err(error) => {
                     tracing::info!(%group, %to, %error, "could not transfer leadership to the preferred node");
                     paused.insert(group, Instant::now() + PAUSE_AFTER_FAILURE);

@@ -135,7 +135,9 @@ fn follow(
         .filter(|node| *node != own.node)
         .find_map(|node| lacking(record, node, answers));
     Ok(match lacking {
-        Some(reason) => BootstrapStep::Wait(format!("this node is bootstrapping the cluster: {reason}")),
+        Some(reason) => {
+            BootstrapStep::Wait(format!("this node is bootstrapping the cluster: {reason}"))
+        }
         None => BootstrapStep::Write(record.at(Stage::Bootstrapped)),
     })
 }
@@ -195,7 +197,8 @@ fn join(
         } else if other.node == record.bootstrap_node {
             return Ok(Some(BootstrapStep::Write(record.clone())));
         } else {
-            let text = format!("waiting for node {bootstrap_node}, which is bootstrapping the cluster");
+            let text =
+                format!("waiting for node {bootstrap_node}, which is bootstrapping the cluster");
             waits.get_or_insert(text);
         }
     }
@@ -311,7 +314,10 @@ fn found(own: &Introduction, answers: &[SeedReply], new_id: ClusterId) -> Bootst
     members.sort_by_key(|member| member.node);
     let bootstrap_node = members[0].node;
     if bootstrap_node != own.node {
-        return BootstrapStep::Wait(format!("waiting for node {} to bootstrap the cluster", bootstrap_node));
+        return BootstrapStep::Wait(format!(
+            "waiting for node {} to bootstrap the cluster",
+            bootstrap_node
+        ));
     }
     let stage = match members.len() {
         1 => Stage::Bootstrapped,

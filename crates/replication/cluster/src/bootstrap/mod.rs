@@ -73,7 +73,7 @@ impl<S: Store> Bootstrap<S> {
                 }
                 BootstrapStep::Write(record) => {
                     let cluster = record.cluster_id;
-                    tracing::info!(%cluster, stage = ?record.stage, "wrote the cluster record");
+                    tracing::info!(%cluster, stage = %record.stage, "wrote the cluster record");
                     self.introducer.record(&self.store, record)?;
                 }
                 BootstrapStep::Wait(reason) => self.tell(Some(reason)),
@@ -161,6 +161,6 @@ pub(crate) enum AskError {
 
 impl<S> fmt::Debug for Bootstrap<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Founding").finish_non_exhaustive()
+        f.debug_struct("Bootstrap").finish_non_exhaustive()
     }
 }

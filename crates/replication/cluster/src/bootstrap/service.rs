@@ -93,8 +93,9 @@ impl founding_server::Founding for Introducer {
         let introduction = request.into_inner().introduction;
         let introduction = introduction.and_then(|one| Introduction::try_from(one).ok());
         let introduction = introduction.filter(|one| caller == Some(one.node));
-        let introduction = introduction
-            .ok_or_else(|| Status::invalid_argument("the introduction does not match the caller's node ID"))?;
+        let introduction = introduction.ok_or_else(|| {
+            Status::invalid_argument("the introduction does not match the caller's node ID")
+        })?;
         if introduction.record.is_none()
             && let Some(address) = introduction.address
         {

@@ -29,8 +29,9 @@ impl Members for GossipService {
         let request = request.into_inner();
         let report = request.report;
         let report = report.filter(|report| caller == Some(NodeId(report.node)));
-        let report =
-            report.ok_or_else(|| Status::invalid_argument("the report does not match the caller's node ID"))?;
+        let report = report.ok_or_else(|| {
+            Status::invalid_argument("the report does not match the caller's node ID")
+        })?;
         if report.address.len() > ADDRESS_BYTES_MAX {
             let reason = format!("the address is longer than {ADDRESS_BYTES_MAX} bytes");
             return Err(Status::invalid_argument(reason));

@@ -45,7 +45,9 @@ impl<S: Store> NotesKeeper<S> {
                 Ok(()) => written = notes,
                 // Logging is sufficient, because a store failure stops the node through a separate
                 // path.
-                Err(error) => tracing::warn!(%error, "could not save the incarnations of the other members"),
+                Err(error) => {
+                    tracing::warn!(%error, "could not save the incarnations of the other members")
+                }
             }
         }
     }

@@ -116,7 +116,9 @@ impl Incarnations {
         }
         match told {
             Some(told) => self.claims.hear(node, told, address.to_owned()),
-            None => Admission::Rejected("it runs an older version than the cluster requires".to_owned()),
+            None => {
+                Admission::Rejected("it runs an older version than the cluster requires".to_owned())
+            }
         }
     }
 
@@ -182,7 +184,7 @@ impl Incarnations {
 
 impl fmt::Debug for Incarnations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Starts")
+        f.debug_struct("Incarnations")
             .field("own", &self.peers.start())
             .finish_non_exhaustive()
     }

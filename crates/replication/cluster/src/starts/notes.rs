@@ -39,7 +39,9 @@ pub(super) fn read_notes<V: View>(store: &V) -> Result<Notes, StoreError> {
         _ => None,
     };
     let notes = notes.ok_or_else(|| {
-        StoreError::Corruption("could not decode the stored incarnations of the other members".to_owned())
+        StoreError::Corruption(
+            "could not decode the stored incarnations of the other members".to_owned(),
+        )
     })?;
     let notes = notes.members.into_iter();
     Ok(notes.map(|note| (NodeId(note.node), note.into())).collect())

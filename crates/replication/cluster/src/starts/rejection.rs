@@ -7,8 +7,10 @@ use thiserror::Error;
 /// The reason that a process was rejected as a copy or an old backup of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum IdentityConflict {
-    #[error("its data directory is an old backup or a copy, and the member has been restarted \
-         since it was made")]
+    #[error(
+        "its data directory is an old backup or a copy, and the member has been restarted \
+         since it was made"
+    )]
     Outdated,
     #[error(
         "its data directory is an old backup or a copy, and is missing entry {index} of \

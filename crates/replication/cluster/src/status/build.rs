@@ -7,8 +7,8 @@ use squorum_types::{GroupId, NodeId};
 use super::findings::findings;
 use super::topology;
 use super::{
-    ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeState,
-    NodeStatus, ReplicaStatus, Severity, WaitingNode,
+    ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
+    NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
@@ -26,6 +26,7 @@ pub struct StatusInput<'a> {
     pub members: &'a [ObservedMember],
     /// The current address of each member.
     pub addresses: &'a BTreeMap<NodeId, String>,
+    pub names: &'a NodeNames,
     pub feature_levels: FeatureLevels,
 }
 
@@ -162,7 +163,7 @@ fn node_status(
     let own_offset = (member.node == input.this_node).then_some(0);
     NodeStatus {
         id: member.node.to_string(),
-        name: name(input, member),
+        name: input.names.name(member.node).map(str::to_owned),
         address: address(input, member.node),
         state: if member.is_alive {
             NodeState::Alive
@@ -178,16 +179,6 @@ fn node_status(
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
     }
-}
-
-fn name(input: &StatusInput<'_>, member: &ObservedMember) -> Option<String> {
-    let reported = member.report.as_ref().map(|report| &report.name);
-    let stored = input
-        .membership
-        .member(member.node)
-        .map(|stored| &stored.name);
-    let mut names = reported.into_iter().chain(stored);
-    names.find(|name| !name.is_empty()).cloned()
 }
 
 fn membership_status(membership: &ClusterMembership, node: NodeId) -> MembershipStatus {

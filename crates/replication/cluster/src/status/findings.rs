@@ -1,24 +1,36 @@
-//! What is wrong with a cluster, why, and what an operator can do.
+//! Detects problems with the members and Raft groups, and describes each one for the operator.
 
 use std::collections::BTreeMap;
 
 use squorum_meta::{Member, MemberState};
+use squorum_types::NodeId;
 
 use super::build::{
     GroupSituation, StatusInput, address, alive_count, counting, has_majority, has_majority_without,
 };
-use super::upgrade::upgrade;
-use super::{Finding, Severity};
+use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
+use super::{Finding, FindingKind, Severity};
 use crate::view::majority;
 use crate::{DiskSpace, JoiningNode, ObservedMember, RejectedPeer};
 
-/// A replica that keeps up never seems to lack more: reports are a moment old.
+/// Maximum lag that is not reported. Even a replica that keeps up appears to lag a little, because
+/// the reports are not taken at the same instant.
 const LAG_ENTRIES_MAX: u64 = 5_000;
-/// A clock that is off by more puts the time in the log in question.
+/// Maximum clock offset that is not reported. Larger offsets could affect the timestamps in the log.
 const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
 const GIB: u64 = 1 << 30;
 
-/// The worst first. Without a majority, no finding recommends a membership change or discarding data.
+/// The advice for every finding that is caused by a lost majority. The text is shared so that the CLI
+/// prints it only once.
+const RESTORE_MAJORITY: &str = "Start the unreachable members with their data directories, on other machines \
+     if necessary, or restore network connectivity to them. Keep the data \
+     directories of all nodes. If the other members are serving requests, only this \
+     node is cut off, and you can direct clients to them.";
+
+/// Returns the findings ordered from most to least severe.
+///
+/// While the cluster has no majority, no finding recommends changing the membership or discarding
+/// data.
 pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Vec<Finding> {
     let members = input.members.iter();
     let mut findings: Vec<_> = members
@@ -28,8 +40,8 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -
         .collect();
     findings.extend(cut_off(input));
     findings.extend(leaderless(input, groups));
-    findings.extend(groups.iter().flat_map(lagging));
-    findings.extend(groups.iter().filter_map(differing));
+    findings.extend(groups.iter().flat_map(|group| lagging(input, group)));
+    findings.extend(groups.iter().filter_map(|group| differing(input, group)));
     findings.extend(wrong_clocks(input));
     findings.extend(
         members
@@ -47,45 +59,41 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -
             .map(|candidate| waiting(input, candidate)),
     );
     findings.extend(refused_nodes(input));
-    // Stable: within a severity they stay as above.
+    // The sort is stable, so findings of equal severity keep the order above.
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     findings
 }
 
 fn unreachable(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
+    let (node, address) = (input.names.label(member.node), address(input, member.node));
     let spare = alive_count(input).saturating_sub(majority(counting(input).count()));
     let consequence = match spare {
-        0 if has_majority(input) => "the cluster serves, but cannot lose another node",
-        0 => "the cluster has lost its majority",
-        _ => "the cluster serves, and can lose another node",
+        0 if has_majority(input) => {
+            "The cluster is available, but cannot tolerate another failure."
+        }
+        0 => "The cluster has lost its majority.",
+        _ => "The cluster is available and can tolerate another failure.",
     };
-    let silence = match member.last_heard {
-        Some(silence) => format!("it was not heard for {} s", silence.as_secs()),
-        None => "it was not heard since this node started".to_owned(),
+    let since = match member.last_heard {
+        Some(silence) => format!("for {} s", silence.as_secs()),
+        None => "since this node started".to_owned(),
     };
-    let address = address(input, member.node);
-    Finding {
-        severity: if has_majority(input) {
-            Severity::Warning
-        } else {
-            Severity::Critical
-        },
-        what: format!("node {} at {address} is unreachable", member.node),
-        why: format!("{silence}; {consequence}"),
-        next_step: if has_majority(input) {
-            format!(
-                "start the node, or repair the network between {address} and this node; it catches up \
-                 by itself; if its disk is lost, start it with an empty data directory and run \
-                 `squorum node replace {}`",
-                member.node
-            )
-        } else {
-            format!(
-                "start the node with its data directory, on any machine, or repair the network between \
-                 {address} and this node; keep the data directories of all nodes"
-            )
-        },
-    }
+    let next_step = if has_majority(input) {
+        format!(
+            "Start node {node} or restore network connectivity to it, and it will catch \
+             up automatically. If its disk is lost, start it with an empty data directory \
+             and run `squorum node replace {node}`."
+        )
+    } else {
+        RESTORE_MAJORITY.to_owned()
+    };
+    Finding::new(
+        FindingKind::NodeUnreachable,
+        format!("node {node} at {address} is unreachable"),
+        format!("Node {node} has not responded {since}. {consequence}"),
+        next_step,
+    )
+    .escalate_if(!has_majority(input))
 }
 
 fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
@@ -94,195 +102,192 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     }
     let all = counting(input).count();
     let (alive, needed) = (alive_count(input), majority(all));
-    Some(Finding {
-        severity: Severity::Critical,
-        what: "this node reaches no majority of the cluster".to_owned(),
-        why: format!("it hears {alive} of {all} nodes, itself included, and {needed} are needed"),
-        next_step: "bring back the unreachable nodes; if they serve among themselves, it is this \
-                    node that is cut off: point clients to the others meanwhile"
-            .to_owned(),
-    })
+    Some(Finding::new(
+        FindingKind::NoQuorum,
+        "this node cannot reach a majority of the cluster",
+        format!("It can reach {alive} of {all} members, including itself, but needs {needed}."),
+        RESTORE_MAJORITY,
+    ))
 }
 
-/// Members on their way in or out.
+/// Returns a finding for each member that is joining or leaving the cluster.
 fn comings_and_goings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Vec<Finding> {
     let finding = |member: &Member| {
-        let node = member.node;
-        let votes = groups.iter().filter(|group| group.voters().contains(&node));
-        let (votes, all) = (votes.count(), groups.len());
-        let (what, why) = match (member.state, member.replaces) {
+        let node = input.names.label(member.node);
+        let (kind, change) = match (member.state, member.replaces) {
             (MemberState::Active, _) => return None,
-            (MemberState::Leaving, _) => (
-                format!("node {node} is leaving the cluster"),
-                format!("it is still a voter of {votes} of {all} groups"),
-            ),
-            (_, Some(replaced)) => (
-                format!("node {node} is taking the place of node {replaced}"),
-                format!("it is a voter of {votes} of {all} groups"),
-            ),
-            (_, None) => (
-                format!("node {node} is joining the cluster"),
-                format!("it is a voter of {votes} of {all} groups"),
-            ),
+            (MemberState::Leaving, _) => {
+                (FindingKind::NodeLeaving, "leaving the cluster".to_owned())
+            }
+            (_, Some(replaced)) => {
+                let change = format!("replacing node {}", input.names.label(replaced));
+                (FindingKind::NodeJoining, change)
+            }
+            (_, None) => (FindingKind::NodeJoining, "joining the cluster".to_owned()),
         };
-        Some(Finding {
-            severity: Severity::Info,
-            what,
-            why,
-            next_step: "wait; it goes on by itself as long as a majority is up".to_owned(),
-        })
+        let is_voter = |group: &&GroupSituation<'_>| group.voters().contains(&member.node);
+        let (voting, all) = (groups.iter().filter(is_voter).count(), groups.len());
+        Some(Finding::new(
+            kind,
+            format!("node {node} is {change}"),
+            format!("The node is currently a voter in {voting} of {all} Raft groups."),
+            "No action is needed. The change completes automatically as long as a \
+             majority of the members is running.",
+        ))
     };
-    input
-        .membership
-        .members
-        .iter()
-        .filter_map(finding)
-        .collect()
+    let members = input.membership.members.iter();
+    members.filter_map(finding).collect()
 }
 
 fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
     let node = candidate.node;
     let mut members = input.members.iter();
-    // It came to a member's place, or there is one that is missed.
-    let is_there = |member: &&ObservedMember| address(input, member.node) == candidate.address;
+    // The node probably replaces the member that had its address, or else an unreachable member.
+    let has_same_address =
+        |member: &&ObservedMember| address(input, member.node) == candidate.address;
     let lost = members
         .clone()
-        .find(is_there)
+        .find(has_same_address)
         .or_else(|| members.find(|member| !member.is_alive));
     let level = input.feature_levels.meta;
-    let next_step = match lost.map(|lost| lost.node) {
+    let next_step = match lost.map(|lost| input.names.label(lost.node)) {
         _ if !has_majority(input) => {
-            "bring back the unreachable members with their data directories \
-                                      first: a new node cannot restore the majority"
+            "A new node cannot restore the majority. First start the unreachable members \
+             with their data directories."
                 .to_owned()
         }
         _ if candidate.feature_level < level => format!(
-            "start it with the version of the others: the cluster needs feature level {level}, it \
-             has {}",
+            "Start the node with the same version as the members. The cluster requires \
+             feature level {level}, but the node supports only level {}.",
             candidate.feature_level
         ),
         Some(lost) => format!(
-            "if node {lost} does not come back, run `squorum node replace {lost}`; otherwise \
-             `squorum node add {node}`"
+            "If node {lost} is permanently lost, run `squorum node replace {lost}`. To \
+             add the new node as an additional member instead, run `squorum node add \
+             {node}`."
         ),
-        None => format!("run `squorum node add {node}` to have it as one more member"),
+        None => format!("Run `squorum node add {node}` to add the node to the cluster."),
     };
-    Finding {
-        severity: Severity::Info,
-        what: format!("node {node} at {} waits to be taken in", candidate.address),
-        why: match candidate.replaces {
-            Some(lost) => format!("it has lost what it had promised to keep as node {lost}"),
-            None => "its data directory was empty when it started".to_owned(),
-        },
-        next_step,
-    }
+    let why = match candidate.replaces {
+        Some(lost) => format!(
+            "The node used to be member {}, but has lost its data.",
+            input.names.label(lost)
+        ),
+        None => "The node started with an empty data directory.".to_owned(),
+    };
+    let what = format!("node {node} at {} is waiting to join", candidate.address);
+    Finding::new(FindingKind::NodeWaitingToJoin, what, why, next_step)
 }
 
-/// Each refused node once, however many members refuse it.
-fn refused_nodes(input: &StatusInput<'_>) -> impl Iterator<Item = Finding> {
+/// Returns one finding per rejected node, even if several members have rejected it.
+fn refused_nodes(input: &StatusInput<'_>) -> Vec<Finding> {
     let alive = input.members.iter().filter(|member| member.is_alive);
     let reports = alive.filter_map(|member| member.report.as_deref());
     let rejected = reports.flat_map(|report| &report.rejected);
     let rejected: BTreeMap<_, _> = rejected
         .map(|rejected| ((rejected.node, &rejected.address), rejected))
         .collect();
-    let has_majority = has_majority(input);
-    rejected
-        .into_values()
-        .map(move |rejected| refused_node(rejected, has_majority))
+    let finding = |rejected| refused_node(input, rejected);
+    rejected.into_values().map(finding).collect()
 }
 
-fn refused_node(rejected: &RejectedPeer, has_majority: bool) -> Finding {
-    let (node, address) = (rejected.node, &rejected.address);
-    Finding {
-        severity: Severity::Info,
-        what: format!("the node at {address} says that it is node {node} and is refused"),
-        why: rejected.reason.clone(),
-        next_step: if has_majority {
-            format!(
-                "end the node at {address}; with an empty data directory it can join as a new one"
-            )
-        } else {
-            format!(
-                "stop the node at {address} and keep its data directory; start node {node} with its \
-                 most recent data"
-            )
-        },
-    }
+fn refused_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
+    let (node, address) = (input.names.label(rejected.node), &rejected.address);
+    let next_step = if has_majority(input) {
+        format!(
+            "Stop the node at {address}. To add it as a new member, restart it with an \
+             empty data directory."
+        )
+    } else {
+        format!(
+            "Stop the node at {address} and keep its data directory. Then start node \
+             {node} with its most recent data."
+        )
+    };
+    Finding::new(
+        FindingKind::NodeRejected,
+        format!("the node at {address} was rejected as a copy of node {node}"),
+        format!("The node failed the identity check: {}.", rejected.reason),
+        next_step,
+    )
 }
 
-/// One finding for all leaderless groups: a majority that is gone takes every leader with it.
+/// Returns a single finding for all groups without a leader, because the loss of a majority affects
+/// every group.
 fn leaderless(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Option<Finding> {
     let names = groups.iter().filter(|group| group.leader.is_none());
     let names: Vec<_> = names.map(|group| group.group.to_string()).collect();
-    if names.is_empty() {
-        return None;
-    }
+    let what = match &names[..] {
+        [] => return None,
+        [name] => format!("Raft group {name} has no leader"),
+        _ => format!("Raft groups {} have no leader", names.join(", ")),
+    };
     let (why, next_step) = if has_majority(input) {
         (
-            "the members are electing one, or cannot hear each other well enough to",
-            "wait a few seconds; if it stays so, look for slow disks or links between the nodes",
+            "An election is in progress, or the members cannot communicate reliably \
+             enough to complete one.",
+            "Wait a few seconds. If the problem persists, check for slow disks and for \
+             network problems between the nodes.",
         )
     } else {
         (
-            "without a majority none can be elected",
-            "bring back the unreachable nodes",
+            "A leader cannot be elected without a majority of the members.",
+            RESTORE_MAJORITY,
         )
     };
-    Some(Finding {
-        severity: Severity::Critical,
-        what: format!("no leader is known of {}", names.join(", ")),
-        why: why.to_owned(),
-        next_step: next_step.to_owned(),
-    })
+    Some(Finding::new(FindingKind::NoLeader, what, why, next_step))
 }
 
-/// Only replicas of members that are there: a member that is away has a finding already.
-fn lagging<'a>(group: &'a GroupSituation<'_>) -> impl Iterator<Item = Finding> + 'a {
+/// Returns a finding for each replica of `group` that is far behind. Unreachable members are skipped
+/// because they already have a finding.
+fn lagging(input: &StatusInput<'_>, group: &GroupSituation<'_>) -> Vec<Finding> {
     let replicas = group.replicas.iter();
     let alive = replicas.filter(|(member, _)| member.is_alive);
     let lags = alive.filter_map(|(member, report)| Some((member, group.lag_entries((*report)?))));
     let far = lags.filter(|(_, lag_entries)| *lag_entries > LAG_ENTRIES_MAX);
-    far.map(|(member, lag_entries)| Finding {
-        severity: Severity::Warning,
-        what: format!(
-            "the replica of {} on node {} is {lag_entries} entries behind",
-            group.group, member.node
-        ),
-        why: "it was away, or its disk or link is slower than the load".to_owned(),
-        next_step: "it catches up by itself; do not stop another node before it has".to_owned(),
-    })
+    let findings = far.map(|(member, lag_entries)| {
+        let (group, node) = (group.group, input.names.label(member.node));
+        Finding::new(
+            FindingKind::ReplicaLagging,
+            format!("the replica of {group} on node {node} is {lag_entries} entries behind"),
+            "The node was down recently, or its disk or network cannot keep up with the load.",
+            "Wait for the node to catch up. Do not stop another node until it has.",
+        )
+    });
+    findings.collect()
 }
 
-/// Two replicas whose states differ after the same entry.
-fn differing(group: &GroupSituation<'_>) -> Option<Finding> {
+/// Returns a finding if two replicas of `group` have different digests at the same log index.
+fn differing(input: &StatusInput<'_>, group: &GroupSituation<'_>) -> Option<Finding> {
     let mut first = BTreeMap::new();
     for (member, report) in &group.replicas {
         for at in report.iter().flat_map(|report| &report.fixed_digests) {
             let (other, digest) = *first.entry(at.index).or_insert((member.node, at.digest));
             if digest != at.digest {
-                return Some(Finding {
-                    severity: Severity::Critical,
-                    what: format!(
-                        "the replicas of {} on nodes {} and {} differ",
-                        group.group, other, member.node
+                return Some(Finding::new(
+                    FindingKind::ReplicasDiverged,
+                    format!(
+                        "the replicas of {} on nodes {} and {} have diverged",
+                        group.group,
+                        input.names.label(other),
+                        input.names.label(member.node)
                     ),
-                    why: format!(
-                        "their states after entry {} have the digests {digest:016x} and {:016x}; \
-                         this is a fault of the program or of a disk",
+                    format!(
+                        "Their state digests after entry {} are {digest:016x} and \
+                         {:016x}. This indicates a bug in Squorum or a faulty disk.",
                         at.index, at.digest
                     ),
-                    next_step: "keep the data directories of all nodes and report it; do not \
-                                restart the nodes before"
-                        .to_owned(),
-                });
+                    "Keep the data directories of all nodes and report the problem. Do \
+                     not restart the nodes until you have done so.",
+                ));
             }
         }
     }
     None
 }
 
-/// Compares clocks with the median, so that a node whose own clock is wrong does not blame all others.
+/// Returns a finding for each member whose clock is wrong. Clocks are compared with the median, so that
+/// a wrong local clock does not cause all other members to be reported.
 fn wrong_clocks(input: &StatusInput<'_>) -> Vec<Finding> {
     let offset = |member: &ObservedMember| {
         if member.node == input.this_node {
@@ -305,68 +310,70 @@ fn wrong_clocks(input: &StatusInput<'_>) -> Vec<Finding> {
         .filter_map(|(member, (offset_ms, uncertainty_ms))| {
             let off_ms = offset_ms.saturating_sub(*median_ms);
             let surely_ms = off_ms.unsigned_abs().saturating_sub(*uncertainty_ms);
-            (surely_ms > CLOCK_OFFSET_MS_MAX).then(|| wrong_clock(member, off_ms))
+            (surely_ms > CLOCK_OFFSET_MS_MAX).then(|| wrong_clock(input, member.node, off_ms))
         });
     wrong.collect()
 }
 
-fn wrong_clock(member: &ObservedMember, off_ms: i64) -> Finding {
+fn wrong_clock(input: &StatusInput<'_>, node: NodeId, off_ms: i64) -> Finding {
     let direction = if off_ms > 0 { "ahead of" } else { "behind" };
-    Finding {
-        severity: Severity::Warning,
-        what: format!(
-            "the clock of node {} is {} ms {direction} the median of the nodes",
-            member.node,
+    Finding::new(
+        FindingKind::ClockSkew,
+        format!(
+            "the clock of node {} is {} ms {direction} the cluster median",
+            input.names.label(node),
             off_ms.unsigned_abs()
         ),
-        why: "delays and timeouts go by the median, but two wrong clocks of three would decide it, and \
-              the node leads nothing while another can"
-            .to_owned(),
-        next_step: "synchronise the clocks of all nodes (NTP)".to_owned(),
-    }
+        "The cluster uses the median of the members' clocks, which becomes wrong if \
+         most of the clocks are wrong. A node with a wrong clock leads no groups while \
+         another node can lead them.",
+        "Synchronize the clocks of all nodes, for example with NTP.",
+    )
 }
 
-/// The node goes on until something is written to its state, which ends it.
+/// Returns a finding if a member cannot flush its state store. Such a member keeps running until the
+/// next write to its state, and then exits.
 fn unwritten_state(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
     let report = member.report.as_ref().filter(|_| member.is_alive)?;
     let failure = report.state_failure.as_ref()?;
-    Some(Finding {
-        severity: Severity::Warning,
-        what: format!("node {} cannot write its state to its disk", member.node),
-        why: failure.clone(),
-        next_step: if has_majority_without(input, member.node) {
-            format!(
-                "repair the disk and restart the node; if what it has stored is lost, start it with an \
-                 empty data directory and run `squorum node replace {}`",
-                member.node
-            )
-        } else {
-            "repair the disk and restart the node; keep its data directory, because the cluster has no \
-             majority without it"
-                .to_owned()
-        },
-    })
+    let node = input.names.label(member.node);
+    let next_step = if has_majority_without(input, member.node) {
+        format!(
+            "Repair the disk and restart the node. If its data is lost, start it with an \
+             empty data directory and run `squorum node replace {node}`."
+        )
+    } else {
+        "Repair the disk and restart the node. Keep its data directory, because the \
+         cluster has no majority without this member."
+            .to_owned()
+    };
+    Some(Finding::new(
+        FindingKind::StateWriteFailed,
+        format!("node {node} cannot write its state to disk"),
+        format!("The state store reported an error: {failure}."),
+        next_step,
+    ))
 }
 
 fn full_disk(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
     let disk = member.report.as_ref()?.disk?;
     let severity = fullness(disk).filter(|_| member.is_alive)?;
-    Some(Finding {
-        severity,
-        what: format!("the disk of node {} is nearly full", member.node),
-        why: format!(
-            "{} MiB of {} MiB are free",
-            disk.free_bytes >> 20,
-            disk.total_bytes >> 20
-        ),
-        next_step: match has_majority(input) {
-            true => "free space, enlarge the disk, or receive and delete messages".to_owned(),
-            false => "free space outside the data directory, or enlarge the disk".to_owned(),
+    let node = input.names.label(member.node);
+    let (free_mib, total_mib) = (disk.free_bytes >> 20, disk.total_bytes >> 20);
+    let finding = Finding::new(
+        FindingKind::DiskNearlyFull,
+        format!("the disk of node {node} is nearly full"),
+        format!("Only {free_mib} MiB of {total_mib} MiB are free."),
+        match has_majority(input) {
+            true => "Free up disk space, enlarge the disk, or receive and delete messages.",
+            false => "Free up disk space outside the data directory, or enlarge the disk.",
         },
-    })
+    );
+    Some(finding.escalate_if(severity == Severity::Critical))
 }
 
-/// A share of a large disk may still be a lot.
+/// Returns the severity of a disk space shortage, if any. Each threshold also has an absolute limit,
+/// because a small percentage of a large disk is still plenty of space.
 fn fullness(disk: DiskSpace) -> Option<Severity> {
     let below = |percent: u64, bytes: u64| {
         disk.free_bytes < bytes && disk.free_bytes / percent < disk.total_bytes / 100
@@ -387,18 +394,19 @@ fn several_versions(input: &StatusInput<'_>) -> Option<Finding> {
             versions
                 .entry(&report.version)
                 .or_default()
-                .push(member.node.to_string());
+                .push(input.names.label(member.node));
         }
     }
     if versions.len() < 2 {
         return None;
     }
     let versions = versions.iter();
-    let versions = versions.map(|(version, nodes)| format!("{version} on {}", nodes.join(", ")));
-    Some(Finding {
-        severity: Severity::Info,
-        what: "the nodes run different versions".to_owned(),
-        why: versions.collect::<Vec<_>>().join("; "),
-        next_step: "bring all nodes to the same version when the upgrade is done".to_owned(),
-    })
+    let versions =
+        versions.map(|(version, nodes)| format!("Version {version} runs on {}.", nodes.join(", ")));
+    Some(Finding::new(
+        FindingKind::MixedVersions,
+        "the nodes run different versions",
+        versions.collect::<Vec<_>>().join(" "),
+        UPGRADE_REMAINING_NODES,
+    ))
 }

@@ -5,6 +5,11 @@
 
 mod build;
 mod findings;
+mod json;
+mod kind;
+mod names;
+#[cfg(test)]
+mod reference;
 #[cfg(test)]
 mod tests;
 mod topology;
@@ -14,6 +19,8 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
+pub use self::kind::FindingKind;
+pub use self::names::NodeNames;
 pub use self::upgrade::FeatureLevels;
 
 /// The status of a cluster as seen by one node. Node IDs and digests are formatted as 16
@@ -30,7 +37,7 @@ pub struct ClusterStatus {
     /// node. It increases when an upgrade is finished.
     #[serde(default)]
     pub feature_level: Option<u32>,
-    #[serde(rename = "verdict")]
+    #[serde(flatten, with = "json::health")]
     pub health: ClusterHealth,
     /// The members, ordered by ID.
     pub nodes: Vec<NodeStatus>,
@@ -46,12 +53,13 @@ pub struct ClusterStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterHealth {
-    #[serde(rename = "well")]
+    /// The cluster is available, and there are no warnings or critical findings.
     Healthy,
     /// The cluster is available, but at least one warning or critical finding needs attention.
     Degraded,
     /// The responding node cannot serve requests, because it cannot reach a majority or no group
     /// has a leader.
+    #[serde(rename = "unavailable")]
     NoQuorum,
 }
 
@@ -70,9 +78,11 @@ pub struct NodeStatus {
     pub replaces: Option<String>,
     /// Time since the node last responded, or `None` if it has not responded since the reporting
     /// node started.
+    #[serde(flatten, with = "json::last_seen_ms")]
     pub last_heard_ms: Option<u64>,
     pub version: Option<String>,
     /// Number of Raft groups that the node leads.
+    #[serde(flatten, with = "json::leader_count")]
     pub leads: u32,
     pub disk_free_bytes: Option<u64>,
     pub disk_total_bytes: Option<u64>,
@@ -119,9 +129,10 @@ pub struct GroupStatus {
 pub struct ReplicaStatus {
     pub node: String,
     /// Whether the replica is a voter according to the group's leader.
-    #[serde(default)]
+    #[serde(flatten, with = "json::is_voter")]
     pub votes: bool,
     /// The index of the last applied entry in the node's latest report.
+    #[serde(flatten, with = "json::applied_index")]
     pub applied: Option<u64>,
     /// Number of entries in the group's log that the replica has not applied.
     pub lag_entries: Option<u64>,
@@ -130,12 +141,53 @@ pub struct ReplicaStatus {
     pub digest_index: Option<u64>,
 }
 
+/// A problem or an ongoing change that an operator should be aware of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
+    /// The [code](FindingKind::code) of the finding's kind. This is a string so that codes from newer
+    /// nodes are preserved. Older nodes do not send a code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
     pub severity: Severity,
+    /// A one-line summary of the problem, written like an error message with no final period.
     pub what: String,
+    /// The cause or the consequences of the problem, in complete sentences.
     pub why: String,
+    /// The recommended action, in complete sentences.
     pub next_step: String,
+}
+
+impl Finding {
+    /// Creates a finding with the lowest severity that its kind can have.
+    pub fn new(
+        kind: FindingKind,
+        what: impl Into<String>,
+        why: impl Into<String>,
+        next_step: impl Into<String>,
+    ) -> Finding {
+        Finding {
+            code: Some(kind.code().to_owned()),
+            severity: kind.severities()[0],
+            what: what.into(),
+            why: why.into(),
+            next_step: next_step.into(),
+        }
+    }
+
+    /// Raises the severity to the highest that the finding's kind can have if `condition` is `true`.
+    #[must_use]
+    pub fn escalate_if(mut self, condition: bool) -> Finding {
+        let highest = self.kind().and_then(|kind| kind.severities().last());
+        if condition && let Some(highest) = highest {
+            self.severity = *highest;
+        }
+        self
+    }
+
+    /// Returns the kind of the finding, or `None` if its code is missing or unknown to this version.
+    pub fn kind(&self) -> Option<FindingKind> {
+        FindingKind::from_code(self.code.as_deref()?)
+    }
 }
 
 /// The severity of a finding. The variants are ordered from least to most severe.
@@ -151,15 +203,17 @@ impl ClusterStatus {
     /// Returns the status of a node that is not in a cluster yet. `reason` describes what the node
     /// is waiting for, if known.
     pub fn waiting(reason: Option<String>) -> ClusterStatus {
-        let finding = Finding {
-            severity: Severity::Critical,
-            what: "this node does not serve yet".to_owned(),
-            why: reason.unwrap_or_else(|| "it is starting".to_owned()),
-            next_step:
-                "resolve the cause above. A new cluster needs all of its seeds to run and agree, \
-                        and an existing cluster has to add this node"
-                    .to_owned(),
-        };
+        let finding = Finding::new(
+            FindingKind::NodeStarting,
+            "this node is not serving requests yet",
+            match reason {
+                Some(reason) => format!("Startup has not completed: {reason}."),
+                None => "The node is still starting.".to_owned(),
+            },
+            "Resolve the cause of the delay. To bootstrap a new cluster, all seeds must \
+             be running with the same settings. To join an existing cluster, this node \
+             must be added on one of its members.",
+        );
         ClusterStatus {
             cluster_id: None,
             this_node: None,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde_json::json;
 use squorum_meta::{ClusterId, ClusterMembership, MemberState};
 use squorum_types::{GroupId, GroupMembership, NodeId, Timestamp};
 
@@ -94,6 +95,7 @@ impl Scene {
             this_node: NodeId(1),
             other_seeds: &self.other_seeds,
             members: &self.members,
+            names: &NodeNames::new(&self.members, &self.membership),
             addresses: &BTreeMap::from([(NodeId(3), "moved:1".to_owned())]),
             feature_levels: FeatureLevels {
                 known: 2,
@@ -198,13 +200,114 @@ fn the_words_in_json_stay_as_they_are() {
     );
     assert_eq!(json["groups"][1]["replicas"][0]["digest_index"], 2001);
     assert_eq!(json["findings"][0]["severity"], "warning");
-    for verdict in [
-        ClusterHealth::Healthy,
-        ClusterHealth::Degraded,
-        ClusterHealth::NoQuorum,
+    assert_eq!(json["findings"][0]["code"], "node-unreachable");
+}
+
+#[test]
+fn health_is_serialized_under_both_names() {
+    for (health, current, legacy) in [
+        (ClusterHealth::Healthy, "healthy", "well"),
+        (ClusterHealth::Degraded, "degraded", "degraded"),
+        (ClusterHealth::NoQuorum, "unavailable", "no-quorum"),
     ] {
-        let text = serde_json::to_string(&verdict).unwrap();
-        assert!(["\"well\"", "\"degraded\"", "\"no-quorum\""].contains(&text.as_str()));
+        let status = ClusterStatus {
+            health,
+            ..Scene::new().status()
+        };
+        let mut json = serde_json::to_value(&status).unwrap();
+        assert_eq!(json["health"], current);
+        assert_eq!(json["verdict"], legacy);
+        let parse = |json: &serde_json::Value| serde_json::from_str(&json.to_string()).ok();
+        assert_eq!(parse(&json), Some(status.clone()));
+        json.as_object_mut().unwrap().remove("health");
+        assert_eq!(parse(&json), Some(status));
+        json.as_object_mut().unwrap().remove("verdict");
+        assert_eq!(parse(&json), None);
+    }
+}
+
+#[test]
+fn renamed_fields_are_also_serialized_under_their_legacy_names() {
+    let json = serde_json::to_value(Scene::new().status()).unwrap();
+    let (node, replica) = (&json["nodes"][1], &json["groups"][1]["replicas"][0]);
+    for (object, current, legacy, value) in [
+        (node, "last_seen_ms", "last_heard_ms", json!(100)),
+        (node, "leader_count", "leads", json!(1)),
+        (replica, "is_voter", "votes", json!(true)),
+        (replica, "applied_index", "applied", json!(2001)),
+    ] {
+        assert_eq!((&object[current], &object[legacy]), (&value, &value));
+    }
+}
+
+#[test]
+fn the_status_of_an_older_node_can_be_deserialized() {
+    let json = json!({
+        "cluster_id": "01010101010101010101010101010101",
+        "this_node": "0000000000000001",
+        "version": "0.1.0",
+        "feature_level": 2,
+        "verdict": "well",
+        "nodes": [{
+            "id": "0000000000000001", "name": "node1", "address": "node1:9326", "state": "alive",
+            "membership": "active", "replaces": null, "last_heard_ms": 7, "version": "0.1.0",
+            "leads": 9, "disk_free_bytes": 1, "disk_total_bytes": 2, "clock_offset_ms": -1
+        }],
+        "waiting": [],
+        "groups": [{
+            "name": "meta", "leader": "0000000000000001", "term": 1,
+            "replicas": [{
+                "node": "0000000000000001", "votes": true, "applied": 5, "lag_entries": 0,
+                "digest": null, "digest_index": null
+            }]
+        }],
+        "findings": [{"severity": "info", "what": "a", "why": "b", "next_step": "c"}]
+    });
+    let status: ClusterStatus = serde_json::from_str(&json.to_string()).unwrap();
+    assert_eq!(status.health, ClusterHealth::Healthy);
+    let (node, replica) = (&status.nodes[0], &status.groups[0].replicas[0]);
+    assert_eq!((node.last_heard_ms, node.leads), (Some(7), 9));
+    assert_eq!((replica.votes, replica.applied), (true, Some(5)));
+    assert_eq!(status.findings[0].code, None);
+}
+
+#[test]
+fn an_unknown_finding_code_is_preserved() {
+    let json = json!({
+        "code": "from-a-newer-version", "severity": "info", "what": "a", "why": "b", "next_step": "c"
+    });
+    let finding: Finding = serde_json::from_value(json.clone()).unwrap();
+    assert_eq!(finding.kind(), None);
+    assert_eq!(serde_json::to_value(finding).unwrap(), json);
+}
+
+#[test]
+fn findings_use_a_name_only_if_it_works_in_a_command() {
+    const ID: &str = "0000000000000003";
+    for (name, label) in [
+        ("node3", "node3"),
+        ("", ID),
+        ("shared", ID),
+        ("-x", ID),
+        ("a b", ID),
+        ("00000000000000ff", ID),
+    ] {
+        let mut scene = Scene::new();
+        scene.change(2, |report| report.name = "shared".to_owned());
+        scene.change(3, |report| report.name = name.to_owned());
+        scene.silence(3);
+        let finding = scene.finding(ClusterHealth::Degraded);
+        assert_eq!(
+            finding.what,
+            format!("node {label} at moved:1 is unreachable")
+        );
+        let command = format!("`squorum node replace {label}`");
+        assert!(finding.next_step.contains(&command), "{finding:?}");
+        let names = NodeNames::new(&scene.members, &scene.membership);
+        assert_eq!(
+            names.replace_ids(&format!("node {ID}")),
+            format!("node {label}")
+        );
     }
 }
 
@@ -225,11 +328,7 @@ fn a_leader_that_is_gone_leads_no_more() {
     let status = scene.status();
     assert_eq!(status.health, ClusterHealth::Degraded);
     assert_eq!(status.groups[1].leader, None);
-    assert!(
-        status.findings[0]
-            .what
-            .contains("shard-0 has no leader")
-    );
+    assert!(status.findings[0].what.contains("shard-0 has no leader"));
     // The remaining nodes elect a new leader, and the report with the higher term takes precedence.
     scene.change(3, |report| {
         report.groups[1].term = 4;
@@ -254,6 +353,8 @@ fn without_a_majority_nothing_is_well() {
         all.clone()
             .all(|finding| finding.severity == Severity::Critical)
     );
+    let advice = &status.findings[0].next_step;
+    assert!(all.clone().all(|finding| finding.next_step == *advice));
     let whats: Vec<_> = all.map(|finding| finding.what.as_str()).collect();
     assert!(
         whats.contains(&"this node cannot reach a majority of the cluster"),
@@ -276,7 +377,7 @@ fn no_leader_anywhere_is_no_quorum() {
         });
     }
     let finding = scene.finding(ClusterHealth::NoQuorum);
-    assert_eq!(finding.what, "meta, shard-0 have no leader");
+    assert_eq!(finding.what, "Raft groups meta, shard-0 have no leader");
 }
 
 #[test]
@@ -343,8 +444,9 @@ fn a_state_that_cannot_be_written_is_told_by_every_member() {
         report.state_failure = Some("it is broken".to_owned())
     });
     let finding = scene.finding(ClusterHealth::Degraded);
-    let what = "node 0000000000000002 cannot write its state to its disk";
-    assert_eq!((&*finding.what, &*finding.why), (what, "it is broken"));
+    let what = "node 0000000000000002 cannot write its state to disk";
+    let why = "The state store reported an error: it is broken.";
+    assert_eq!((&*finding.what, &*finding.why), (what, why));
 }
 
 #[test]
@@ -396,7 +498,7 @@ fn an_upgrade_under_way_is_no_fault() {
     scene.change(3, |report| report.version = "99.0.0".to_owned());
     let finding = scene.finding(ClusterHealth::Healthy);
     assert_eq!(finding.severity, Severity::Info);
-    assert!(finding.why.contains("99.0.0 on 0000000000000003"));
+    assert!(finding.why.contains("99.0.0 runs on 0000000000000003"));
 }
 
 #[test]
@@ -480,11 +582,7 @@ fn members_on_their_way_are_no_fault_and_do_not_count() {
     scene.membership.members[2].replaces = Some(NodeId(7));
     scene.member(3).counts = false;
     let finding = scene.finding(ClusterHealth::Healthy);
-    assert!(
-        finding
-            .what
-            .contains("is replacing node 0000000000000007")
-    );
+    assert!(finding.what.contains("is replacing node 0000000000000007"));
     assert!(finding.why.contains("voter in 2 of 2 Raft groups"));
     let joins = &scene.status().nodes[2];
     assert_eq!(joins.membership, MembershipStatus::Joining);

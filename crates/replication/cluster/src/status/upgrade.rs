@@ -1,45 +1,46 @@
-use super::{Finding, Severity, StatusInput};
+//! Findings about an unfinished rolling upgrade.
+
+use super::{Finding, FindingKind, StatusInput};
 use crate::{Straggler, straggler};
 
-/// How far the cluster is with what replicas do.
+pub(super) const UPGRADE_REMAINING_NODES: &str = "Upgrade the remaining nodes one at a time, and wait for the cluster to be \
+     healthy after each one.";
+
+/// The feature levels that this node supports and that the cluster currently uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FeatureLevels {
-    /// The feature level of this node's program.
+    /// The highest feature level that this node's binary supports.
     pub known: u32,
-    /// The feature level of meta.
+    /// The feature level of the metadata group.
     pub meta: u32,
-    /// The lowest feature level of meta and all shards.
+    /// The lowest feature level among the metadata group and all shards.
     pub lowest: u32,
 }
 
-/// Some nodes have a newer version, or all have it and the cluster could use it.
+/// Returns a finding if this node supports a higher feature level than the cluster uses.
 pub(super) fn upgrade(input: &StatusInput<'_>) -> Option<Finding> {
     let FeatureLevels { known, meta, .. } = input.feature_levels;
     if meta >= known {
         return None;
     }
-    let (what, why, next_step) = match straggler(input.members, known) {
-        None => (
-            format!("the update can be finished: all nodes have feature level {known}"),
+    match straggler(input.members, known) {
+        None => Some(Finding::new(
+            FindingKind::UpgradeReadyToFinish,
+            "the upgrade is ready to be finished",
             format!(
-                "the cluster uses level {meta}, so that the older version can come back, and what is \
-                 new is switched off"
+                "All nodes support feature level {known}, but the cluster still uses \
+                 level {meta}. New features are disabled, and you can still roll back."
             ),
-            "run `squorum upgrade finish`, or wait: it is finished by itself once all was well for \
-             an hour",
-        ),
-        Some(Straggler::Older { node, .. }) => (
-            format!("node {node} runs an older version"),
-            format!("the cluster uses feature level {meta} until all nodes have {known}"),
-            "update the nodes one by one, each once the one before is well",
-        ),
-        // Found already.
-        Some(Straggler::Silent(_)) => return None,
-    };
-    Some(Finding {
-        severity: Severity::Info,
-        what,
-        why,
-        next_step: next_step.to_owned(),
-    })
+            "Run `squorum upgrade finish`, or wait. The upgrade finishes automatically \
+             after the cluster has been healthy for one hour.",
+        )),
+        Some(Straggler::Older { node, .. }) => Some(Finding::new(
+            FindingKind::UpgradeInProgress,
+            format!("node {} runs an older version", input.names.label(node)),
+            format!("The cluster uses feature level {meta} until all nodes support level {known}."),
+            UPGRADE_REMAINING_NODES,
+        )),
+        // An unreachable member already has its own finding.
+        Some(Straggler::Silent(_)) => None,
+    }
 }

@@ -85,7 +85,10 @@ async fn a_silent_connection_is_replaced() {
     let started = Instant::now();
     let mut late = 0;
     while started.elapsed() < Duration::from_millis(500) || dials() < 2 {
-        assert!(started.elapsed() < PATIENCE, "the connection was not replaced");
+        assert!(
+            started.elapsed() < PATIENCE,
+            "the connection was not replaced"
+        );
         match ask_within(&connection, "/test.Echo/Ask", "hello", short).await {
             Err(CallError::TimedOut { .. }) => late += 1,
             Err(error) => assert!(!error.may_have_been_processed(), "{error}"),
@@ -98,7 +101,10 @@ async fn a_silent_connection_is_replaced() {
     let longest = started.elapsed().as_millis() / PAUSE_MAX.as_millis();
     let dials = dials();
     assert!(u128::from(dials) <= 6 + longest, "{dials} dials");
-    assert!(late >= dials, "every connection carried at least one request");
+    assert!(
+        late >= dials,
+        "every connection carried at least one request"
+    );
 
     switch.is_deaf.store(false, Ordering::SeqCst);
     ask_until_answered(&connection, PATIENCE).await;

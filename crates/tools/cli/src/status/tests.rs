@@ -69,12 +69,14 @@ fn degraded() -> ClusterStatus {
     }
     status.findings = vec![
         Finding {
+            code: None,
             severity: Severity::Info,
             what: "a note".to_owned(),
             why: String::new(),
             next_step: String::new(),
         },
         Finding {
+            code: None,
             severity: Severity::Warning,
             what: format!("node {} does not answer", IDS[2]),
             why: "connection refused".to_owned(),

@@ -65,7 +65,7 @@ fn the_lowest_node_founds_with_the_addresses_that_lead_to_the_members() {
     let mut second = empty(1, 3);
     second.address = Some("elsewhere:1".to_owned());
     let round = answers([Ok(empty(2, 3)), Ok(second.clone()), Ok(empty(3, 3))]);
-    waits(&empty(2, 3), &round, "node 0000000000000001 founds");
+    waits(&empty(2, 3), &round, "node 0000000000000001 to bootstrap");
     let BootstrapStep::Write(record) = decide(&second, &round, NEW).unwrap() else {
         panic!();
     };
@@ -90,7 +90,7 @@ fn nodes_say_what_they_wait_for() {
 
     let mut round = all.clone();
     round[2] = Ok(empty(2, 3));
-    let expected = "seeds b:9326 and c:9326 lead to the same node";
+    let expected = "seeds b:9326 and c:9326 refer to the same node";
     waits(&own, &answers(round), expected);
 
     let mut round = all.clone();
@@ -102,13 +102,21 @@ fn nodes_say_what_they_wait_for() {
     other.shard_count = 16;
     let mut round = all.clone();
     round[1] = Ok(other);
-    waits(&own, &answers(round), "16 shards, but this node is configured for 8");
+    waits(
+        &own,
+        &answers(round),
+        "16 shards, but this node is configured for 8",
+    );
 
     let mut other = empty(2, 3);
     other.feature_level = 2;
     let mut round = all.clone();
     round[1] = Ok(other);
-    waits(&own, &answers(round), "feature level 2, but this node supports 1");
+    waits(
+        &own,
+        &answers(round),
+        "feature level 2, but this node supports 1",
+    );
 
     let mut round = all;
     round[0] = Ok(empty(4, 3));

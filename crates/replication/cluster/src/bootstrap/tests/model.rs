@@ -162,7 +162,10 @@ impl World {
             "several clusters: {bootstrapped:?}"
         );
         let again = self.ran.intersection(&self.forgot).next();
-        assert_eq!(again, None, "a node rejoined under its old ID after losing its disk");
+        assert_eq!(
+            again, None,
+            "a node rejoined under its old ID after losing its disk"
+        );
     }
 
     fn step(&mut self, wipes: bool) {
