@@ -52,7 +52,7 @@ def test_seeds_that_come_too_late_are_a_finding(make_node):
     node.start()
     assert node.status()["verdict"] == "degraded"
     found = {finding["what"]: finding for finding in node.status()["findings"]}
-    finding = found["this node is the only one of its cluster, although it has seeds"]
+    finding = found["this node has seeds but is the only member of its cluster"]
     assert other in finding["next_step"]
 
 

@@ -24,7 +24,7 @@ pytestmark = pytest.mark.timeout(600)
 
 # Copies have other ports on the machines of the members.
 PORTS_ABOVE = 10
-REFUSED = "refuses this node"
+REFUSED = "rejected this node"
 REFUSED_SECONDS = size(3, 60)
 
 
@@ -89,7 +89,7 @@ def test_copies_of_all_members_beside_two_of_them(cluster, make_node, figures, c
             assert REFUSED in copy.status()["findings"][0]["why"]
         shown = cluster.command(0, "status").stdout
         for copy in copies:
-            assert f"{copy.place.host}:{CLUSTER_PORT + PORTS_ABOVE} says that it is" in shown
+            assert f"{copy.place.host}:{CLUSTER_PORT + PORTS_ABOVE} was rejected" in shown
         cluster.start_node(2)
         cluster.wait_until_well()
         assert_unnoticed(workloads, Period(began, time.monotonic()), stalls, figures)

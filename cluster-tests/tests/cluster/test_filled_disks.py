@@ -114,7 +114,7 @@ def run_round(cluster, disks, number, full):
         tags += send_backlog(endpoint, backlog, more)
     else:
         wait_for(lambda: not accepts_sends(probe))
-        wait_for(lambda: "for lack of disk space" in json.dumps(cluster.nodes[restarted].status()))
+        wait_for(lambda: "sends-rejected" in json.dumps(cluster.nodes[restarted].status()))
     # The full node serves consumers too.
     through_full = Queue(client.sqs_of_users(cluster.endpoints[restarted]), backlog.url)
     received = take(through_full, len(tags) // 2)

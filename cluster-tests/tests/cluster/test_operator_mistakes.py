@@ -87,7 +87,7 @@ def test_quick_restarts_are_not_taken_for_copies(make_cluster):
     cluster.wait_until_well()
     for node in cluster.nodes:
         assert "copy" not in node.log_path.read_text()
-        assert not [what for what in findings(node) if "refused" in what]
+        assert not [what for what in findings(node) if "rejected" in what]
 
 
 def test_a_lost_member_is_replaced_by_name_after_a_restart(make_cluster):
@@ -113,7 +113,7 @@ def test_draining_to_two_members_warns(make_cluster):
     drained = cluster.command(0, "node", "drain", "node3")
     assert drained.returncode == 0, drained.stderr
     assert "warning: two members remain, which tolerate no failure" in drained.stderr
-    assert "a cluster of two members tolerates no failure" in findings(cluster.nodes[0])
+    assert "a cluster with two members cannot tolerate any failure" in findings(cluster.nodes[0])
     assert cluster.command(0, "status").returncode == 1
 
     cluster.nodes[2].process.wait(30)
@@ -131,5 +131,5 @@ def test_a_drain_that_would_stop_the_cluster_is_rejected(make_cluster):
     cluster.kill_and_wipe(2)
     drained = cluster.command(0, "node", "drain", "node2", "--no-wait")
     assert drained.returncode == 1
-    assert "the cluster would stop" in drained.stderr
+    assert "the cluster would become unavailable" in drained.stderr
     client.sqs(cluster.nodes[0].endpoint).create_queue(QueueName="still-served")

@@ -204,7 +204,7 @@ def test_a_node_whose_disk_is_lost_is_replaced(tmp_path, environment):
         shutil.rmtree(nodes[2].directory / "data")
         running.enter_context(nodes[2].running(commands_here[2]))
         deadline = time.monotonic() + READY_SECONDS_MAX
-        while "waits to be taken in" not in nodes[0].run("squorum status || test $? -eq 1"):
+        while "is waiting to join" not in nodes[0].run("squorum status || test $? -eq 1"):
             assert time.monotonic() < deadline, "the new node is not seen"
             time.sleep(0.2)
         said = nodes[0].run(replace)

@@ -70,7 +70,7 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     keys.use_cluster_certificate(node, tmp_path / "foreign", "node2")
     node.spawn()
     deadline = time.monotonic() + DEADLINE_SECONDS
-    while f"cannot speak TLS to {after}" not in str(cluster.nodes[0].status()["findings"]):
+    while f"a TLS connection to {after}" not in str(cluster.nodes[0].status()["findings"]):
         assert time.monotonic() < deadline
         time.sleep(0.1)
     cluster.kill(2)

@@ -91,7 +91,7 @@ def test_a_node_without_the_key_takes_no_message_and_loses_none(sealed_node):
             refused()
         assert caught.value.response["ResponseMetadata"]["HTTPStatusCode"] == 503
     warnings = [finding["what"] for finding in sealed_node.status()["findings"]]
-    assert any("lacks the master key one/" in what for what in warnings), warnings
+    assert any("does not have the master key one/" in what for what in warnings), warnings
     assert sealed_node.stop() == 0
     keys.use_master_keys(sealed_node, "one")
     sealed_node.start()

@@ -216,7 +216,7 @@ def test_a_key_id_from_before_the_service_stops_no_send(own_node, refusing):
     queue.set(VisibilityTimeout=60)
     queue.send("a")
     assert queue.receive_one()["Body"] == "a"
-    finding = "does not know the queue's KmsMasterKeyId"
+    finding = "does not recognize the queue's KmsMasterKeyId"
     assert finding in json.dumps(own_node.status()["findings"])
     queue.set(KmsMasterKeyId="good")
     assert finding not in json.dumps(own_node.status()["findings"])

@@ -155,7 +155,7 @@ def test_seeds_with_different_keys_found_nothing(make_cluster, tmp_path):
     found_with(cluster.nodes[2], tmp_path, AccessKey(ROOT.id, "y" * 40))
     cluster.spawn()
     for node in cluster.nodes:
-        wait_for_log(node, "has another --root-credentials-file than this node")
+        wait_for_log(node, "and this node have different root credentials")
     assert not any(node.is_ready() for node in cluster.nodes)
     # Once they are the same, they do.
     cluster.kill(2)

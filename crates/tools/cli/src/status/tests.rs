@@ -128,7 +128,7 @@ fn a_node_that_waits_for_its_seeds_has_no_tables() {
     let heading = "No cluster yet, as seen by a node that is starting";
     assert!(text.starts_with(heading), "{text}");
     assert!(
-        text.contains("\n  why: waiting for seed c:9326\n"),
+        text.contains("\n  why: Startup has not completed: waiting for seed c:9326.\n"),
         "{text}"
     );
     assert!(text.contains("\nNO QUORUM: "), "{text}");
