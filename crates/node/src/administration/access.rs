@@ -8,7 +8,7 @@ use squorum_identities::AccessState;
 ///
 /// `security_gaps` contains one sentence for each part that authentication and policies do not
 /// protect.
-pub(crate) fn access_finding(access: AccessState, open_sides: &[&str]) -> Option<Finding> {
+pub(crate) fn access_finding(access: AccessState, security_gaps: &[&str]) -> Option<Finding> {
     match access {
         AccessState::Open => Some(Finding::new(
             FindingKind::AuthenticationDisabled,
@@ -25,11 +25,11 @@ pub(crate) fn access_finding(access: AccessState, open_sides: &[&str]) -> Option
             "Run `squorum secure --check` to list the clients that would be denied, then \
              run `squorum secure` to enable authentication.",
         )),
-        AccessState::Closed if open_sides.is_empty() => None,
+        AccessState::Closed if security_gaps.is_empty() => None,
         AccessState::Closed => Some(Finding::new(
             FindingKind::SecurityIncomplete,
             "authentication is enabled, but parts of the cluster are unprotected",
-            open_sides.join(" "),
+            security_gaps.join(" "),
             "Set --cluster-tls-directory and --master-key-file on every node. Until then, \
              restrict the peer port and the data directories to the cluster's operators.",
         )),

@@ -62,7 +62,7 @@ impl<S: Store> Node<S> {
         };
         let master_key = &encryption.master_key;
         let nodes = self.node_keys(Some(&encryption)).into_iter();
-        let lacking = nodes.filter(|node| !node.can_open);
+        let without_key = nodes.filter(|node| !node.can_open);
         let names = self.inner.members.names();
         let finding = |keys: NodeKeys| {
             let node = names.label(keys.node);
@@ -74,7 +74,7 @@ impl<S: Store> Node<S> {
                  access to its --kms-endpoint.",
             )
         };
-        lacking.map(finding).collect()
+        without_key.map(finding).collect()
     }
 
     fn unknown_key_findings(&self) -> impl Iterator<Item = Finding> {
@@ -139,7 +139,7 @@ impl<S: Store> Node<S> {
                 "Messages and secrets are stored in plaintext in the data directories.",
             ),
         ];
-        let open = sides.into_iter().filter(|(is_closed, _)| !is_closed);
+        let open = sides.into_iter().filter(|(is_protected, _)| !is_protected);
         open.map(|(_, words)| words).collect()
     }
 }

@@ -16,8 +16,8 @@ use super::KeyOverview;
 use crate::node::Node;
 use crate::operations::encryption::kms_data_key_of;
 
-const SCAN_TIME: Duration = Duration::from_secs(6);
-const KMS_TIME: Duration = Duration::from_secs(4);
+const SCAN_TIMEOUT: Duration = Duration::from_secs(6);
+const KMS_TIMEOUT: Duration = Duration::from_secs(4);
 const KMS_CALLS_MAX: usize = 16;
 const DATA_KEYS_MAX: usize = 4096;
 
@@ -82,16 +82,16 @@ impl<S: Store> Node<S> {
         let gateway = self.gateway();
         let (store, shards) = (gateway.store.clone(), gateway.shards.len());
         let counted = tokio::task::spawn_blocking(move || count_data_keys(&store, shards));
-        let Ok(Ok((counts, has_ended))) = counted.await else {
+        let Ok(Ok((counts, is_exhaustive))) = counted.await else {
             return MessageScan::default();
         };
         let has_all_messages =
             shards == usize::from(gateway.cluster.shard_count) && !gateway.disks.standby.is_on();
         let mut scan = MessageScan {
-            is_complete: has_ended && has_all_messages,
+            is_complete: is_exhaustive && has_all_messages,
             unidentified: 0,
         };
-        let deadline = Instant::now() + KMS_TIME;
+        let deadline = Instant::now() + KMS_TIMEOUT;
         let identify = |(name, count): (String, u64)| async move {
             if Instant::now() >= deadline {
                 return (None, count);
@@ -127,7 +127,7 @@ fn count_data_keys<S: Store>(
             if let Some(name) = kms_data_key_of(envelope) {
                 *counts.entry(name).or_default() += 1;
             }
-            match counts.len() < DATA_KEYS_MAX && started.elapsed() < SCAN_TIME {
+            match counts.len() < DATA_KEYS_MAX && started.elapsed() < SCAN_TIMEOUT {
                 true => ControlFlow::Continue(()),
                 false => ControlFlow::Break(()),
             }

@@ -20,11 +20,11 @@ pub enum AdministrationError {
         "no node is waiting to join; start a node with an empty data directory and the \
          seeds of this cluster"
     )]
-    NobodyWaits,
+    NoneWaiting,
     #[error("node {0} is not waiting to join")]
     NotWaiting(NodeId),
     #[error("several nodes are waiting to join; specify one of these IDs: {}", join(.0))]
-    SeveralWait(Vec<NodeId>),
+    SeveralWaiting(Vec<NodeId>),
     #[error("node {0} is still running; use `squorum node drain {0}` to decommission it")]
     IsAlive(NodeId),
     #[error("node {0} is unreachable; start it, or remove it with `squorum node remove {0}`")]
@@ -65,7 +65,7 @@ impl<S: Store> Node<S> {
         if self.inner.members.membership.get().member(lost).is_none() {
             return Err(AdmitRejection::NoSuchMember(lost).into());
         }
-        self.silent(lost).await?;
+        self.wait_until_unreachable(lost).await?;
         self.admit(with, Some(lost)).await
     }
 
@@ -74,7 +74,7 @@ impl<S: Store> Node<S> {
         if self.inner.members.membership.get().is_removed(node) {
             return Ok(());
         }
-        self.alive(node).await?;
+        self.wait_until_alive(node).await?;
         self.check_majority_without(node).await?;
         self.remove(node).await
     }
@@ -107,7 +107,7 @@ impl<S: Store> Node<S> {
         while started.elapsed() < 2 * SILENCE_MAX {
             tokio::time::sleep(SILENCE_MAX / 20).await;
             let waited = started.elapsed();
-            if view.last_heard(node).is_some_and(|ago| ago < waited) {
+            if view.last_seen(node).is_some_and(|ago| ago < waited) {
                 return true;
             }
         }
@@ -116,13 +116,13 @@ impl<S: Store> Node<S> {
 
     /// Removes a lost member without replacing it.
     pub async fn remove_node(&self, node: NodeId) -> Result<(), AdministrationError> {
-        self.silent(node).await?;
+        self.wait_until_unreachable(node).await?;
         self.remove(node).await
     }
 
     /// Waits briefly for `node` to be alive, because a node that has just started may not have
     /// responded yet.
-    async fn alive(&self, node: NodeId) -> Result<(), AdministrationError> {
+    async fn wait_until_alive(&self, node: NodeId) -> Result<(), AdministrationError> {
         let mut alive = self.inner.members.view.watch_alive();
         let alive = alive.wait_for(|alive| alive.contains(&node));
         match tokio::time::timeout(2 * SILENCE_MAX, alive).await {
@@ -135,7 +135,7 @@ impl<S: Store> Node<S> {
 
     /// Waits briefly for `node` to be unreachable, because a node that has just failed is
     /// considered alive until it times out.
-    async fn silent(&self, node: NodeId) -> Result<(), AdministrationError> {
+    async fn wait_until_unreachable(&self, node: NodeId) -> Result<(), AdministrationError> {
         let silent = self.inner.members.view.silent(node);
         let silent = tokio::time::timeout(2 * SILENCE_MAX, silent).await;
         silent.map_err(|_| AdministrationError::IsAlive(node))
@@ -157,7 +157,7 @@ impl<S: Store> Node<S> {
         if let Some(member) = membership.members.iter().find(is_same) {
             return Ok(member.node);
         }
-        let joining_node = chosen(self.inner.members.waiting(), node)?;
+        let joining_node = select_joining_node(self.inner.members.waiting(), node)?;
         let admit = Command::AdmitNode(AdmitNode {
             node: joining_node.node,
             address: joining_node.address,
@@ -188,7 +188,7 @@ impl<S: Store> Node<S> {
     }
 }
 
-fn chosen(
+fn select_joining_node(
     mut waiting: Vec<JoiningNode>,
     node: Option<NodeId>,
 ) -> Result<JoiningNode, AdministrationError> {
@@ -203,9 +203,9 @@ fn chosen(
         Some(last) => {
             let nodes = waiting.into_iter().chain([last]);
             let nodes = nodes.map(|joining_node| joining_node.node);
-            Err(AdministrationError::SeveralWait(nodes.collect()))
+            Err(AdministrationError::SeveralWaiting(nodes.collect()))
         }
-        None => Err(AdministrationError::NobodyWaits),
+        None => Err(AdministrationError::NoneWaiting),
     }
 }
 

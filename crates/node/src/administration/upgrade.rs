@@ -10,7 +10,7 @@ use tokio::time::{Duration, Instant, sleep};
 use crate::node::Node;
 
 /// Interval between checks of the members' versions.
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// An error returned when the feature level cannot be raised.
 #[derive(Debug, Error)]
@@ -43,7 +43,7 @@ impl<S: Store> Node<S> {
             if Instant::now() >= deadline {
                 return Err(straggler.into());
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(reached().max(wanted))
     }

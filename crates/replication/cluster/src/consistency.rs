@@ -20,13 +20,13 @@ pub fn remembered_record<S: Store>(
 ) -> Result<Option<ClusterRecord>, BootstrapError> {
     let record = match read_record(store)? {
         Some(record) => Some(record),
-        None => record_of_lone_node(store, node)?,
+        None => create_single_node_record(store, node)?,
     };
     check(record.as_ref(), node, known_groups)?;
     Ok(record)
 }
 
-fn record_of_lone_node<S: Store>(
+fn create_single_node_record<S: Store>(
     store: &S,
     node: NodeId,
 ) -> Result<Option<ClusterRecord>, BootstrapError> {
@@ -112,32 +112,32 @@ mod tests {
 
     #[test]
     fn record_and_log_must_belong_together() {
-        let remembered = |store: &MemoryStore, groups: &[GroupId]| {
+        let load = |store: &MemoryStore, groups: &[GroupId]| {
             remembered_record(store, NodeId(1), groups).map(|record| record.is_some())
         };
-        assert_eq!(remembered(&MemoryStore::new(), &[]), Ok(false));
+        assert_eq!(load(&MemoryStore::new(), &[]), Ok(false));
         assert_eq!(
-            remembered(&MemoryStore::new(), &GROUPS[1..]),
+            load(&MemoryStore::new(), &GROUPS[1..]),
             Err(BootstrapError::RecordLost { group: GroupId(1) })
         );
         let started = store_with(Stage::Started);
-        assert_eq!(remembered(&started, &GROUPS), Ok(true));
+        assert_eq!(load(&started, &GROUPS), Ok(true));
         for (groups, lost) in [(&GROUPS[..0], 0), (&GROUPS[..2], 2)] {
             let error = BootstrapError::LogLost {
                 cluster: ClusterId([1; 16]),
                 group: GroupId(lost),
             };
-            assert_eq!(remembered(&started, groups), Err(error));
+            assert_eq!(load(&started, groups), Err(error));
         }
         // The node crashed before or while it initialized its groups.
         for stage in [Stage::Bootstrapping, Stage::Bootstrapped] {
-            assert_eq!(remembered(&store_with(stage), &[]), Ok(true));
-            assert_eq!(remembered(&store_with(stage), &GROUPS[..1]), Ok(true));
+            assert_eq!(load(&store_with(stage), &[]), Ok(true));
+            assert_eq!(load(&store_with(stage), &GROUPS[..1]), Ok(true));
         }
     }
 
     #[test]
-    fn a_record_of_another_node_is_refused() {
+    fn a_record_of_another_node_is_rejected() {
         let error = BootstrapError::OtherNode {
             cluster: ClusterId([1; 16]),
             node: NodeId(3),

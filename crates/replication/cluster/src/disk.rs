@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_is_space_where_there_is_a_file_system() {
+    fn space_is_reported_only_for_an_existing_path() {
         let path = std::env::temp_dir();
         let space = FileSystemDisk { path }.space();
         assert!(space.is_some_and(|space| space.total_bytes >= space.free_bytes));

@@ -18,7 +18,7 @@ pub enum BootstrapError {
          members have a majority without this node, empty the data directory, restart the \
          node and run `squorum node replace {node}` on another member"
     )]
-    MemoryLost {
+    DataLost {
         address: String,
         cluster: ClusterId,
         node: NodeId,

@@ -9,7 +9,7 @@ use squorum_types::NodeId;
 use tokio::time::Instant;
 
 /// Time after which a join request expires unless the node repeats it.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_EXPIRY: Duration = Duration::from_secs(5);
 /// Maximum number of joining nodes to track.
 const COUNT_MAX: usize = 16;
 
@@ -30,11 +30,12 @@ pub struct JoiningNode {
 pub struct JoiningNodes(Arc<Mutex<BTreeMap<NodeId, (Instant, JoiningNode)>>>);
 
 impl JoiningNodes {
-    pub fn heard(&self, joining_node: JoiningNode) {
+    pub fn record_request(&self, joining_node: JoiningNode) {
         let mut joining_nodes = self.0.lock();
         let now = Instant::now();
-        joining_nodes
-            .retain(|_, (heard_at, _)| now.saturating_duration_since(*heard_at) < PATIENCE);
+        joining_nodes.retain(|_, (last_seen_at, _)| {
+            now.saturating_duration_since(*last_seen_at) < REQUEST_EXPIRY
+        });
         if joining_nodes.len() < COUNT_MAX || joining_nodes.contains_key(&joining_node.node) {
             joining_nodes.insert(joining_node.node, (now, joining_node));
         }
@@ -43,9 +44,9 @@ impl JoiningNodes {
     /// Returns the nodes whose join requests have not expired, ordered by ID.
     pub fn waiting(&self) -> Vec<JoiningNode> {
         let (joining_nodes, now) = (self.0.lock(), Instant::now());
-        let waiting = joining_nodes
-            .values()
-            .filter(|(heard_at, _)| now.saturating_duration_since(*heard_at) < PATIENCE);
+        let waiting = joining_nodes.values().filter(|(last_seen_at, _)| {
+            now.saturating_duration_since(*last_seen_at) < REQUEST_EXPIRY
+        });
         waiting
             .map(|(_, joining_node)| joining_node.clone())
             .collect()
@@ -57,7 +58,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn who_does_not_ask_any_more_is_forgotten_and_no_crowd_is_remembered() {
+    async fn join_requests_expire_and_are_limited_in_number() {
         let joining_nodes = JoiningNodes::default();
         let joining_node = |node| JoiningNode {
             node: NodeId(node),
@@ -65,15 +66,15 @@ mod tests {
             replaces: None,
             feature_level: 2,
         };
-        joining_nodes.heard(joining_node(2));
-        tokio::time::advance(PATIENCE / 2).await;
-        joining_nodes.heard(joining_node(1));
+        joining_nodes.record_request(joining_node(2));
+        tokio::time::advance(REQUEST_EXPIRY / 2).await;
+        joining_nodes.record_request(joining_node(1));
         let ids = |waiting: Vec<JoiningNode>| waiting.iter().map(|c| c.node.0).collect::<Vec<_>>();
         assert_eq!(ids(joining_nodes.waiting()), [1, 2]);
-        tokio::time::advance(PATIENCE / 2).await;
+        tokio::time::advance(REQUEST_EXPIRY / 2).await;
         assert_eq!(ids(joining_nodes.waiting()), [1]);
-        (10..100).for_each(|node| joining_nodes.heard(joining_node(node)));
-        joining_nodes.heard(joining_node(1));
+        (10..100).for_each(|node| joining_nodes.record_request(joining_node(node)));
+        joining_nodes.record_request(joining_node(1));
         assert_eq!(joining_nodes.waiting().len(), COUNT_MAX);
     }
 }

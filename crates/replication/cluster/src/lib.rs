@@ -14,21 +14,21 @@
 mod balancer;
 mod bootstrap;
 mod clocks;
+mod consistency;
 mod disk;
 mod error;
 mod gossip;
+mod incarnations;
 mod joining_nodes;
 mod log_clock;
 mod members;
 mod membership;
-mod memory;
 mod other_members;
 mod record;
 mod report;
 mod seed_watch;
 mod seeds;
 mod shutdown;
-mod starts;
 mod status;
 mod stragglers;
 #[cfg(test)]
@@ -38,21 +38,21 @@ mod view;
 pub use self::balancer::{Balancer, Leaderships, LedGroup};
 pub use self::bootstrap::{Bootstrap, Introducer, Introduction};
 pub use self::clocks::MembersClock;
+pub use self::consistency::remembered_record;
 pub use self::disk::{Disk, DiskSpace, FileSystemDisk};
 pub use self::error::BootstrapError;
 pub use self::gossip::Gossip;
+pub use self::incarnations::{Incarnations, NotesKeeper, RejectedPeer};
 pub use self::joining_nodes::JoiningNode;
 pub use self::log_clock::{LogClock, Stamp};
 pub use self::members::Members;
 pub use self::membership::{MembershipKeeper, MembershipSender, MembershipWatch};
-pub use self::memory::remembered_record;
 pub use self::other_members::OtherMembers;
 pub use self::record::{ClusterRecord, Stage, read_record, write_record};
 pub use self::report::{DigestAt, GroupReport, NodeReport, ReportSource, Reporter};
 pub use self::seed_watch::{Seed, SeedState, SeedWatch};
 pub use self::seeds::Seeds;
 pub use self::shutdown::stopped;
-pub use self::starts::{Incarnations, NotesKeeper, RejectedPeer};
 pub use self::status::{
     ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupStatus,
     MembershipStatus, NodeNames, NodeState, NodeStatus, ReplicaStatus, Severity, StatusInput,

@@ -17,7 +17,7 @@ use crate::MembersClock;
 /// Largest difference from the wall clock that is treated as drift or measurement error and
 /// corrected gradually. This also bounds the error that such corrections introduce into any
 /// duration. A larger difference is treated as a wall clock step.
-const NEAR_MS: u64 = 500;
+const DRIFT_MS_MAX: u64 = 500;
 
 /// Maximum drift correction, in milliseconds per second.
 const SLEW_MS_PER_SECOND: u64 = 100;
@@ -45,7 +45,7 @@ struct State {
     /// The monotonic clock reading that corresponds to `now_ms`.
     steady_ms: u64,
     /// The slew allowance carried over because it amounts to less than one millisecond.
-    slew_rest: u64,
+    slew_remainder: u64,
     wall_ahead_ms: i64,
     /// The wall clock offset stored in the last applied entry.
     logged_ahead_ms: i64,
@@ -159,27 +159,27 @@ impl State {
     fn advanced(self, wall: Option<Timestamp>, steady_ms: u64) -> State {
         let next = self.elapsed(steady_ms);
         let Some(wall) = wall else { return next };
-        let aim_ms = wall.0.saturating_add_signed(-self.wall_ahead_ms);
+        let target_ms = wall.0.saturating_add_signed(-self.wall_ahead_ms);
         if !self.is_running {
             // Use the wall clock to estimate the time since the last entry, but never move
             // backward.
             let next = State {
-                now_ms: next.now_ms.max(aim_ms),
+                now_ms: next.now_ms.max(target_ms),
                 is_running: true,
                 ..next
             };
-            return next.beside(wall);
+            return next.with_wall_offset(wall);
         }
-        if aim_ms.abs_diff(next.now_ms) > NEAR_MS {
-            return next.beside(wall);
+        if target_ms.abs_diff(next.now_ms) > DRIFT_MS_MAX {
+            return next.with_wall_offset(wall);
         }
-        next.slewed(aim_ms, steady_ms.saturating_sub(self.steady_ms))
+        next.slewed(target_ms, steady_ms.saturating_sub(self.steady_ms))
     }
 
     /// Records the offset of the wall clock, or 0 if the offset is at most `DRIFT_MS_MAX`.
-    fn beside(self, wall: Timestamp) -> State {
+    fn with_wall_offset(self, wall: Timestamp) -> State {
         let ahead_ms = wall.0.wrapping_sub(self.now_ms).cast_signed();
-        let is_near = ahead_ms.unsigned_abs() <= NEAR_MS;
+        let is_near = ahead_ms.unsigned_abs() <= DRIFT_MS_MAX;
         State {
             wall_ahead_ms: if is_near { 0 } else { ahead_ms },
             ..self
@@ -188,17 +188,17 @@ impl State {
 
     /// Moves the clock toward `target_ms` as far as the slew rate allows in `elapsed_ms`. The clock
     /// slows down if necessary but never runs backward.
-    fn slewed(self, aim_ms: u64, elapsed_ms: u64) -> State {
-        let slew = self.slew_rest + elapsed_ms * SLEW_MS_PER_SECOND;
+    fn slewed(self, target_ms: u64, elapsed_ms: u64) -> State {
+        let slew = self.slew_remainder + elapsed_ms * SLEW_MS_PER_SECOND;
         let slew_ms = slew / 1000;
-        let now_ms = if aim_ms > self.now_ms {
-            aim_ms.min(self.now_ms + slew_ms)
+        let now_ms = if target_ms > self.now_ms {
+            target_ms.min(self.now_ms + slew_ms)
         } else {
-            aim_ms.max(self.now_ms - slew_ms.min(elapsed_ms))
+            target_ms.max(self.now_ms - slew_ms.min(elapsed_ms))
         };
         State {
             now_ms,
-            slew_rest: slew % 1000,
+            slew_remainder: slew % 1000,
             ..self
         }
     }
@@ -210,7 +210,7 @@ impl State {
             next.wall_ahead_ms = stamp.wall_ahead_ms;
             // The wall clock stepped while this node was down, or this node applied the entry late.
             // In both cases, the elapsed time that was derived from the wall clock is wrong.
-            if next.now_ms.abs_diff(stamp.now.0) > NEAR_MS {
+            if next.now_ms.abs_diff(stamp.now.0) > DRIFT_MS_MAX {
                 next.now_ms = stamp.now.0;
                 next.is_running = false;
             }
@@ -229,19 +229,19 @@ mod tests {
     const HOUR_MS: i64 = 3_600_000;
 
     /// A log clock that starts at `START_MS`, together with the real elapsed time.
-    struct Scene {
+    struct Scenario {
         state: State,
         passed_ms: u64,
     }
 
-    impl Scene {
+    impl Scenario {
         /// Creates a stopped clock whose last entry has the timestamp `START_MS`.
-        fn stopped(wall_ahead_ms: i64) -> Scene {
+        fn stopped(wall_ahead_ms: i64) -> Scenario {
             let stamp = Stamp {
                 now: Timestamp(START_MS),
                 wall_ahead_ms,
             };
-            Scene {
+            Scenario {
                 state: State::default().applied(stamp, 0),
                 passed_ms: 0,
             }
@@ -263,31 +263,34 @@ mod tests {
     }
 
     #[test]
-    fn a_step_of_the_wall_clock_is_none_of_the_groups_time() {
+    fn a_wall_clock_step_does_not_affect_the_log_clock() {
         for step_ms in [HOUR_MS, -HOUR_MS, -20_000] {
-            let mut scene = Scene::stopped(0);
-            scene.run(10, 0);
-            scene.run(10, step_ms);
-            assert_eq!((scene.off_ms(), scene.state.wall_ahead_ms), (0, step_ms));
-            scene.run(10, 0);
-            assert_eq!((scene.off_ms(), scene.state.wall_ahead_ms), (0, 0));
+            let mut scenario = Scenario::stopped(0);
+            scenario.run(10, 0);
+            scenario.run(10, step_ms);
+            assert_eq!(
+                (scenario.off_ms(), scenario.state.wall_ahead_ms),
+                (0, step_ms)
+            );
+            scenario.run(10, 0);
+            assert_eq!((scenario.off_ms(), scenario.state.wall_ahead_ms), (0, 0));
         }
     }
 
     #[test]
-    fn drift_is_followed_slowly() {
-        let mut scene = Scene::stopped(0);
-        scene.run(1, 0);
-        scene.run(1, 400);
-        assert_eq!(scene.off_ms(), 100);
-        scene.run(10, 400);
-        assert_eq!((scene.off_ms(), scene.state.wall_ahead_ms), (400, 0));
-        scene.run(1, 0);
-        assert_eq!(scene.off_ms(), 300);
+    fn drift_is_corrected_gradually() {
+        let mut scenario = Scenario::stopped(0);
+        scenario.run(1, 0);
+        scenario.run(1, 400);
+        assert_eq!(scenario.off_ms(), 100);
+        scenario.run(10, 400);
+        assert_eq!((scenario.off_ms(), scenario.state.wall_ahead_ms), (400, 0));
+        scenario.run(1, 0);
+        assert_eq!(scenario.off_ms(), 300);
     }
 
     #[test]
-    fn time_that_nobody_saw_pass_is_what_the_wall_clock_says_and_never_less_than_nothing() {
+    fn downtime_is_taken_from_the_wall_clock_and_is_never_negative() {
         let day_ms = 24 * HOUR_MS;
         for (ahead_ms, wall_off_ms, off_ms) in [
             (0, day_ms, day_ms),
@@ -295,43 +298,43 @@ mod tests {
             (HOUR_MS, HOUR_MS + day_ms, day_ms),
             (0, -HOUR_MS, 0),
         ] {
-            let mut scene = Scene::stopped(ahead_ms);
-            scene.run(1, wall_off_ms);
-            assert_eq!(scene.off_ms(), off_ms);
-            scene.run(10, wall_off_ms);
-            assert_eq!(scene.off_ms(), off_ms);
+            let mut scenario = Scenario::stopped(ahead_ms);
+            scenario.run(1, wall_off_ms);
+            assert_eq!(scenario.off_ms(), off_ms);
+            scenario.run(10, wall_off_ms);
+            assert_eq!(scenario.off_ms(), off_ms);
         }
     }
 
     #[test]
-    fn a_new_leader_goes_on_where_the_last_one_was() {
-        let mut scene = Scene::stopped(0);
-        scene.run(10, 0);
+    fn a_new_leader_continues_from_the_last_timestamp() {
+        let mut scenario = Scenario::stopped(0);
+        scenario.run(10, 0);
         // The leader runs an older version that uses its own wall clock, which is an hour ahead.
         let stamp = Stamp {
             now: Timestamp(START_MS + 10_000 + HOUR_MS.unsigned_abs()),
             wall_ahead_ms: 0,
         };
-        scene.state = scene.state.applied(stamp, scene.passed_ms);
-        scene.run(10, 0);
+        scenario.state = scenario.state.applied(stamp, scenario.passed_ms);
+        scenario.run(10, 0);
         assert_eq!(
-            (scene.off_ms(), scene.state.wall_ahead_ms),
+            (scenario.off_ms(), scenario.state.wall_ahead_ms),
             (HOUR_MS, -HOUR_MS)
         );
     }
 
     #[test]
-    fn who_was_away_when_the_wall_clock_stepped_learns_it_from_the_log() {
-        let mut scene = Scene::stopped(0);
+    fn a_node_that_missed_a_clock_step_learns_it_from_the_log() {
+        let mut scenario = Scenario::stopped(0);
         // According to the wall clock, an hour has passed.
-        scene.run(1, HOUR_MS);
-        assert_eq!(scene.off_ms(), HOUR_MS);
+        scenario.run(1, HOUR_MS);
+        assert_eq!(scenario.off_ms(), HOUR_MS);
         let stamp = Stamp {
             now: Timestamp(START_MS + 500),
             wall_ahead_ms: HOUR_MS,
         };
-        scene.state = scene.state.applied(stamp, scene.passed_ms);
-        scene.run(1, HOUR_MS);
-        assert_eq!(scene.off_ms(), 0);
+        scenario.state = scenario.state.applied(stamp, scenario.passed_ms);
+        scenario.run(1, HOUR_MS);
+        assert_eq!(scenario.off_ms(), 0);
     }
 }

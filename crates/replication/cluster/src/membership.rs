@@ -37,12 +37,12 @@ impl MembershipSender {
     pub fn publish(&self, membership: ClusterMembership) {
         self.0.send_if_modified(|current| {
             let is_newer = membership.version > current.version;
-            let says_more = membership.version > 0 && membership.version == current.version;
-            let is_news = is_newer || (says_more && membership != **current);
-            if is_news {
+            let is_same_version = membership.version > 0 && membership.version == current.version;
+            let is_changed = is_newer || (is_same_version && membership != **current);
+            if is_changed {
                 *current = Arc::new(membership);
             }
-            is_news
+            is_changed
         });
     }
 }
@@ -82,7 +82,7 @@ impl<S: Store> MembershipKeeper<S> {
             }
             let membership = self.membership.get();
             self.enter(&membership);
-            self.note(&membership).await;
+            self.persist(&membership).await;
         }
     }
 
@@ -90,7 +90,7 @@ impl<S: Store> MembershipKeeper<S> {
     /// removed members are rejected.
     pub fn enter(&self, membership: &ClusterMembership) {
         for node in &membership.removed {
-            self.peers.expel(*node);
+            self.peers.mark_removed(*node);
         }
         let own = self.peers.node();
         for member in membership
@@ -107,11 +107,11 @@ impl<S: Store> MembershipKeeper<S> {
         self.view.set_membership(membership);
     }
 
-    async fn note(&self, membership: &ClusterMembership) {
+    async fn persist(&self, membership: &ClusterMembership) {
         let (introducer, store) = (self.introducer.clone(), self.store.clone());
         let membership = membership.clone();
-        let noted = move || introducer.amend(&store, |record| record.with_membership(&membership));
-        let written = self.apply_on.run(noted);
+        let write = move || introducer.amend(&store, |record| record.with_membership(&membership));
+        let written = self.apply_on.run(write);
         if let Err(error) = written.await {
             // Logging is sufficient, because a store failure stops the node through a separate
             // path.

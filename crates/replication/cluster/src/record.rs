@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_record_is_corruption() {
+    fn an_invalid_record_is_reported_as_corruption() {
         for value in [&b""[..], &[2], &[1, 0xff], &[1]] {
             let store = MemoryStore::new();
             let mut batch = WriteBatch::new();

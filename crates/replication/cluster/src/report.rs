@@ -9,7 +9,7 @@ use squorum_proto::cluster as proto;
 use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::disk::DiskSpace;
-use super::starts::RejectedPeer;
+use super::incarnations::RejectedPeer;
 
 /// Maximum number of fixed digests per group in a report.
 const FIXED_DIGESTS_MAX: usize = 16;
@@ -191,11 +191,11 @@ impl From<NodeReport> for proto::NodeReport {
             has_started: report.has_started,
             feature_level: report.feature_level,
             stored_feature_level: report.stored_feature_level,
-            hears: report.hears.into_iter().map(|node| node.0).collect(),
+            reachable_members: report.hears.into_iter().map(|node| node.0).collect(),
             state_failure: report.state_failure.unwrap_or_default(),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
-            encrypts: report.encrypts,
+            uses_peer_tls: report.encrypts,
             encryption: Some(report.encryption),
             space: report.space,
         }
@@ -221,11 +221,11 @@ impl From<proto::NodeReport> for NodeReport {
             // Version 0.1.0 does not report its feature level, which is 1.
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
-            hears: report.hears.into_iter().map(NodeId).collect(),
+            hears: report.reachable_members.into_iter().map(NodeId).collect(),
             state_failure: Some(report.state_failure).filter(|reason| !reason.is_empty()),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
-            encrypts: report.encrypts,
+            encrypts: report.uses_peer_tls,
             encryption: report.encryption.unwrap_or_default(),
             space: report.space,
         }

@@ -15,12 +15,12 @@ use squorum_peer::Peers;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::bootstrap::introduction_of;
+use crate::bootstrap::request_introduction;
 use crate::{Introduction, MembershipWatch, Stage, stopped};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Time for which a seed in another cluster is still reported as such after it stops responding.
-const FOREIGN_MEMORY: Duration = Duration::from_secs(30);
+const OTHER_CLUSTER_EXPIRY: Duration = Duration::from_secs(30);
 
 /// The kind of node found at a seed address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,7 +87,7 @@ impl SeedWatch {
     pub async fn poll(&self) {
         let seeds = self.addresses.iter();
         let seeds = seeds.filter(|address| !self.is_member(address));
-        join_all(seeds.map(|address| self.ask(address))).await;
+        join_all(seeds.map(|address| self.poll_seed(address))).await;
     }
 
     pub fn seeds(&self) -> Vec<Seed> {
@@ -122,7 +122,7 @@ impl SeedWatch {
             return SeedState::Member;
         }
         match self.responses.lock().get(address) {
-            Some((SeedState::OtherCluster(_), at)) if at.elapsed() > FOREIGN_MEMORY => {
+            Some((SeedState::OtherCluster(_), at)) if at.elapsed() > OTHER_CLUSTER_EXPIRY => {
                 SeedState::Unknown
             }
             Some((state, _)) => *state,
@@ -136,15 +136,15 @@ impl SeedWatch {
         members.any(|member| self.peers.address(member.node).as_deref() == Some(address))
     }
 
-    async fn ask(&self, address: &str) {
-        let Ok(introduction) = introduction_of(&self.peers, address).await else {
+    async fn poll_seed(&self, address: &str) {
+        let Ok(introduction) = request_introduction(&self.peers, address).await else {
             return;
         };
         let state = self.classify(&introduction);
         let response = (state, Instant::now());
-        let former = self.responses.lock().insert(address.to_owned(), response);
+        let previous = self.responses.lock().insert(address.to_owned(), response);
         if let SeedState::OtherCluster(other) = state
-            && former.is_none_or(|(former, _)| former != state)
+            && previous.is_none_or(|(previous, _)| previous != state)
         {
             let own = self.cluster;
             tracing::warn!(seed = address, %other, %own, "a seed belongs to another cluster");

@@ -36,11 +36,11 @@ pub(super) struct Network {
 
 /// A handle to a running server. To the other nodes, dropping the handle looks like the process
 /// exiting.
-pub(super) struct Served {
+pub(super) struct ServerHandle {
     task: JoinHandle<()>,
 }
 
-impl Drop for Served {
+impl Drop for ServerHandle {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -56,7 +56,7 @@ impl Network {
         Arc::new(NodeDialer { network, node })
     }
 
-    pub(super) fn serve(&self, peers: &Peers, address: &str, services: Services) -> Served {
+    pub(super) fn serve(&self, peers: &Peers, address: &str, services: Services) -> ServerHandle {
         let (sender, mut receiver) = mpsc::channel(BACKLOG);
         self.listeners.lock().insert(address.to_owned(), sender);
         let incoming =
@@ -67,7 +67,7 @@ impl Network {
             services,
             std::future::pending(),
         ));
-        Served { task }
+        ServerHandle { task }
     }
 
     /// Sets whether new outgoing connections from `node` are refused.
@@ -104,7 +104,7 @@ impl Dialer for NodeDialer {
 
 /// A clock that runs ahead of Tokio's clock by a fixed offset.
 pub(super) struct TestClock {
-    pub(super) began: tokio::time::Instant,
+    pub(super) created_at: tokio::time::Instant,
     pub(super) ahead_ms: u64,
 }
 
@@ -114,7 +114,7 @@ impl Clock for TestClock {
     }
 
     fn monotonic_ms(&self) -> u64 {
-        self.began.elapsed().as_millis() as u64
+        self.created_at.elapsed().as_millis() as u64
     }
 }
 

@@ -32,14 +32,14 @@ struct Inner {
     node: NodeId,
     /// The creation time of the view, which is used as the last response time of members that have
     /// never responded.
-    began: Instant,
+    created_at: Instant,
     // This lock is held only briefly and never across an await point.
     members: Mutex<MemberTable>,
     alive: watch::Sender<BTreeSet<NodeId>>,
     /// The IDs of all members except this node.
     others: watch::Sender<BTreeSet<NodeId>>,
     /// Whether another member has reported that this node was removed from the cluster.
-    expelled: watch::Sender<bool>,
+    is_removed: watch::Sender<bool>,
 }
 
 #[derive(Debug, Default)]
@@ -55,7 +55,7 @@ struct Observation {
     /// The time at which the member was added to the view. Timeouts are measured from this time
     /// until the member first responds.
     known_since: Instant,
-    heard_at: Option<Instant>,
+    last_seen_at: Option<Instant>,
     report: Option<Arc<NodeReport>>,
     clock_offset: Option<ClockOffset>,
 }
@@ -74,10 +74,10 @@ pub struct ClockOffset {
 pub struct ObservedMember {
     pub node: NodeId,
     /// Whether the member is active and therefore counts toward a majority.
-    pub counts: bool,
+    pub is_active: bool,
     pub is_alive: bool,
     /// Time since the member last responded, or `None` if it has never responded.
-    pub last_heard: Option<Duration>,
+    pub last_seen: Option<Duration>,
     /// The member's latest report.
     pub report: Option<Arc<NodeReport>>,
     pub clock_offset: Option<ClockOffset>,
@@ -89,11 +89,11 @@ impl ClusterView {
         let view = ClusterView {
             inner: Arc::new(Inner {
                 node,
-                began: Instant::now(),
+                created_at: Instant::now(),
                 members: Mutex::default(),
                 alive: watch::Sender::new(BTreeSet::from([node])),
                 others: watch::Sender::default(),
-                expelled: watch::Sender::new(false),
+                is_removed: watch::Sender::new(false),
             }),
         };
         view.set_membership(membership);
@@ -131,15 +131,15 @@ impl ClusterView {
         self.inner.others.subscribe()
     }
 
-    pub(super) fn set_expelled(&self) {
-        self.inner.expelled.send_replace(true);
+    pub(super) fn mark_removed(&self) {
+        self.inner.is_removed.send_replace(true);
     }
 
     /// Waits until another member reports that this node was removed from the cluster.
     pub async fn expelled(&self) {
-        let mut expelled = self.inner.expelled.subscribe();
+        let mut removed = self.inner.is_removed.subscribe();
         // This cannot fail, because `self` owns the sender.
-        let _ = expelled.wait_for(|expelled| *expelled).await;
+        let _ = removed.wait_for(|removed| *removed).await;
     }
 
     /// Returns `true` if any other member has ever responded.
@@ -148,17 +148,17 @@ impl ClusterView {
         members
             .others
             .values()
-            .any(|other| other.heard_at.is_some())
+            .any(|other| other.last_seen_at.is_some())
     }
 
     /// Returns the time since `node` last responded. For this node, the result is always zero.
-    pub fn last_heard(&self, node: NodeId) -> Option<Duration> {
+    pub fn last_seen(&self, node: NodeId) -> Option<Duration> {
         if node == self.inner.node {
             return Some(Duration::ZERO);
         }
         let members = self.inner.members.lock();
-        let heard_at = members.others.get(&node)?.heard_at?;
-        Some(Instant::now().saturating_duration_since(heard_at))
+        let last_seen_at = members.others.get(&node)?.last_seen_at?;
+        Some(Instant::now().saturating_duration_since(last_seen_at))
     }
 
     /// Returns the time since `node` last responded or, if it has never responded, since it was
@@ -166,14 +166,14 @@ impl ClusterView {
     pub(super) fn silence(&self, node: NodeId) -> Duration {
         let members = self.inner.members.lock();
         let other = members.others.get(&node);
-        let since = other.map(|other| other.heard_at.unwrap_or(other.known_since));
+        let since = other.map(|other| other.last_seen_at.unwrap_or(other.known_since));
         since.map_or(Duration::ZERO, |since| {
             Instant::now().saturating_duration_since(since)
         })
     }
 
     pub fn is_alive(&self, node: NodeId) -> bool {
-        self.last_heard(node)
+        self.last_seen(node)
             .is_some_and(|silence| silence < SILENCE_MAX)
     }
 
@@ -186,15 +186,15 @@ impl ClusterView {
             return std::future::pending().await;
         }
         // A response moves the deadline forward, so check it again after each sleep.
-        while let Some(at) = self.silent_at(node).filter(|at| *at > Instant::now()) {
+        while let Some(at) = self.unreachable_at(node).filter(|at| *at > Instant::now()) {
             sleep_until(at).await;
         }
     }
 
-    fn silent_at(&self, node: NodeId) -> Option<Instant> {
+    fn unreachable_at(&self, node: NodeId) -> Option<Instant> {
         let members = self.inner.members.lock();
         let other = members.others.get(&node)?;
-        Some(other.heard_at.unwrap_or(other.known_since) + SILENCE_MAX)
+        Some(other.last_seen_at.unwrap_or(other.known_since) + SILENCE_MAX)
     }
 
     /// Returns the largest number of entries by which `node` trails another member in any group,
@@ -248,19 +248,19 @@ impl ClusterView {
     /// Returns the time at which this node will be cut off if no further responses arrive, or
     /// `None` if it is the only member.
     fn cut_off_at(&self) -> Option<Instant> {
-        if *self.inner.expelled.borrow() {
-            return Some(self.inner.began);
+        if *self.inner.is_removed.borrow() {
+            return Some(self.inner.created_at);
         }
         let members = self.inner.members.lock();
-        let counts = members.active.contains(&self.inner.node);
-        let needed = majority(members.active.len()) - usize::from(counts);
-        let heard = members.others.iter();
-        let heard = heard.filter(|(node, _)| members.active.contains(node));
-        let mut heard: Vec<_> = heard
-            .map(|(_, other)| other.heard_at.unwrap_or(self.inner.began))
+        let is_active = members.active.contains(&self.inner.node);
+        let needed = majority(members.active.len()) - usize::from(is_active);
+        let seen = members.others.iter();
+        let seen = seen.filter(|(node, _)| members.active.contains(node));
+        let mut seen: Vec<_> = seen
+            .map(|(_, other)| other.last_seen_at.unwrap_or(self.inner.created_at))
             .collect();
-        heard.sort_unstable_by(|a, b| b.cmp(a));
-        let last_needed = heard.get(needed.checked_sub(1)?)?;
+        seen.sort_unstable_by(|a, b| b.cmp(a));
+        let last_needed = seen.get(needed.checked_sub(1)?)?;
         Some(*last_needed + SILENCE_MAX)
     }
 
@@ -284,24 +284,24 @@ impl ClusterView {
     pub fn observed(&self, own: NodeReport) -> Vec<ObservedMember> {
         let now = Instant::now();
         let members = self.inner.members.lock();
-        let counts = |node: &NodeId| members.active.contains(node);
+        let is_active = |node: &NodeId| members.active.contains(node);
         let own = ObservedMember {
             node: self.inner.node,
-            counts: counts(&self.inner.node),
+            is_active: is_active(&self.inner.node),
             is_alive: true,
-            last_heard: Some(Duration::ZERO),
+            last_seen: Some(Duration::ZERO),
             report: Some(Arc::new(own)),
             clock_offset: None,
         };
         let others = members.others.iter();
-        let observed = others.map(|(node, other)| other.observed(*node, counts(node), now));
+        let observed = others.map(|(node, other)| other.observed(*node, is_active(node), now));
         let mut observed: Vec<_> = observed.chain([own]).collect();
         observed.sort_by_key(|member| member.node);
         observed
     }
 
     /// Records a member's response to a request that was sent at `sent_at`.
-    pub(super) fn heard(
+    pub(super) fn record_response(
         &self,
         node: NodeId,
         sent_at: Instant,
@@ -313,7 +313,7 @@ impl ClusterView {
             let Some(other) = members.others.get_mut(&node) else {
                 return;
             };
-            other.heard_at = other.heard_at.max(Some(sent_at));
+            other.last_seen_at = other.last_seen_at.max(Some(sent_at));
             other.report = Some(Arc::new(report));
             other.clock_offset = Some(clock_offset);
         }
@@ -335,24 +335,24 @@ impl Observation {
     fn new() -> Observation {
         Observation {
             known_since: Instant::now(),
-            heard_at: None,
+            last_seen_at: None,
             report: None,
             clock_offset: None,
         }
     }
 
     fn is_alive(&self, now: Instant) -> bool {
-        self.heard_at
+        self.last_seen_at
             .is_some_and(|at| now.saturating_duration_since(at) < SILENCE_MAX)
     }
 
-    fn observed(&self, node: NodeId, counts: bool, now: Instant) -> ObservedMember {
+    fn observed(&self, node: NodeId, is_active: bool, now: Instant) -> ObservedMember {
         let since = |at: Instant| now.saturating_duration_since(at);
         ObservedMember {
             node,
-            counts,
+            is_active,
             is_alive: self.is_alive(now),
-            last_heard: self.heard_at.map(since),
+            last_seen: self.last_seen_at.map(since),
             report: self.report.clone(),
             clock_offset: self.clock_offset,
         }
@@ -403,92 +403,92 @@ mod tests {
         ClusterView::new(NodeId(node), &membership_of(members.iter().copied()))
     }
 
-    fn hear(view: &ClusterView, node: u64) {
-        view.heard(NodeId(node), Instant::now(), report(node), OFFSET);
+    fn respond(view: &ClusterView, node: u64) {
+        view.record_response(NodeId(node), Instant::now(), report(node), OFFSET);
     }
 
-    async fn pass(milliseconds: u64) {
+    async fn advance(milliseconds: u64) {
         tokio::time::advance(Duration::from_millis(milliseconds)).await;
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_node_alone_is_never_cut_off() {
         let view = view(1, &[1]);
-        pass(1_000_000).await;
+        advance(1_000_000).await;
         assert!(!view.is_cut_off() && view.is_alive(NodeId(1)));
         let never = tokio::time::timeout(Duration::from_secs(3600), view.cut_off());
         assert!(never.await.is_err());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_majority_is_lost_a_second_after_it_was_last_heard() {
+    async fn a_node_is_cut_off_a_second_after_it_last_reached_a_majority() {
         let view = view(2, &[1, 2, 3]);
         assert!(!view.is_alive(NodeId(1)) && !view.is_cut_off());
-        pass(900).await;
-        hear(&view, 3);
+        advance(900).await;
+        respond(&view, 3);
         assert!(view.is_alive(NodeId(3)) && !view.is_alive(NodeId(1)));
-        pass(600).await;
-        hear(&view, 1);
-        pass(900).await;
+        advance(600).await;
+        respond(&view, 1);
+        advance(900).await;
         // Node 3 has timed out, but this node and node 1 still form a majority.
         assert!(!view.is_alive(NodeId(3)) && !view.is_cut_off());
         let before = Instant::now();
         view.cut_off().await;
         assert_eq!(before.elapsed().as_millis(), 100);
         assert!(view.is_cut_off());
-        hear(&view, 3);
+        respond(&view, 3);
         assert!(!view.is_cut_off());
     }
 
     /// Simulates a paused process that reads a buffered response long after it sent the request.
     #[tokio::test(start_paused = true)]
-    async fn an_old_answer_proves_nothing_about_now() {
+    async fn a_delayed_response_does_not_make_a_member_alive() {
         let view = view(1, &[1, 2]);
         let sent_at = Instant::now();
-        pass(30_000).await;
-        view.heard(NodeId(2), sent_at, report(2), OFFSET);
+        advance(30_000).await;
+        view.record_response(NodeId(2), sent_at, report(2), OFFSET);
         assert!(view.is_cut_off() && !view.is_alive(NodeId(2)));
     }
 
     /// Without this grace period, a node that has just started would let an operator treat a
     /// running member as lost.
     #[tokio::test(start_paused = true)]
-    async fn who_was_never_heard_is_silent_only_after_a_second() {
+    async fn a_member_that_never_responded_times_out_after_a_second() {
         let view = view(1, &[1, 2, 3]);
         let elapsed_ms = async |node| {
             let before = Instant::now();
             view.silent(NodeId(node)).await;
             before.elapsed().as_millis()
         };
-        pass(400).await;
+        advance(400).await;
         view.set_membership(&membership_of(1..=4));
         assert_eq!(elapsed_ms(2).await, 600);
         assert_eq!(elapsed_ms(4).await, 400);
-        hear(&view, 3);
-        let hears = async {
-            pass(700).await;
-            hear(&view, 3);
+        respond(&view, 3);
+        let responses = async {
+            advance(700).await;
+            respond(&view, 3);
         };
-        let (silent_after, ()) = tokio::join!(elapsed_ms(3), hears);
-        assert_eq!(silent_after, 1_700);
+        let (unreachable_after, ()) = tokio::join!(elapsed_ms(3), responses);
+        assert_eq!(unreachable_after, 1_700);
         assert_eq!(elapsed_ms(9).await, 0);
         let never = tokio::time::timeout(Duration::from_secs(3600), view.silent(NodeId(1)));
         assert!(never.await.is_err());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_watches_sees_members_come_and_go() {
+    async fn watchers_are_notified_of_liveness_changes() {
         let view = view(1, &[1, 2]);
         let mut alive = view.watch_alive();
-        hear(&view, 2);
+        respond(&view, 2);
         assert_eq!(alive.borrow_and_update().len(), 2);
-        pass(1_000).await;
+        advance(1_000).await;
         view.publish_alive();
         assert_eq!(alive.borrow_and_update().len(), 1);
         let member = &view.observed(report(1))[1];
-        assert_eq!(member.last_heard, Some(SILENCE_MAX));
+        assert_eq!(member.last_seen, Some(SILENCE_MAX));
         assert!(!member.is_alive && member.report.is_some());
-        hear(&view, 2);
+        respond(&view, 2);
         assert!(alive.has_changed().unwrap_or(false));
     }
 
@@ -498,17 +498,17 @@ mod tests {
         let mut membership = membership_of(1..=4);
         membership.members[3].state = MemberState::Joining;
         view.set_membership(&membership);
-        pass(900).await;
-        hear(&view, 1);
-        pass(200).await;
+        advance(900).await;
+        respond(&view, 1);
+        advance(200).await;
         // Two of the three active members are required, and this node is not active.
         assert!(view.is_cut_off());
-        hear(&view, 2);
+        respond(&view, 2);
         assert!(!view.is_cut_off());
         membership.members.remove(1);
         view.set_membership(&membership);
         assert!(!view.is_alive(NodeId(2)) && view.is_cut_off());
-        hear(&view, 3);
+        respond(&view, 3);
         assert!(!view.is_cut_off());
     }
 }

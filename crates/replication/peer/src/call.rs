@@ -6,9 +6,9 @@ use squorum_types::NodeId;
 use thiserror::Error;
 use tonic::{Code, Response, Status};
 
-use crate::answer;
 use crate::connection::Connection;
 use crate::error::ConnectError;
+use crate::response_headers;
 
 /// An error returned by an RPC to a peer.
 #[derive(Debug, Clone, Error)]
@@ -25,7 +25,7 @@ pub enum CallError {
     /// another service at the peer's address, from the local client when a response is truncated,
     /// or from a node running version 0.1.0.
     #[error("the response did not come from the peer (gRPC status {}): {message}", i32::from(*code))]
-    Unsigned { code: Code, message: String },
+    UnknownSender { code: Code, message: String },
 
     /// The response has the expected node ID but comes from an incarnation that has not been
     /// admitted.
@@ -44,7 +44,7 @@ pub enum CallError {
 
 impl CallError {
     /// Returns `true` if the error reports that `node` was removed from the cluster.
-    pub fn says_removed(&self, node: NodeId) -> bool {
+    pub fn reports_removal_of(&self, node: NodeId) -> bool {
         matches!(self, CallError::Removed { node: removed } if *removed == node)
     }
 
@@ -53,7 +53,7 @@ impl CallError {
         match self {
             CallError::Rejected { .. }
             | CallError::Removed { .. }
-            | CallError::Unsigned { .. }
+            | CallError::UnknownSender { .. }
             | CallError::OtherStart => false,
             CallError::Unreachable {
                 may_have_been_processed,
@@ -71,7 +71,7 @@ impl CallError {
         match self {
             CallError::Rejected { code, .. } => *code == Code::OutOfRange,
             CallError::Removed { .. } => false,
-            CallError::Unsigned { .. } | CallError::OtherStart => true,
+            CallError::UnknownSender { .. } | CallError::OtherStart => true,
             CallError::Unreachable {
                 may_have_been_processed,
                 ..
@@ -87,10 +87,12 @@ impl From<Status> for CallError {
         // A status that was decoded from a response has no source error.
         let Some(source) = status.source() else {
             let (code, message) = (status.code(), status.message().to_owned());
-            return match answer::removed(&status) {
+            return match response_headers::removed(&status) {
                 Some(node) => CallError::Removed { node },
-                None if answer::is_signed(&status) => CallError::Rejected { code, message },
-                None => CallError::Unsigned { code, message },
+                None if response_headers::is_from_peer(&status) => {
+                    CallError::Rejected { code, message }
+                }
+                None => CallError::UnknownSender { code, message },
             };
         };
         let connect = std::iter::successors(Some(source), |&error| error.source())

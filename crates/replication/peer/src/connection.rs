@@ -10,11 +10,11 @@ use squorum_types::NodeId;
 use tonic::body::Body;
 use tower::Service;
 
-use crate::answer;
 use crate::error::ConnectError;
 use crate::handshake::Handshake;
 use crate::link::Link;
 use crate::peers::Identity;
+use crate::response_headers;
 
 /// A connection to a peer on one lane, for use with a generated tonic client.
 ///
@@ -27,7 +27,7 @@ pub struct Connection {
     target: Option<NodeId>,
     /// Whether to accept responses from any incarnation of the target, instead of only the admitted
     /// one.
-    to_any_start: bool,
+    to_any_incarnation: bool,
 }
 
 impl Connection {
@@ -40,17 +40,17 @@ impl Connection {
             link,
             identity,
             target,
-            to_any_start: false,
+            to_any_incarnation: false,
         }
     }
 
     /// Returns a connection that accepts responses from any incarnation of the member. Identity
     /// checks use this to contact incarnations that have not been admitted.
     #[must_use]
-    pub fn to_any_start(self) -> Connection {
-        let to_any_start = true;
+    pub fn to_any_incarnation(self) -> Connection {
+        let to_any_incarnation = true;
         Connection {
-            to_any_start,
+            to_any_incarnation,
             ..self
         }
     }
@@ -93,19 +93,19 @@ impl Service<Request<Body>> for Connection {
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         self.handshake().insert_into(request.headers_mut());
         *request.uri_mut() = self.link.absolute(std::mem::take(request.uri_mut()));
-        let answer = Arc::clone(&self.link).send(request);
-        let Some(target) = self.target.filter(|_| !self.to_any_start) else {
-            return answer.boxed();
+        let response = Arc::clone(&self.link).send(request);
+        let Some(target) = self.target.filter(|_| !self.to_any_incarnation) else {
+            return response.boxed();
         };
         let identity = Arc::clone(&self.identity);
-        let counted = async move {
-            let answer = answer.await?;
-            if identity.counts(target, answer::start(answer.headers())) {
-                Ok(answer)
+        let verified = async move {
+            let response = response.await?;
+            if identity.accepts(target, response_headers::incarnation(response.headers())) {
+                Ok(response)
             } else {
                 Err(ConnectError::OtherStart)
             }
         };
-        counted.boxed()
+        verified.boxed()
     }
 }

@@ -16,7 +16,7 @@ pub enum PeerError {
 pub enum ConnectError {
     /// No connection was attempted, because the backoff after the last failure has not expired.
     #[error("waiting to reconnect after a recent connection failure")]
-    Paused,
+    BackingOff,
 
     #[error("could not connect: {0}")]
     Dial(Arc<io::Error>),

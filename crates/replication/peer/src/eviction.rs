@@ -14,38 +14,38 @@ const GRACE: Duration = Duration::from_millis(250);
 
 /// The tasks of connections that may be evicted, oldest first.
 #[derive(Debug)]
-pub(crate) struct Strangers {
-    tasks: VecDeque<Stranger>,
+pub(crate) struct EvictionQueue {
+    tasks: VecDeque<Candidate>,
     tasks_max: usize,
 }
 
 #[derive(Debug)]
-struct Stranger {
+struct Candidate {
     task: AbortHandle,
     accepted_at: Instant,
     is_member: Arc<AtomicBool>,
 }
 
-impl Stranger {
+impl Candidate {
     fn is_evictable(&self) -> bool {
         !self.task.is_finished() && !self.is_member.load(Ordering::Relaxed)
     }
 }
 
-impl Strangers {
+impl EvictionQueue {
     /// Creates an empty queue for a server that runs at most `tasks_max` connection tasks
     /// concurrently.
-    pub(crate) fn new(tasks_max: usize) -> Strangers {
+    pub(crate) fn new(tasks_max: usize) -> EvictionQueue {
         let tasks = VecDeque::new();
-        Strangers { tasks, tasks_max }
+        EvictionQueue { tasks, tasks_max }
     }
 
     /// Adds a task, which can be evicted until `is_member` is set.
     pub(crate) fn push(&mut self, task: AbortHandle, is_member: Arc<AtomicBool>) {
         if self.tasks.len() >= self.tasks_max.saturating_mul(2) {
-            self.tasks.retain(Stranger::is_evictable);
+            self.tasks.retain(Candidate::is_evictable);
         }
-        self.tasks.push_back(Stranger {
+        self.tasks.push_back(Candidate {
             task,
             accepted_at: Instant::now(),
             is_member,

@@ -4,7 +4,7 @@ use std::str::FromStr;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use squorum_types::NodeId;
 
-use crate::start::Incarnation;
+use crate::incarnation::Incarnation;
 
 /// The version of the peer protocol, which covers the messages in `proto/` and their semantics.
 /// Both sides of a connection must use the same version. Adding a field to a message does not
@@ -28,7 +28,7 @@ pub struct Handshake {
     /// The caller's cluster ID, if the caller is in a cluster.
     pub cluster: Option<[u8; 16]>,
     /// The caller's incarnation. Version 0.1.0 does not send it.
-    pub start: Option<Incarnation>,
+    pub incarnation: Option<Incarnation>,
 }
 
 /// Returns the caller's node ID if the request was received through [`serve`](crate::serve).
@@ -74,15 +74,15 @@ impl Handshake {
         if !for_members {
             return Ok(());
         }
-        let (Some(own), Some(callers)) = (cluster, self.cluster) else {
-            let who = if cluster.is_none() { "node" } else { "caller" };
-            return Err(format!("the {who} is not in a cluster yet"));
+        let (Some(own), Some(callers_cluster)) = (cluster, self.cluster) else {
+            let side = if cluster.is_none() { "node" } else { "caller" };
+            return Err(format!("the {side} is not in a cluster yet"));
         };
-        if own != callers {
+        if own != callers_cluster {
             return Err(format!(
                 "node {node} is in cluster {:032x}, but the caller is in cluster {:032x}",
                 u128::from_be_bytes(own),
-                u128::from_be_bytes(callers)
+                u128::from_be_bytes(callers_cluster)
             ));
         }
         if self.target.is_none() {
@@ -104,8 +104,8 @@ impl fmt::Display for Handshake {
             Some(cluster) => write!(f, "{:032x}", u128::from_be_bytes(cluster))?,
             None => f.write_str("-")?,
         }
-        match self.start {
-            Some(start) => write!(f, ";{start}"),
+        match self.incarnation {
+            Some(incarnation) => write!(f, ";{incarnation}"),
             None => Ok(()),
         }
     }
@@ -136,7 +136,7 @@ impl FromStr for Handshake {
             caller,
             target,
             cluster,
-            start: fields.next().map(str::parse).transpose()?,
+            incarnation: fields.next().map(str::parse).transpose()?,
         })
     }
 }
@@ -153,32 +153,35 @@ mod tests {
         caller: NodeId(7),
         target: Some(NodeId(8)),
         cluster: Some([1; 16]),
-        start: None,
+        incarnation: None,
     };
 
     #[test]
-    fn a_greeting_survives_its_header() {
-        let stranger = Handshake {
+    fn a_handshake_round_trips_through_its_header() {
+        let non_member = Handshake {
             target: None,
             cluster: None,
             ..HANDSHAKE
         };
-        let counted = Handshake {
-            start: Some(Incarnation {
+        let with_incarnation = Handshake {
+            incarnation: Some(Incarnation {
                 count: 5,
                 number: u64::MAX,
             }),
-            ..stranger
+            ..non_member
         };
-        for handshake in [HANDSHAKE, stranger, counted] {
+        for handshake in [HANDSHAKE, non_member, with_incarnation] {
             let mut headers = HeaderMap::new();
             handshake.insert_into(&mut headers);
             assert_eq!(Handshake::read_from(&headers), Ok(handshake));
         }
-        assert_eq!(stranger.to_string(), "1;3;7;-;-");
+        assert_eq!(non_member.to_string(), "1;3;7;-;-");
         let text = "1;3;7;-;-;0000000000000005;ffffffffffffffff";
-        assert_eq!(counted.to_string(), text);
-        assert_eq!(format!("{text};from a later version").parse(), Ok(counted));
+        assert_eq!(with_incarnation.to_string(), text);
+        assert_eq!(
+            format!("{text};from a later version").parse(),
+            Ok(with_incarnation)
+        );
         for text in [
             "",
             "1;3;7;8",
@@ -192,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_are_told_what_differs() {
+    fn a_rejection_describes_the_mismatch() {
         let check = |handshake: Handshake, for_members| {
             handshake
                 .check(NodeId(8), Some([1; 16]), for_members)
@@ -205,29 +208,33 @@ mod tests {
             ..HANDSHAKE
         };
         assert!(check(newer, false).contains("version 1, but the caller uses version 2"));
-        let misled = Handshake {
+        let misaddressed = Handshake {
             target: Some(NodeId(9)),
             ..HANDSHAKE
         };
-        assert!(check(misled, false).contains("this is node 0000000000000008"));
+        assert!(check(misaddressed, false).contains("this is node 0000000000000008"));
         let foreign = Handshake {
             cluster: Some([2; 16]),
             ..HANDSHAKE
         };
         assert!(check(foreign, true).contains("in cluster 0202"));
         assert_eq!(check(foreign, false), "");
-        let homeless = Handshake {
+        let without_cluster = Handshake {
             cluster: None,
             ..HANDSHAKE
         };
-        assert!(check(homeless, true).contains("caller is not in a cluster"));
-        let vague = Handshake {
+        assert!(check(without_cluster, true).contains("caller is not in a cluster"));
+        let without_target = Handshake {
             target: None,
             ..HANDSHAKE
         };
-        assert!(check(vague, true).contains("does not specify a target node"));
-        assert_eq!(check(vague, false), "");
-        let unfounded = HANDSHAKE.check(NodeId(8), None, true);
-        assert!(unfounded.unwrap_err().contains("node is not in a cluster"));
+        assert!(check(without_target, true).contains("does not specify a target node"));
+        assert_eq!(check(without_target, false), "");
+        let server_without_cluster = HANDSHAKE.check(NodeId(8), None, true);
+        assert!(
+            server_without_cluster
+                .unwrap_err()
+                .contains("node is not in a cluster")
+        );
     }
 }

@@ -28,32 +28,32 @@
 //!    responses from any other process with the same node ID, such as a copy of the node, are
 //!    rejected.
 
-mod answer;
 mod call;
 mod connection;
 mod dialer;
-mod encryption;
 mod error;
+mod eviction;
 mod handshake;
+mod incarnation;
 mod link;
 mod peers;
 mod plain_stream;
+mod response_headers;
 mod server;
 mod services;
-mod start;
-mod strangers;
+mod tls;
 
 pub use self::call::{CallError, call};
 pub use self::connection::Connection;
 pub use self::dialer::{BoxedIo, Dialer, Io, TcpDialer};
-pub use self::encryption::{Encryption, HANDSHAKES_MAX, accept_encrypted};
 pub use self::error::{ConnectError, PeerError};
 pub use self::handshake::{Handshake, PROTOCOL_VERSION, caller};
-pub use self::link::PAUSE_MAX;
+pub use self::incarnation::Incarnation;
+pub use self::link::BACKOFF_MAX;
 pub use self::peers::{Lane, Peers};
 pub use self::server::{accept, serve};
 pub use self::services::{CONNECTIONS_MAX, Services};
-pub use self::start::Incarnation;
+pub use self::tls::{Encryption, HANDSHAKES_MAX, accept_encrypted};
 
 /// Maximum size of a message between nodes, in bytes. Clients and servers must pass this value to
 /// `max_decoding_message_size`, because tonic's default limit is lower.

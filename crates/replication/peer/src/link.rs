@@ -31,8 +31,8 @@ use crate::peers::Lane;
 use crate::server::HandleExecutor;
 
 /// Maximum delay between two connection attempts.
-pub const PAUSE_MAX: Duration = Duration::from_millis(250);
-const PAUSE_MIN: Duration = Duration::from_millis(10);
+pub const BACKOFF_MAX: Duration = Duration::from_millis(250);
+const BACKOFF_MIN: Duration = Duration::from_millis(10);
 
 const DIAL_TIMEOUT: Duration = Duration::from_millis(300);
 
@@ -78,7 +78,7 @@ struct State {
     address: String,
     generation: u64,
     phase: Phase,
-    pause: Duration,
+    backoff: Duration,
     not_before: Option<Instant>,
 }
 
@@ -103,7 +103,7 @@ impl Link {
                 address,
                 generation: 0,
                 phase: Phase::Idle,
-                pause: PAUSE_MIN,
+                backoff: BACKOFF_MIN,
                 not_before: None,
             }),
             requests: Semaphore::new(REQUESTS_MAX),
@@ -116,7 +116,7 @@ impl Link {
         if state.address != address {
             state.address = address.to_owned();
             state.phase = Phase::Idle;
-            state.pause = PAUSE_MIN;
+            state.backoff = BACKOFF_MIN;
             state.not_before = None;
         }
     }
@@ -136,7 +136,7 @@ impl Link {
         let mut state = self.state.lock();
         if state.generation <= generation && !matches!(state.phase, Phase::Idle) {
             state.phase = Phase::Idle;
-            state.grow_pause();
+            state.increase_backoff();
         }
     }
 
@@ -149,9 +149,9 @@ impl Link {
         }
     }
 
-    fn answered(&self) {
+    fn on_response(&self) {
         let mut state = self.state.lock();
-        state.pause = PAUSE_MIN;
+        state.backoff = BACKOFF_MIN;
         state.not_before = None;
     }
 
@@ -160,7 +160,7 @@ impl Link {
         self: Arc<Self>,
         mut request: Request<Body>,
     ) -> Result<Response<Incoming>, ConnectError> {
-        let _place = self
+        let _permit = self
             .requests
             .try_acquire()
             .map_err(|_| ConnectError::Busy)?;
@@ -170,7 +170,7 @@ impl Link {
             let (generation, mut sender) = self.open().await?;
             match sender.try_send_request(request).await {
                 Ok(response) => {
-                    self.answered();
+                    self.on_response();
                     return Ok(response);
                 }
                 Err(mut error) => match error.take_message() {
@@ -207,7 +207,7 @@ impl Link {
                 Phase::Dialing(dialing) => (state.generation, dialing.clone()),
                 Phase::Ready(_) | Phase::Idle => {
                     if state.not_before.is_some_and(|then| Instant::now() < then) {
-                        return Err(ConnectError::Paused);
+                        return Err(ConnectError::BackingOff);
                     }
                     state.generation += 1;
                     let dialing = self.start_dial(state.generation, &state.address);
@@ -249,16 +249,16 @@ impl Link {
             Ok(sender) => state.phase = Phase::Ready(sender.clone()),
             Err(error) => {
                 state.phase = Phase::Idle;
-                let is_first = state.pause == PAUSE_MIN;
-                state.grow_pause();
+                let is_first = state.backoff == BACKOFF_MIN;
+                state.increase_backoff();
                 let address = &state.address;
                 // An unreachable peer is retried several times per second, so log only the first
                 // failure at debug level.
                 if is_first {
                     tracing::debug!(address, %error, "could not connect to a peer");
                 } else {
-                    let pause_ms = state.pause.as_millis();
-                    tracing::trace!(address, %error, pause_ms, "could not reconnect to a peer");
+                    let backoff_ms = state.backoff.as_millis();
+                    tracing::trace!(address, %error, backoff_ms, "could not reconnect to a peer");
                 }
             }
         }
@@ -266,9 +266,9 @@ impl Link {
 }
 
 impl State {
-    fn grow_pause(&mut self) {
-        self.not_before = Some(Instant::now() + self.pause);
-        self.pause = (self.pause * 2).min(PAUSE_MAX);
+    fn increase_backoff(&mut self) {
+        self.not_before = Some(Instant::now() + self.backoff);
+        self.backoff = (self.backoff * 2).min(BACKOFF_MAX);
     }
 }
 

@@ -11,8 +11,8 @@ use crate::connection::Connection;
 use crate::dialer::Dialer;
 use crate::error::PeerError;
 use crate::handshake::{Handshake, PROTOCOL_VERSION};
+use crate::incarnation::Incarnation;
 use crate::link::Link;
-use crate::start::Incarnation;
 
 /// A class of traffic between nodes. Each lane to a peer has its own connection, so traffic on one
 /// lane cannot block another.
@@ -38,7 +38,7 @@ struct Inner {
     identity: Arc<Identity>,
     dialer: Arc<dyn Dialer>,
     runtime: Handle,
-    book: Mutex<BTreeMap<NodeId, Peer>>,
+    address_book: Mutex<BTreeMap<NodeId, Peer>>,
 }
 
 struct Peer {
@@ -52,14 +52,14 @@ pub(crate) struct Identity {
     pub(crate) node: NodeId,
     feature_level: u32,
     cluster: Mutex<Option<[u8; 16]>>,
-    start: OnceLock<Incarnation>,
+    incarnation: OnceLock<Incarnation>,
     /// The nodes that have been removed from the cluster.
-    expelled: Mutex<BTreeSet<NodeId>>,
+    removed: Mutex<BTreeSet<NodeId>>,
     /// The admitted incarnation of each peer, where known.
     admitted: Mutex<BTreeMap<NodeId, Incarnation>>,
     /// Whether peers must send an incarnation. Set once no member can run version 0.1.0, which does
     /// not send one.
-    all_tell_starts: AtomicBool,
+    requires_incarnation: AtomicBool,
 }
 
 impl Identity {
@@ -67,21 +67,21 @@ impl Identity {
         *self.cluster.lock()
     }
 
-    pub(crate) fn has_expelled(&self, node: NodeId) -> bool {
-        self.expelled.lock().contains(&node)
+    pub(crate) fn is_removed(&self, node: NodeId) -> bool {
+        self.removed.lock().contains(&node)
     }
 
-    pub(crate) fn start(&self) -> Option<Incarnation> {
-        self.start.get().copied()
+    pub(crate) fn incarnation(&self) -> Option<Incarnation> {
+        self.incarnation.get().copied()
     }
 
     /// Returns `true` if a process with this incarnation is accepted as `node`.
-    pub(crate) fn counts(&self, node: NodeId, start: Option<Incarnation>) -> bool {
+    pub(crate) fn accepts(&self, node: NodeId, incarnation: Option<Incarnation>) -> bool {
         let admitted = self.admitted.lock().get(&node).copied();
-        match (admitted, start) {
+        match (admitted, incarnation) {
             (None, _) => true,
-            (Some(admitted), Some(start)) => admitted == start,
-            (Some(_), None) => !self.all_tell_starts.load(Ordering::Relaxed),
+            (Some(admitted), Some(incarnation)) => admitted == incarnation,
+            (Some(_), None) => !self.requires_incarnation.load(Ordering::Relaxed),
         }
     }
 
@@ -92,7 +92,7 @@ impl Identity {
             caller: self.node,
             target,
             cluster: self.cluster(),
-            start: self.start(),
+            incarnation: self.incarnation(),
         }
     }
 }
@@ -107,17 +107,17 @@ impl Peers {
             node,
             feature_level,
             cluster: Mutex::new(None),
-            start: OnceLock::new(),
-            expelled: Mutex::default(),
+            incarnation: OnceLock::new(),
+            removed: Mutex::default(),
             admitted: Mutex::default(),
-            all_tell_starts: AtomicBool::new(false),
+            requires_incarnation: AtomicBool::new(false),
         };
         Peers {
             inner: Arc::new(Inner {
                 identity: Arc::new(identity),
                 dialer,
                 runtime: Handle::current(),
-                book: Mutex::new(BTreeMap::new()),
+                address_book: Mutex::new(BTreeMap::new()),
             }),
         }
     }
@@ -141,19 +141,23 @@ impl Peers {
     /// # Panics
     ///
     /// Panics if called more than once.
-    pub fn set_start(&self, start: Incarnation) {
-        let is_first = self.inner.identity.start.set(start).is_ok();
+    pub fn set_start(&self, incarnation: Incarnation) {
+        let is_first = self.inner.identity.incarnation.set(incarnation).is_ok();
         assert!(is_first, "the incarnation is set only once per process");
     }
 
-    pub fn start(&self) -> Option<Incarnation> {
-        self.inner.identity.start()
+    pub fn incarnation(&self) -> Option<Incarnation> {
+        self.inner.identity.incarnation()
     }
 
     /// Accepts `incarnation` as the only valid incarnation of `node`. Until an incarnation has been
     /// admitted for a member, all of its incarnations are accepted.
-    pub fn admit(&self, node: NodeId, start: Incarnation) {
-        self.inner.identity.admitted.lock().insert(node, start);
+    pub fn admit(&self, node: NodeId, incarnation: Incarnation) {
+        self.inner
+            .identity
+            .admitted
+            .lock()
+            .insert(node, incarnation);
     }
 
     pub fn admitted(&self, node: NodeId) -> Option<Incarnation> {
@@ -161,22 +165,22 @@ impl Peers {
     }
 
     /// Returns `true` if a process with this incarnation is accepted as `node`.
-    pub fn counts(&self, node: NodeId, start: Option<Incarnation>) -> bool {
-        self.inner.identity.counts(node, start)
+    pub fn accepts(&self, node: NodeId, incarnation: Option<Incarnation>) -> bool {
+        self.inner.identity.accepts(node, incarnation)
     }
 
     /// Stops accepting messages without an incarnation from members that have an admitted
     /// incarnation.
     pub fn expect_starts(&self) {
-        let all_tell_starts = &self.inner.identity.all_tell_starts;
-        all_tell_starts.store(true, Ordering::Relaxed);
+        let requires_incarnation = &self.inner.identity.requires_incarnation;
+        requires_incarnation.store(true, Ordering::Relaxed);
     }
 
     /// Sets the address of `node`, in the form `host:port`. Existing connections are retained if
     /// the address is unchanged.
     pub fn set_address(&self, node: NodeId, address: String) {
-        let mut book = self.inner.book.lock();
-        let peer = book.entry(node).or_insert_with(|| Peer {
+        let mut address_book = self.inner.address_book.lock();
+        let peer = address_book.entry(node).or_insert_with(|| Peer {
             address: address.clone(),
             links: LANES.map(|lane| Arc::new(self.link(&address, lane))),
         });
@@ -188,22 +192,24 @@ impl Peers {
 
     /// Marks `node` as removed from the cluster. Its address is deleted, and its requests are
     /// rejected with a status that reports the removal.
-    pub fn expel(&self, node: NodeId) {
-        self.inner.identity.expelled.lock().insert(node);
+    pub fn mark_removed(&self, node: NodeId) {
+        self.inner.identity.removed.lock().insert(node);
         self.inner.identity.admitted.lock().remove(&node);
-        self.inner.book.lock().remove(&node);
+        self.inner.address_book.lock().remove(&node);
     }
 
     pub fn address(&self, node: NodeId) -> Option<String> {
-        let book = self.inner.book.lock();
-        book.get(&node).map(|peer| peer.address.clone())
+        let address_book = self.inner.address_book.lock();
+        address_book.get(&node).map(|peer| peer.address.clone())
     }
 
     /// Returns a connection to `node` on the given lane. The connection follows later changes of
     /// the node's address.
     pub fn connection(&self, node: NodeId, lane: Lane) -> Result<Connection, PeerError> {
-        let book = self.inner.book.lock();
-        let peer = book.get(&node).ok_or(PeerError::UnknownNode(node))?;
+        let address_book = self.inner.address_book.lock();
+        let peer = address_book
+            .get(&node)
+            .ok_or(PeerError::UnknownNode(node))?;
         let link = Arc::clone(&peer.links[lane as usize]);
         let identity = Arc::clone(&self.inner.identity);
         Ok(Connection::new(link, identity, Some(node)))

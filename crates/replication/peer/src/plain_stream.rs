@@ -10,18 +10,18 @@ use crate::Encryption;
 /// A plaintext connection whose reads and writes fail once the cluster requires TLS.
 pub(crate) struct PlainStream {
     stream: TcpStream,
-    encryption: Encryption,
+    tls: Encryption,
 }
 
 impl PlainStream {
-    pub(crate) fn new(stream: TcpStream, encryption: Encryption) -> io::Result<PlainStream> {
-        let mut plain = PlainStream { stream, encryption };
+    pub(crate) fn new(stream: TcpStream, tls: Encryption) -> io::Result<PlainStream> {
+        let mut plain = PlainStream { stream, tls };
         plain.allowed()?;
         Ok(plain)
     }
 
     fn allowed(&mut self) -> io::Result<Pin<&mut TcpStream>> {
-        match self.encryption.is_required() {
+        match self.tls.is_required() {
             true => Err(io::Error::other("the cluster requires TLS between nodes")),
             false => Ok(Pin::new(&mut self.stream)),
         }

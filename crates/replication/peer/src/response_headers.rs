@@ -7,34 +7,38 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use squorum_types::NodeId;
 use tonic::{Code, Status};
 
-use crate::start::Incarnation;
+use crate::incarnation::Incarnation;
 
 /// Header with the ID of the responding node.
 const NODE: HeaderName = HeaderName::from_static("squorum-node");
 /// Header with the incarnation of the responding node.
-const START: HeaderName = HeaderName::from_static("squorum-start");
+const INCARNATION: HeaderName = HeaderName::from_static("squorum-start");
 /// Header with the ID of a caller that is rejected because it was removed from the cluster.
 const REMOVED: HeaderName = HeaderName::from_static("squorum-removed");
 
 /// Adds the headers that identify `node` as the sender of a response.
-pub(crate) fn sign(headers: &mut HeaderMap, node: NodeId, start: Option<Incarnation>) {
+pub(crate) fn add_identity(
+    headers: &mut HeaderMap,
+    node: NodeId,
+    incarnation: Option<Incarnation>,
+) {
     headers.insert(NODE, value(node));
-    if let Some(start) = start {
-        let start = HeaderValue::from_str(&start.to_string());
+    if let Some(incarnation) = incarnation {
+        let incarnation = HeaderValue::from_str(&incarnation.to_string());
         headers.insert(
-            START,
-            start.expect("an incarnation is a valid header value"),
+            INCARNATION,
+            incarnation.expect("an incarnation is a valid header value"),
         );
     }
 }
 
 /// Returns the incarnation of the responding node. Version 0.1.0 does not send this header.
-pub(crate) fn start(headers: &HeaderMap) -> Option<Incarnation> {
-    headers.get(START)?.to_str().ok()?.parse().ok()
+pub(crate) fn incarnation(headers: &HeaderMap) -> Option<Incarnation> {
+    headers.get(INCARNATION)?.to_str().ok()?.parse().ok()
 }
 
 /// Returns `true` if `status` came from a node, as opposed to a proxy or tonic itself.
-pub(crate) fn is_signed(status: &Status) -> bool {
+pub(crate) fn is_from_peer(status: &Status) -> bool {
     status.metadata().contains_key(NODE.as_str())
 }
 
@@ -52,8 +56,8 @@ pub(crate) fn removed(status: &Status) -> Option<NodeId> {
     if let Some(node) = status.metadata().get(REMOVED.as_str()) {
         return parse(node.to_str().ok()?);
     }
-    let words = status.message().strip_prefix("node ")?;
-    let node = parse(words.split(' ').next()?)?;
+    let text = status.message().strip_prefix("node ")?;
+    let node = parse(text.split(' ').next()?)?;
     let is_removal =
         status.code() == Code::PermissionDenied && status.message() == removal_message(node);
     is_removal.then_some(node)
@@ -76,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_member_tells_who_was_removed() {
+    fn only_a_removal_status_from_a_member_is_recognized() {
         let node = NodeId(7);
         assert_eq!(removed(&removal(node)), Some(node));
         let first_release =

@@ -27,13 +27,13 @@ use tonic::body::Body;
 use tonic::service::Routes;
 use tower::Service;
 
-use crate::answer;
 use crate::dialer::BoxedIo;
+use crate::eviction::EvictionQueue;
 use crate::handshake::Handshake;
 use crate::link::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 use crate::peers::{Identity, Peers};
+use crate::response_headers;
 use crate::services::Services;
-use crate::strangers::Strangers;
 
 /// Time after which a connection that has not sent any request is closed, so that idle connections
 /// cannot exhaust the port. Peers connect only when they have a request to send.
@@ -51,7 +51,7 @@ const PING_TIMEOUT: Duration = Duration::from_secs(5);
 const GRACE: Duration = Duration::from_millis(500);
 
 /// Delay after a failed accept, for example when the process has run out of file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(10);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// Serves `services` until `shutdown` completes, then waits briefly for in-flight calls to finish.
 pub async fn serve(
@@ -61,43 +61,43 @@ pub async fn serve(
     shutdown: impl Future<Output = ()> + Send,
 ) {
     let connections_max = services.connections_max();
-    let service = Greeted {
+    let service = HandshakeCheck {
         identity: Arc::clone(peers.identity()),
         routes: services.clone().routes(),
         services,
         is_used: Arc::default(),
         is_member: Arc::default(),
     };
-    let (ending, ended) = watch::channel(false);
+    let (shutdown_signal, shutdown_watch) = watch::channel(false);
     let mut connections = JoinSet::new();
-    let mut strangers = Strangers::new(connections_max);
+    let mut eviction = EvictionQueue::new(connections_max);
     let (mut incoming, mut shutdown) = (pin!(incoming), pin!(shutdown));
     loop {
         tokio::select! {
             biased;
             () = &mut shutdown => break,
             Some(_) = connections.join_next() => {}
-            () = strangers.evict_oldest(), if connections.len() >= connections_max => {}
+            () = eviction.evict_oldest(), if connections.len() >= connections_max => {}
             io = incoming.next(), if connections.len() < connections_max => match io {
                 Some(Ok(io)) => {
                     let is_member = Arc::<AtomicBool>::default();
-                    let service = Greeted { is_member: Arc::clone(&is_member), ..service.clone() };
+                    let service = HandshakeCheck { is_member: Arc::clone(&is_member), ..service.clone() };
                     let connection =
-                        serve_connection(io, service, ended.clone(), peers.runtime().clone());
-                    strangers.push(connections.spawn_on(connection, peers.runtime()), is_member);
+                        serve_connection(io, service, shutdown_watch.clone(), peers.runtime().clone());
+                    eviction.push(connections.spawn_on(connection, peers.runtime()), is_member);
                 }
                 Some(Err(error)) if is_of_one_connection(&error) => {
                     tracing::debug!(%error, "peer connection closed before it was accepted");
                 }
                 Some(Err(error)) => {
                     tracing::warn!(%error, "could not accept a peer connection");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
                 None => break,
             },
         }
     }
-    ending.send_replace(true);
+    shutdown_signal.send_replace(true);
     let all = async { while connections.join_next().await.is_some() {} };
     let _ = tokio::time::timeout(GRACE, all).await;
     connections.shutdown().await;
@@ -117,8 +117,8 @@ pub fn accept(listener: TcpListener) -> impl Stream<Item = io::Result<BoxedIo>> 
 
 async fn serve_connection(
     io: BoxedIo,
-    mut service: Greeted,
-    mut ended: watch::Receiver<bool>,
+    mut service: HandshakeCheck,
+    mut shutdown_watch: watch::Receiver<bool>,
     runtime: Handle,
 ) {
     let is_used = Arc::new(AtomicBool::new(false));
@@ -133,8 +133,10 @@ async fn serve_connection(
         .keep_alive_timeout(PING_TIMEOUT)
         .serve_connection(TokioIo::new(io), TowerToHyperService::new(service));
     let mut connection = pin!(connection);
-    let ending = async {
-        let _ = ended.wait_for(|ended| *ended).await;
+    let shutdown_signal = async {
+        let _ = shutdown_watch
+            .wait_for(|shutdown_watch| *shutdown_watch)
+            .await;
     };
     let unused = async {
         tokio::time::sleep(FIRST_REQUEST_TIMEOUT).await;
@@ -145,7 +147,7 @@ async fn serve_connection(
     let result = tokio::select! {
         biased;
         result = connection.as_mut() => result,
-        () = ending => {
+        () = shutdown_signal => {
             connection.as_mut().graceful_shutdown();
             connection.await
         }
@@ -173,7 +175,7 @@ where
 
 /// Middleware that checks the handshake of each request before routing the request to a service.
 #[derive(Clone)]
-struct Greeted {
+struct HandshakeCheck {
     identity: Arc<Identity>,
     services: Services,
     routes: Routes,
@@ -183,18 +185,23 @@ struct Greeted {
     is_member: Arc<AtomicBool>,
 }
 
-impl Greeted {
+impl HandshakeCheck {
     fn check(&self, request: &Request<Incoming>) -> Result<Handshake, Status> {
         let rejection = |reason: String| Status::failed_precondition(reason);
         let handshake = Handshake::read_from(request.headers()).map_err(rejection)?;
         let for_members = !self.services.is_for_anyone(request.uri().path());
         let checked = handshake.check(self.identity.node, self.identity.cluster(), for_members);
         checked.map_err(rejection)?;
-        if for_members && self.identity.has_expelled(handshake.caller) {
-            return Err(answer::removal(handshake.caller));
+        if for_members && self.identity.is_removed(handshake.caller) {
+            return Err(response_headers::removal(handshake.caller));
         }
-        let needs_start = for_members && !self.services.is_for_any_start(request.uri().path());
-        if needs_start && !self.identity.counts(handshake.caller, handshake.start) {
+        let needs_incarnation =
+            for_members && !self.services.is_for_any_incarnation(request.uri().path());
+        if needs_incarnation
+            && !self
+                .identity
+                .accepts(handshake.caller, handshake.incarnation)
+        {
             let caller = handshake.caller;
             let reason = format!("the current incarnation of node {caller} has not been admitted");
             return Err(Status::unavailable(reason));
@@ -206,7 +213,7 @@ impl Greeted {
     }
 }
 
-impl Service<Request<Incoming>> for Greeted {
+impl Service<Request<Incoming>> for HandshakeCheck {
     type Response = Response<Body>;
     type Error = std::convert::Infallible;
     type Future = BoxFuture<'static, Result<Response<Body>, Self::Error>>;
@@ -217,7 +224,7 @@ impl Service<Request<Incoming>> for Greeted {
 
     fn call(&mut self, mut request: Request<Incoming>) -> Self::Future {
         self.is_used.store(true, Ordering::Relaxed);
-        let answer = match self.check(&request) {
+        let response = match self.check(&request) {
             Ok(handshake) => {
                 request.extensions_mut().insert(handshake);
                 Either::Left(self.routes.call(request))
@@ -228,9 +235,9 @@ impl Service<Request<Incoming>> for Greeted {
                 Either::Right(futures::future::ready(Ok(rejection.into_http())))
             }
         };
-        let (node, start) = (self.identity.node, self.identity.start());
-        let signed = answer.map_ok(move |mut response| {
-            answer::sign(response.headers_mut(), node, start);
+        let (node, incarnation) = (self.identity.node, self.identity.incarnation());
+        let signed = response.map_ok(move |mut response| {
+            response_headers::add_identity(response.headers_mut(), node, incarnation);
             response
         });
         signed.boxed()

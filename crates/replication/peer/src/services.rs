@@ -81,7 +81,7 @@ impl Services {
     }
 
     /// Returns `true` if `path` belongs to a service that accepts any incarnation of a member.
-    pub(crate) fn is_for_any_start(&self, path: &str) -> bool {
+    pub(crate) fn is_for_any_incarnation(&self, path: &str) -> bool {
         service_of(path).is_some_and(|name| self.for_any_start.contains(&name))
     }
 

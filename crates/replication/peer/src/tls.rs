@@ -25,11 +25,11 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::dialer::{BoxedIo, Dialer};
+use crate::eviction::EvictionQueue;
 use crate::plain_stream::PlainStream;
-use crate::strangers::Strangers;
 
 /// The first byte of a TLS handshake. An HTTP/2 connection never starts with this byte.
-const HANDSHAKE: u8 = 22;
+const TLS_HANDSHAKE_BYTE: u8 = 22;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Default maximum number of concurrent TLS handshakes on incoming connections.
 pub const HANDSHAKES_MAX: usize = 256;
@@ -47,7 +47,7 @@ struct Shared {
     /// The result of the last TLS handshake with each address: `None` on success, or the error
     /// message.
     // This lock is held only for a single lookup or insertion.
-    dialled: Mutex<BTreeMap<String, Option<String>>>,
+    handshake_results: Mutex<BTreeMap<String, Option<String>>>,
 }
 
 impl Encryption {
@@ -55,7 +55,7 @@ impl Encryption {
         Encryption(Arc::new(Shared {
             identity,
             is_required: AtomicBool::new(false),
-            dialled: Mutex::default(),
+            handshake_results: Mutex::default(),
         }))
     }
 
@@ -67,7 +67,10 @@ impl Encryption {
     /// opened nor accepted.
     pub fn require(&self) {
         self.0.is_required.store(true, Ordering::Relaxed);
-        self.0.dialled.lock().retain(|_, reason| reason.is_none());
+        self.0
+            .handshake_results
+            .lock()
+            .retain(|_, reason| reason.is_none());
     }
 
     pub fn is_required(&self) -> bool {
@@ -77,7 +80,7 @@ impl Encryption {
     /// Returns `true` if the last connection to `address` used TLS.
     pub fn has_reached(&self, address: &str) -> bool {
         self.0
-            .dialled
+            .handshake_results
             .lock()
             .get(address)
             .is_some_and(Option::is_none)
@@ -85,32 +88,37 @@ impl Encryption {
 
     /// Returns each address whose last TLS handshake failed, together with the error message.
     pub fn failed_handshakes(&self) -> Vec<(String, String)> {
-        let dialled = self.0.dialled.lock();
-        let all = dialled.iter();
+        let handshake_results = self.0.handshake_results.lock();
+        let all = handshake_results.iter();
         all.filter_map(|(address, reason)| Some((address.clone(), reason.clone()?)))
             .collect()
     }
 
     async fn connect(&self, address: &str) -> io::Result<BoxedIo> {
-        match self.encrypt(address).await {
+        match self.connect_tls(address).await {
             Ok(stream) => {
-                self.0.dialled.lock().insert(address.to_owned(), None);
+                self.0
+                    .handshake_results
+                    .lock()
+                    .insert(address.to_owned(), None);
                 Ok(stream)
             }
-            Err(Failure::Unreached(error)) => {
-                self.0.dialled.lock().remove(address);
+            Err(Failure::Connect(error)) => {
+                self.0.handshake_results.lock().remove(address);
                 Err(error)
             }
             Err(Failure::Handshake(error)) if self.is_required() => {
                 // Other kinds of error only mean that the peer has just stopped.
-                if error.kind() == io::ErrorKind::InvalidData && self.note(address, &error) {
+                if error.kind() == io::ErrorKind::InvalidData
+                    && self.record_failure(address, &error)
+                {
                     tracing::warn!(address, %error, "could not establish a TLS connection to a peer");
                 }
                 Err(error)
             }
             Err(Failure::Handshake(error)) => {
                 let stream = PlainStream::new(dial(address).await?, self.clone())?;
-                if self.note(address, &error) {
+                if self.record_failure(address, &error) {
                     tracing::info!(address, %error, "connected to a peer without TLS");
                 }
                 Ok(Box::new(stream))
@@ -120,14 +128,14 @@ impl Encryption {
 
     /// Records a failed handshake. Returns `true` unless the previous handshake with `address` also
     /// failed.
-    fn note(&self, address: &str, error: &io::Error) -> bool {
-        let mut dialled = self.0.dialled.lock();
-        let last = dialled.insert(address.to_owned(), Some(error.to_string()));
+    fn record_failure(&self, address: &str, error: &io::Error) -> bool {
+        let mut handshake_results = self.0.handshake_results.lock();
+        let last = handshake_results.insert(address.to_owned(), Some(error.to_string()));
         last.flatten().is_none()
     }
 
-    async fn encrypt(&self, address: &str) -> Result<BoxedIo, Failure> {
-        let stream = dial(address).await.map_err(Failure::Unreached)?;
+    async fn connect_tls(&self, address: &str) -> Result<BoxedIo, Failure> {
+        let stream = dial(address).await.map_err(Failure::Connect)?;
         let connector = TlsConnector::from(self.0.identity.client());
         let name = ServerName::try_from(ANY_HOST).map_err(io::Error::other);
         let connected = connector
@@ -141,7 +149,7 @@ impl Encryption {
             stream.set_nodelay(true)?;
             let mut first = [0];
             stream.peek(&mut first).await?;
-            if first != [HANDSHAKE] {
+            if first != [TLS_HANDSHAKE_BYTE] {
                 return Ok(Box::new(PlainStream::new(stream, self.clone())?) as BoxedIo);
             }
             let acceptor = TlsAcceptor::from(self.0.identity.server());
@@ -153,7 +161,7 @@ impl Encryption {
 
 enum Failure {
     /// The TCP connection could not be established.
-    Unreached(io::Error),
+    Connect(io::Error),
     /// The TCP connection was established, but the TLS handshake failed.
     Handshake(io::Error),
 }
@@ -166,8 +174,8 @@ async fn dial(address: &str) -> io::Result<TcpStream> {
 
 impl Dialer for Encryption {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
-        let (encryption, address) = (self.clone(), address.to_owned());
-        async move { encryption.connect(&address).await }.boxed()
+        let (tls, address) = (self.clone(), address.to_owned());
+        async move { tls.connect(&address).await }.boxed()
     }
 }
 
@@ -178,15 +186,15 @@ impl Dialer for Encryption {
 /// handshake is aborted so that a new connection can be accepted.
 pub fn accept_encrypted(
     listener: TcpListener,
-    encryption: Encryption,
+    tls: Encryption,
     handshakes_max: usize,
 ) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     let acceptor = Acceptor {
         listener,
-        encryption,
+        tls,
         handshakes: JoinSet::new(),
         handshakes_max,
-        strangers: Strangers::new(handshakes_max),
+        eviction: EvictionQueue::new(handshakes_max),
     };
     stream::unfold(acceptor, async |mut acceptor| {
         Some((acceptor.next().await, acceptor))
@@ -195,10 +203,10 @@ pub fn accept_encrypted(
 
 struct Acceptor {
     listener: TcpListener,
-    encryption: Encryption,
+    tls: Encryption,
     handshakes: JoinSet<Option<BoxedIo>>,
     handshakes_max: usize,
-    strangers: Strangers,
+    eviction: EvictionQueue,
 }
 
 impl Acceptor {
@@ -212,9 +220,9 @@ impl Acceptor {
                         return Ok(stream);
                     }
                 }
-                () = self.strangers.evict_oldest(), if is_full => {}
+                () = self.eviction.evict_oldest(), if is_full => {}
                 accepted = self.listener.accept(), if !is_full => match accepted {
-                    Ok((stream, address)) => self.begin(stream, address),
+                    Ok((stream, address)) => self.start_handshake(stream, address),
                     Err(error) if is_of_one_connection(&error) => {}
                     Err(error) => return Err(error),
                 },
@@ -222,15 +230,15 @@ impl Acceptor {
         }
     }
 
-    fn begin(&mut self, stream: TcpStream, address: SocketAddr) {
-        let handshake = self.encryption.clone().accept(stream).map(move |opened| {
+    fn start_handshake(&mut self, stream: TcpStream, address: SocketAddr) {
+        let handshake = self.tls.clone().accept(stream).map(move |opened| {
             let log = |error: &io::Error| {
                 tracing::debug!(%address, %error, "rejected a connection to the peer port");
             };
             opened.inspect_err(log).ok()
         });
         let task = self.handshakes.spawn(handshake);
-        self.strangers.push(task, Arc::default());
+        self.eviction.push(task, Arc::default());
     }
 }
 

@@ -73,10 +73,14 @@ impl<L: Leaderships> Balancer<L> {
         let members = plan::leaders(&self.membership.get());
         let wrong = self.clocks.wrong();
         let is_standby = |node: NodeId| self.view.report(node).is_some_and(|it| it.is_standby());
-        let right = members.iter();
-        let right = right.filter(|member| !wrong.contains(member) && !is_standby(**member));
-        let right: Vec<_> = right.copied().collect();
-        if right.is_empty() { members } else { right }
+        let eligible = members.iter();
+        let eligible = eligible.filter(|member| !wrong.contains(member) && !is_standby(**member));
+        let eligible: Vec<_> = eligible.copied().collect();
+        if eligible.is_empty() {
+            members
+        } else {
+            eligible
+        }
     }
 
     async fn balance(&self) {

@@ -25,13 +25,13 @@ impl Steadiness {
     pub(super) fn observe(&mut self, led: &[LedGroup], view: &ClusterView, now: Instant) {
         let mut since = BTreeMap::new();
         let others = view.others().into_iter();
-        let level: BTreeSet<NodeId> = others
+        let caught_up: BTreeSet<NodeId> = others
             .filter(|node| view.is_alive(*node) && view.entries_behind(*node) <= LAG_ENTRIES_MAX)
             .collect();
         for led in led {
             for (node, matched_index) in &led.matched_indexes {
                 let is_near = matched_index + LAG_ENTRIES_MAX >= led.last_log_index;
-                if is_near && level.contains(node) {
+                if is_near && caught_up.contains(node) {
                     let key = (led.group, *node);
                     since.insert(key, self.since.get(&key).copied().unwrap_or(now));
                 }

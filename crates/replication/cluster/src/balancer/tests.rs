@@ -21,7 +21,7 @@ struct Groups {
 
 #[derive(Default)]
 struct Inner {
-    given: Vec<(Instant, Transfer)>,
+    transferred: Vec<(Instant, Transfer)>,
     attempts: Vec<(Instant, Transfer)>,
     /// Number of entries by which node 3 lags.
     lag_entries: u64,
@@ -33,7 +33,7 @@ impl Leaderships for Groups {
     fn led(&self) -> Vec<LedGroup> {
         let inner = self.inner.lock();
         let groups = (0..4).map(GroupId);
-        let led = groups.filter(|group| inner.given.iter().all(|(_, t)| t.group != *group));
+        let led = groups.filter(|group| inner.transferred.iter().all(|(_, t)| t.group != *group));
         let led = led.map(|group| LedGroup {
             group,
             last_log_index: 100_000,
@@ -54,7 +54,7 @@ impl Leaderships for Groups {
             if inner.fails == Some(transfer.group) {
                 return Err(TransferError::NotCaughtUp(transfer.to));
             }
-            inner.given.push(attempt);
+            inner.transferred.push(attempt);
             Ok(())
         }
         .boxed()
@@ -62,10 +62,10 @@ impl Leaderships for Groups {
 }
 
 impl Groups {
-    fn given(&self) -> Vec<(u32, u64)> {
+    fn transferred(&self) -> Vec<(u32, u64)> {
         let inner = self.inner.lock();
-        let given = inner.given.iter();
-        given
+        let transferred = inner.transferred.iter();
+        transferred
             .map(|(_, transfer)| (transfer.group.0, transfer.to.0))
             .collect()
     }
@@ -80,12 +80,12 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
     let membership = membership_of(1..=3);
     let view = ClusterView::new(NodeId(1), &membership);
     let clock = |ahead_ms| TestClock {
-        began: Instant::now(),
+        created_at: Instant::now(),
         ahead_ms,
     };
     let clocks = MembersClock::new(Arc::new(clock(ahead_ms[0])), view.clone());
     for (node, ahead_ms) in (1..).zip(ahead_ms).skip(1) {
-        clocks.heard(NodeId(node), &(0..0), clock(ahead_ms).now());
+        clocks.record_response(NodeId(node), &(0..0), clock(ahead_ms).now());
     }
     let balancer = Balancer {
         membership: MembershipSender::new(membership).watch(),
@@ -99,14 +99,14 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
 }
 
 /// Advances time while the given nodes respond to gossip.
-async fn pass(view: &ClusterView, nodes: &[u64], milliseconds: u64) {
-    let reports: Vec<_> = nodes.iter().map(|node| (*node, LAGS)).collect();
-    pass_reported(view, &reports, milliseconds).await;
+async fn advance(view: &ClusterView, nodes: &[u64], milliseconds: u64) {
+    let reports: Vec<_> = nodes.iter().map(|node| (*node, LARGE_LAG)).collect();
+    advance_with_reports(view, &reports, milliseconds).await;
 }
 
 /// Advances time while each of the given nodes reports its applied index for a group that node 1
 /// does not lead.
-async fn pass_reported(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u64) {
+async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u64) {
     let end = Instant::now() + Duration::from_millis(milliseconds);
     while Instant::now() < end {
         for (node, applied_index) in nodes {
@@ -116,7 +116,7 @@ async fn pass_reported(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u
                 term: 1,
                 applied_index: *applied_index,
                 applied_term: 1,
-                last_log_index: LAGS,
+                last_log_index: LARGE_LAG,
                 latest_digest: None,
                 fixed_digests: Vec::new(),
                 membership: GroupMembership::default(),
@@ -145,77 +145,77 @@ async fn pass_reported(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u
                 offset_ms: 0,
                 uncertainty_ms: 0,
             };
-            view.heard(NodeId(*node), Instant::now(), report, offset);
+            view.record_response(NodeId(*node), Instant::now(), report, offset);
         }
         sleep(Duration::from_millis(100)).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn steady_members_get_their_groups_one_after_the_other() {
+async fn leaderships_are_transferred_one_at_a_time() {
     let groups = Groups::default();
     let (view, _stop) = start(&groups);
-    pass(&view, &[2, 3], STEADY_MS_MIN).await;
-    assert_eq!(groups.given(), []);
-    pass(&view, &[2, 3], 30_000).await;
-    assert_eq!(groups.given(), [(1, 2), (2, 3)]);
+    advance(&view, &[2, 3], STEADY_MS_MIN).await;
+    assert_eq!(groups.transferred(), []);
+    advance(&view, &[2, 3], 30_000).await;
+    assert_eq!(groups.transferred(), [(1, 2), (2, 3)]);
     let inner = groups.inner.lock();
-    assert!(inner.given[1].0 - inner.given[0].0 >= INTERVAL);
+    assert!(inner.transferred[1].0 - inner.transferred[0].0 >= INTERVAL);
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_has_a_wrong_clock_leads_only_where_no_other_can() {
+async fn a_member_with_a_wrong_clock_leads_only_as_a_last_resort() {
     const HOUR_MS: u64 = 3_600_000;
     let groups = Groups::default();
     let (view, _stop) = start_with_clocks(&groups, [HOUR_MS, 0, 0]);
-    pass(&view, &[], 30_000).await;
-    assert_eq!(groups.given(), []);
-    pass(&view, &[2, 3], 30_000).await;
-    assert_eq!(groups.given(), [(0, 2), (1, 3), (2, 2), (3, 3)]);
+    advance(&view, &[], 30_000).await;
+    assert_eq!(groups.transferred(), []);
+    advance(&view, &[2, 3], 30_000).await;
+    assert_eq!(groups.transferred(), [(0, 2), (1, 3), (2, 2), (3, 3)]);
     let groups = Groups::default();
     let (view, _stop) = start_with_clocks(&groups, [0, HOUR_MS, 0]);
-    pass(&view, &[2, 3], 30_000).await;
-    assert_eq!(groups.given(), [(1, 3), (3, 3)]);
+    advance(&view, &[2, 3], 30_000).await;
+    assert_eq!(groups.transferred(), [(1, 3), (3, 3)]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_was_away_or_lags_must_be_steady_anew() {
+async fn an_outage_or_lag_resets_the_steady_time() {
     let groups = Groups::default();
     let (view, _stop) = start(&groups);
-    pass(&view, &[2, 3], 4_000).await;
+    advance(&view, &[2, 3], 4_000).await;
     // Node 2 briefly stops responding, and node 3 falls behind.
-    groups.inner.lock().lag_entries = LAGS;
-    pass(&view, &[3], 2_000).await;
+    groups.inner.lock().lag_entries = LARGE_LAG;
+    advance(&view, &[3], 2_000).await;
     groups.inner.lock().lag_entries = 0;
-    pass(&view, &[2, 3], STEADY_MS_MIN - 600).await;
-    assert_eq!(groups.given(), []);
-    pass(&view, &[2, 3], 3_000).await;
-    assert_eq!(groups.given(), [(1, 2), (2, 3)]);
+    advance(&view, &[2, 3], STEADY_MS_MIN - 600).await;
+    assert_eq!(groups.transferred(), []);
+    advance(&view, &[2, 3], 3_000).await;
+    assert_eq!(groups.transferred(), [(1, 2), (2, 3)]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_catches_up_in_another_group_is_left_alone() {
+async fn a_member_that_lags_in_another_group_gets_no_leadership() {
     let groups = Groups::default();
     let (view, _stop) = start(&groups);
-    pass_reported(&view, &[(2, 0), (3, LAGS)], 30_000).await;
-    assert_eq!(groups.given(), [(2, 3)]);
-    pass(&view, &[2, 3], STEADY_MS_MIN + 3_000).await;
-    assert_eq!(groups.given(), [(2, 3), (1, 2)]);
+    advance_with_reports(&view, &[(2, 0), (3, LARGE_LAG)], 30_000).await;
+    assert_eq!(groups.transferred(), [(2, 3)]);
+    advance(&view, &[2, 3], STEADY_MS_MIN + 3_000).await;
+    assert_eq!(groups.transferred(), [(2, 3), (1, 2)]);
 }
 
-const LAGS: u64 = 5_000;
+const LARGE_LAG: u64 = 5_000;
 
 #[tokio::test(start_paused = true)]
-async fn a_failure_pauses_its_group_alone() {
+async fn a_failed_transfer_pauses_only_its_own_group() {
     let groups = Groups::default();
     groups.inner.lock().fails = Some(GroupId(1));
     let (view, _stop) = start(&groups);
-    pass(&view, &[2, 3], STEADY_MS_MIN + 5_000).await;
-    assert_eq!(groups.given(), [(2, 3)]);
+    advance(&view, &[2, 3], STEADY_MS_MIN + 5_000).await;
+    assert_eq!(groups.transferred(), [(2, 3)]);
     assert_eq!(groups.inner.lock().attempts.len(), 2);
     groups.inner.lock().fails = None;
-    pass(&view, &[2, 3], 10_000).await;
-    assert_eq!(groups.given(), [(2, 3), (1, 2)]);
+    advance(&view, &[2, 3], 10_000).await;
+    assert_eq!(groups.transferred(), [(2, 3), (1, 2)]);
     let inner = groups.inner.lock();
     let tries = inner
         .attempts
@@ -226,11 +226,11 @@ async fn a_failure_pauses_its_group_alone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_balancer_that_is_stopped_gives_nothing_away() {
+async fn a_stopped_balancer_transfers_nothing() {
     let groups = Groups::default();
     let (view, stop) = start(&groups);
-    pass(&view, &[2, 3], 1_000).await;
+    advance(&view, &[2, 3], 1_000).await;
     stop.send_replace(true);
-    pass(&view, &[2, 3], 30_000).await;
-    assert_eq!(groups.given(), []);
+    advance(&view, &[2, 3], 30_000).await;
+    assert_eq!(groups.transferred(), []);
 }

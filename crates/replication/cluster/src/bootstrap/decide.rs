@@ -60,54 +60,54 @@ pub(super) enum BootstrapStep {
 /// the same order. `new_id` is used as the cluster ID if this node creates the cluster.
 pub(super) fn decide(
     own: &Introduction,
-    answers: &[SeedReply],
+    replies: &[SeedReply],
     new_id: ClusterId,
 ) -> Result<BootstrapStep, BootstrapError> {
     match &own.record {
         Some(record) if record.stage >= Stage::Bootstrapped => {
             Ok(BootstrapStep::Done(record.clone()))
         }
-        Some(record) => follow(own, record, answers),
+        Some(record) => decide_with_record(own, record, replies),
         None => {
-            if let Some(decision) = join(own, answers)? {
+            if let Some(decision) = join(own, replies)? {
                 return Ok(decision);
             }
-            if let Some(reason) = lost(own, answers) {
+            if let Some(reason) = data_loss_reason(own, replies) {
                 return Ok(BootstrapStep::Wait(reason));
             }
-            Ok(found(own, answers, new_id))
+            Ok(create_cluster(own, replies, new_id))
         }
     }
 }
 
 /// Returns the addresses of the seeds and of all members in the node's record.
-pub(super) fn places(own: &Introduction) -> Vec<String> {
+pub(super) fn addresses_to_poll(own: &Introduction) -> Vec<String> {
     let members = own.record.iter().flat_map(|record| &record.members);
     let members = members.map(|member| member.address.clone());
-    let places: BTreeSet<String> = own
+    let addresses_to_poll: BTreeSet<String> = own
         .seeds
         .addresses()
         .iter()
         .cloned()
         .chain(members)
         .collect();
-    places.into_iter().collect()
+    addresses_to_poll.into_iter().collect()
 }
 
-fn heard(answers: &[SeedReply]) -> impl Iterator<Item = (&str, &Introduction)> {
-    answers.iter().filter_map(|answer| {
-        let introduction = answer.introduction.as_ref().ok()?;
-        Some((answer.address.as_str(), introduction))
+fn responses(replies: &[SeedReply]) -> impl Iterator<Item = (&str, &Introduction)> {
+    replies.iter().filter_map(|reply| {
+        let introduction = reply.introduction.as_ref().ok()?;
+        Some((reply.address.as_str(), introduction))
     })
 }
 
 /// Decides the next step for a node that has a cluster record that other members may not have yet.
-fn follow(
+fn decide_with_record(
     own: &Introduction,
     record: &ClusterRecord,
-    answers: &[SeedReply],
+    replies: &[SeedReply],
 ) -> Result<BootstrapStep, BootstrapError> {
-    for (address, other) in heard(answers) {
+    for (address, other) in responses(replies) {
         let Some(others) = &other.record else {
             continue;
         };
@@ -123,18 +123,18 @@ fn follow(
         }
     }
     if record.bootstrap_node != own.node {
-        let reason = lacking(record, record.bootstrap_node, answers)
+        let reason = missing_record_reason(record, record.bootstrap_node, replies)
             .unwrap_or_else(|| "some members have not stored the cluster record yet".to_owned());
         let bootstrap_node = record.bootstrap_node;
         return Ok(BootstrapStep::Wait(format!(
             "node {bootstrap_node} is bootstrapping the cluster: {reason}"
         )));
     }
-    let lacking = record
+    let missing_record_reason = record
         .nodes()
         .filter(|node| *node != own.node)
-        .find_map(|node| lacking(record, node, answers));
-    Ok(match lacking {
+        .find_map(|node| missing_record_reason(record, node, replies));
+    Ok(match missing_record_reason {
         Some(reason) => {
             BootstrapStep::Wait(format!("this node is bootstrapping the cluster: {reason}"))
         }
@@ -144,12 +144,18 @@ fn follow(
 
 /// Returns a reason to keep waiting if the member `node` has not confirmed that it stores the
 /// record.
-fn lacking(record: &ClusterRecord, node: NodeId, answers: &[SeedReply]) -> Option<String> {
+fn missing_record_reason(
+    record: &ClusterRecord,
+    node: NodeId,
+    replies: &[SeedReply],
+) -> Option<String> {
     const START_OVER: &str = "restart the original node with its data directory, or stop all seeds, empty their \
          data directories and start them again";
     let member = record.member(node)?;
-    if let Some((address, found)) = heard(answers).find(|(_, other)| other.node == node) {
-        return match &found.record {
+    if let Some((address, create_cluster)) =
+        responses(replies).find(|(_, other)| other.node == node)
+    {
+        return match &create_cluster.record {
             Some(_) => None,
             None if node == record.bootstrap_node => Some(format!(
                 "the node at {address} has lost the cluster record; {START_OVER}"
@@ -158,8 +164,8 @@ fn lacking(record: &ClusterRecord, node: NodeId, answers: &[SeedReply]) -> Optio
         };
     }
     let address = &member.address;
-    let answer = answers.iter().find(|answer| answer.address == *address)?;
-    Some(match &answer.introduction {
+    let reply = replies.iter().find(|reply| reply.address == *address)?;
+    Some(match &reply.introduction {
         Err(reason) => waiting_for(address, reason),
         Ok(other) => format!(
             "the node at {address} has ID {}, but {} was expected; {START_OVER}",
@@ -172,9 +178,9 @@ fn lacking(record: &ClusterRecord, node: NodeId, answers: &[SeedReply]) -> Optio
 /// `None` if no responding seed has one.
 fn join(
     own: &Introduction,
-    answers: &[SeedReply],
+    replies: &[SeedReply],
 ) -> Result<Option<BootstrapStep>, BootstrapError> {
-    let others = heard(answers).filter(|(_, other)| other.node != own.node);
+    let others = responses(replies).filter(|(_, other)| other.node != own.node);
     let records =
         others.filter_map(|(address, other)| Some((address, other, other.record.as_ref()?)));
     let records: Vec<_> = records.collect();
@@ -182,37 +188,37 @@ fn join(
         .iter()
         .filter(|(_, _, r)| r.stage >= Stage::Bootstrapped);
     if let Some((address, _, record)) = bootstrapped.max_by_key(|(_, _, r)| r.membership_version) {
-        return join_bootstrapped(own, address, record, answers).map(Some);
+        return join_bootstrapped(own, address, record, replies).map(Some);
     }
-    let mut waits = None;
+    let mut wait_reason = None;
     for (address, other, record) in records {
         let bootstrap_node = record.bootstrap_node;
         if record.member(own.node).is_none() {
-            waits = Some(format!(
+            wait_reason = Some(format!(
                 "seed {address} is bootstrapping a cluster without this node; stop all \
                  seeds, empty their data directories and start them again"
             ));
-        } else if let Some(reason) = lost(own, &[]) {
-            waits = Some(reason);
+        } else if let Some(reason) = data_loss_reason(own, &[]) {
+            wait_reason = Some(reason);
         } else if other.node == record.bootstrap_node {
             return Ok(Some(BootstrapStep::Write(record.clone())));
         } else {
             let text =
                 format!("waiting for node {bootstrap_node}, which is bootstrapping the cluster");
-            waits.get_or_insert(text);
+            wait_reason.get_or_insert(text);
         }
     }
-    Ok(waits.map(BootstrapStep::Wait))
+    Ok(wait_reason.map(BootstrapStep::Wait))
 }
 
 /// Returns a reason not to bootstrap if this node or one of the seeds lost its data while it was a
 /// member of another cluster.
-fn lost(own: &Introduction, answers: &[SeedReply]) -> Option<String> {
-    let others = heard(answers).map(|(_, other)| other);
-    let lost = others
+fn data_loss_reason(own: &Introduction, replies: &[SeedReply]) -> Option<String> {
+    let others = responses(replies).map(|(_, other)| other);
+    let data_loss_reason = others
         .chain([own])
         .find_map(|one| Some((one.node, one.replaces?)));
-    let (node, member) = lost?;
+    let (node, member) = data_loss_reason?;
     Some(format!(
         "node {node} has lost the data that it stored as member {member} and cannot find a \
          running cluster to rejoin; start the other members, or restore the quarantined \
@@ -227,7 +233,7 @@ fn join_bootstrapped(
     own: &Introduction,
     address: &str,
     record: &ClusterRecord,
-    answers: &[SeedReply],
+    replies: &[SeedReply],
 ) -> Result<BootstrapStep, BootstrapError> {
     let (node, cluster) = (own.node, record.cluster_id);
     match record.member(node) {
@@ -240,14 +246,14 @@ fn join_bootstrapped(
                 reason: format!(
                     "this node ({node}) is not a member of cluster {cluster}, which seed \
                      {address} belongs to; {}",
-                    joining_advice(node, record, answers)
+                    joining_advice(node, record, replies)
                 ),
             })
         }
         Some(member) if member.state == MemberState::Admitted => {
             Ok(BootstrapStep::Write(record.at(Stage::Bootstrapped)))
         }
-        Some(_) => Err(BootstrapError::MemoryLost {
+        Some(_) => Err(BootstrapError::DataLost {
             address: address.to_owned(),
             cluster,
             node,
@@ -257,8 +263,8 @@ fn join_bootstrapped(
 
 /// Returns advice for the operator on how the empty node `node` can join the cluster described by
 /// `record`.
-fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -> String {
-    let other_cluster = heard(answers).find_map(|(address, seed)| {
+fn joining_advice(node: NodeId, record: &ClusterRecord, replies: &[SeedReply]) -> String {
+    let other_cluster = responses(replies).find_map(|(address, seed)| {
         let other = seed.record.as_ref()?.cluster_id;
         (other != record.cluster_id).then_some((address, other))
     });
@@ -270,10 +276,8 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -
     }
     // A member whose address is not a seed was not polled, so it may be running.
     let is_missing = |member: &&Member| {
-        answers
-            .iter()
-            .any(|answer| answer.address == member.address)
-            && !heard(answers).any(|(_, seed)| seed.node == member.node)
+        replies.iter().any(|reply| reply.address == member.address)
+            && !responses(replies).any(|(_, seed)| seed.node == member.node)
     };
     let members = record.members.iter();
     let voters = members.filter(|member| member.state == MemberState::Active);
@@ -292,11 +296,11 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, answers: &[SeedReply]) -
 
 /// Decides whether this node creates a new cluster. Called when no responding seed has a cluster
 /// record.
-fn found(own: &Introduction, answers: &[SeedReply], new_id: ClusterId) -> BootstrapStep {
+fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) -> BootstrapStep {
     let mut members = Vec::new();
-    for answer in answers {
-        let address = &answer.address;
-        match &answer.introduction {
+    for reply in replies {
+        let address = &reply.address;
+        match &reply.introduction {
             Ok(seed) => {
                 let address = seed.address.as_ref().unwrap_or(address);
                 members.push(Member::active(seed.node, address.clone()));
@@ -304,10 +308,10 @@ fn found(own: &Introduction, answers: &[SeedReply], new_id: ClusterId) -> Bootst
             Err(reason) => return BootstrapStep::Wait(waiting_for(address, reason)),
         }
     }
-    if let Some(reason) = disagreement(own, answers) {
+    if let Some(reason) = disagreement(own, replies) {
         return BootstrapStep::Wait(reason);
     }
-    if answers.is_empty() {
+    if replies.is_empty() {
         let address = own.address.clone().unwrap_or_default();
         members.push(Member::active(own.node, address));
     }

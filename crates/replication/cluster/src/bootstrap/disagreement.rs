@@ -7,13 +7,13 @@ use super::introduction::Introduction;
 
 /// Returns a description of the first mismatch that prevents the seeds from forming a cluster. All
 /// seeds must have responded.
-pub(super) fn disagreement(own: &Introduction, answers: &[SeedReply]) -> Option<String> {
+pub(super) fn disagreement(own: &Introduction, replies: &[SeedReply]) -> Option<String> {
     let mut nodes: BTreeMap<NodeId, &str> = BTreeMap::new();
-    for answer in answers {
-        let Ok(seed) = &answer.introduction else {
+    for reply in replies {
+        let Ok(seed) = &reply.introduction else {
             continue;
         };
-        let address = &answer.address;
+        let address = &reply.address;
         if let Some(first) = nodes.insert(seed.node, address) {
             return Some(format!(
                 "seeds {first} and {address} refer to the same node ({})",
@@ -47,7 +47,7 @@ pub(super) fn disagreement(own: &Introduction, answers: &[SeedReply]) -> Option<
             ));
         }
     }
-    if !answers.is_empty() && !nodes.contains_key(&own.node) {
+    if !replies.is_empty() && !nodes.contains_key(&own.node) {
         return Some(format!(
             "the seed list ({}) does not include this node; add this node's address to the \
              seeds",

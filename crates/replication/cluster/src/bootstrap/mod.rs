@@ -23,14 +23,14 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 
-use self::decide::{BootstrapStep, SeedReply, decide, places};
+use self::decide::{BootstrapStep, SeedReply, addresses_to_poll, decide};
 pub use self::introduction::Introduction;
 pub use self::service::Introducer;
 use super::error::BootstrapError;
 use super::{ClusterRecord, Stage};
 
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The task that bootstraps or joins a cluster on behalf of this node.
 ///
@@ -60,15 +60,20 @@ impl<S: Store> Bootstrap<S> {
         loop {
             let own = self.introducer.introduction();
             let bootstrapped = |record: &ClusterRecord| record.stage >= Stage::Bootstrapped;
-            let answers = if own.record.as_ref().is_some_and(bootstrapped) {
+            let replies = if own.record.as_ref().is_some_and(bootstrapped) {
                 Vec::new()
             } else {
                 rounds.tick().await;
-                join_all(places(&own).into_iter().map(|address| self.ask(address))).await
+                join_all(
+                    addresses_to_poll(&own)
+                        .into_iter()
+                        .map(|address| self.poll_seed(address)),
+                )
+                .await
             };
-            match decide(&own, &answers, self.mint())? {
+            match decide(&own, &replies, self.generate_cluster_id())? {
                 BootstrapStep::Done(record) => {
-                    self.enter(&record);
+                    self.finish(&record);
                     return Ok(record);
                 }
                 BootstrapStep::Write(record) => {
@@ -76,22 +81,22 @@ impl<S: Store> Bootstrap<S> {
                     tracing::info!(%cluster, stage = %record.stage, "wrote the cluster record");
                     self.introducer.record(&self.store, record)?;
                 }
-                BootstrapStep::Wait(reason) => self.tell(Some(reason)),
+                BootstrapStep::Wait(reason) => self.report_progress(Some(reason)),
                 BootstrapStep::Apply { addresses, reason } => {
-                    self.tell(Some(reason));
+                    self.report_progress(Some(reason));
                     join_all(addresses.iter().map(|address| self.apply(address, &own))).await;
                 }
             }
         }
     }
 
-    fn enter(&self, record: &ClusterRecord) {
+    fn finish(&self, record: &ClusterRecord) {
         self.peers.set_cluster(record.cluster_id.0);
-        self.tell(None);
+        self.report_progress(None);
     }
 
     /// Publishes the reason that the node is waiting, and logs the reason if it has changed.
-    fn tell(&self, reason: Option<String>) {
+    fn report_progress(&self, reason: Option<String>) {
         self.progress.send_if_modified(|current| {
             if *current == reason {
                 return false;
@@ -111,19 +116,19 @@ impl<S: Store> Bootstrap<S> {
         let request = ApplyRequest {
             introduction: Some(own.into()),
         };
-        if let Err(error) = call(&connection, ASK_TIMEOUT, client.apply(request)).await {
+        if let Err(error) = call(&connection, REQUEST_TIMEOUT, client.apply(request)).await {
             tracing::debug!(address, %error, "could not send a join request");
         }
     }
 
-    fn mint(&self) -> ClusterId {
+    fn generate_cluster_id(&self) -> ClusterId {
         let mut id = [0; 16];
         self.entropy.fill(&mut id);
         ClusterId(id)
     }
 
-    async fn ask(&self, address: String) -> SeedReply {
-        let introduction = introduction_of(&self.peers, &address).await;
+    async fn poll_seed(&self, address: String) -> SeedReply {
+        let introduction = request_introduction(&self.peers, &address).await;
         let introduction = introduction.map_err(|error| error.to_string());
         SeedReply {
             address,
@@ -133,26 +138,26 @@ impl<S: Store> Bootstrap<S> {
 }
 
 /// Requests an introduction from the node at `address`.
-pub(crate) async fn introduction_of(
+pub(crate) async fn request_introduction(
     peers: &Peers,
     address: &str,
-) -> Result<Introduction, AskError> {
+) -> Result<Introduction, IntroductionError> {
     let connection = peers.connection_to(address);
     let mut client =
         FoundingClient::new(connection.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let response = call(
         &connection,
-        ASK_TIMEOUT,
+        REQUEST_TIMEOUT,
         client.introduce(IntroduceRequest {}),
     )
     .await?;
-    let introduction = response.introduction.ok_or(AskError::Malformed)?;
-    Introduction::try_from(introduction).map_err(|_| AskError::Malformed)
+    let introduction = response.introduction.ok_or(IntroductionError::Malformed)?;
+    Introduction::try_from(introduction).map_err(|_| IntroductionError::Malformed)
 }
 
 /// An error returned when a request for an introduction fails.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum AskError {
+pub(crate) enum IntroductionError {
     #[error(transparent)]
     Call(#[from] CallError),
     #[error("the response is malformed or comes from an incompatible version")]

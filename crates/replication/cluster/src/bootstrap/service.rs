@@ -17,7 +17,7 @@ pub struct Introducer {
     introduction: Arc<Mutex<Introduction>>,
     joining_nodes: JoiningNodes,
     /// Serializes updates to the cluster record. Held until the write is durable.
-    writing: Arc<Mutex<()>>,
+    write_lock: Arc<Mutex<()>>,
 }
 
 impl Introducer {
@@ -26,7 +26,7 @@ impl Introducer {
         Introducer {
             introduction: Arc::new(Mutex::new(introduction)),
             joining_nodes: JoiningNodes::default(),
-            writing: Arc::default(),
+            write_lock: Arc::default(),
         }
     }
 
@@ -66,7 +66,7 @@ impl Introducer {
         store: &S,
         change: impl FnOnce(&ClusterRecord) -> ClusterRecord,
     ) -> Result<(), StoreError> {
-        let _only = self.writing.lock();
+        let _guard = self.write_lock.lock();
         let record = self.introduction.lock().record.clone();
         match record.map(|record| (change(&record), record)) {
             Some((changed, record)) if changed != record => self.record(store, changed),
@@ -91,15 +91,16 @@ impl founding_server::Founding for Introducer {
     ) -> Result<Response<proto::ApplyResponse>, Status> {
         let caller = caller(&request);
         let introduction = request.into_inner().introduction;
-        let introduction = introduction.and_then(|one| Introduction::try_from(one).ok());
-        let introduction = introduction.filter(|one| caller == Some(one.node));
+        let introduction =
+            introduction.and_then(|introduction| Introduction::try_from(introduction).ok());
+        let introduction = introduction.filter(|introduction| caller == Some(introduction.node));
         let introduction = introduction.ok_or_else(|| {
             Status::invalid_argument("the introduction does not match the caller's node ID")
         })?;
         if introduction.record.is_none()
             && let Some(address) = introduction.address
         {
-            self.joining_nodes.heard(JoiningNode {
+            self.joining_nodes.record_request(JoiningNode {
                 node: introduction.node,
                 address,
                 replaces: introduction.replaces,

@@ -9,12 +9,12 @@ const READING_ERROR_MS_MAX: u64 = 100;
 
 #[derive(Debug, Default)]
 pub(super) struct Jumps {
-    last: Mutex<Look>,
+    last: Mutex<Sample>,
     count: watch::Sender<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Look {
+struct Sample {
     woke_at: Option<Instant>,
     /// The offset of the wall clock from the monotonic clock, if known.
     wall_ahead_ms: Option<i64>,
@@ -27,20 +27,20 @@ impl Jumps {
 
     /// Records the current clock offset and the time at which the machine last resumed. Notifies
     /// watchers if either value has jumped.
-    pub(super) fn look(&self, woke_at: Option<Instant>, wall_ahead_ms: Option<i64>) {
-        let look = Look {
+    pub(super) fn sample(&self, woke_at: Option<Instant>, wall_ahead_ms: Option<i64>) {
+        let sample = Sample {
             woke_at,
             wall_ahead_ms,
         };
-        let last = std::mem::replace(&mut *self.last.lock(), look);
-        if last.jumped_to(look) {
+        let last = std::mem::replace(&mut *self.last.lock(), sample);
+        if last.jumped_to(sample) {
             self.count.send_modify(|count| *count += 1);
         }
     }
 }
 
-impl Look {
-    fn jumped_to(self, next: Look) -> bool {
+impl Sample {
+    fn jumped_to(self, next: Sample) -> bool {
         let stepped = match (self.wall_ahead_ms, next.wall_ahead_ms) {
             (Some(last_ms), Some(next_ms)) => last_ms.abs_diff(next_ms) > READING_ERROR_MS_MAX,
             (last, next) => last != next,

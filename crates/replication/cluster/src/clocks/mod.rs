@@ -29,7 +29,7 @@ use super::view::{ClusterView, SILENCE_MAX};
 pub(crate) const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
 
 /// Interval between checks for whether enough members have reported their clocks.
-const KNOWN_PAUSE: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A clock that combines the wall clocks of all members. Cheap to clone.
 #[derive(Clone)]
@@ -40,16 +40,16 @@ pub struct MembersClock {
 struct Inner {
     clock: Arc<dyn Clock>,
     view: ClusterView,
-    began_ms: u64,
+    created_at_ms: u64,
     // This lock is held only briefly and never across an await point.
-    others: Mutex<BTreeMap<NodeId, Heard>>,
+    others: Mutex<BTreeMap<NodeId, Reading>>,
     sleep: SleepWatch,
     jumps: Jumps,
 }
 
 /// The offset of a member's wall clock from this machine's monotonic clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Heard {
+struct Reading {
     ahead_ms: i64,
     /// Maximum error of the offset.
     uncertainty_ms: u64,
@@ -59,7 +59,7 @@ impl MembersClock {
     pub fn new(clock: Arc<dyn Clock>, view: ClusterView) -> MembersClock {
         MembersClock {
             inner: Arc::new(Inner {
-                began_ms: clock.monotonic_ms(),
+                created_at_ms: clock.monotonic_ms(),
                 sleep: SleepWatch::new(Arc::clone(&clock)),
                 clock,
                 view,
@@ -80,17 +80,17 @@ impl MembersClock {
 
     /// Records a member's wall clock time, which the member read at some point during the monotonic
     /// interval `round_trip`.
-    pub(super) fn heard(&self, node: NodeId, asked: &Range<u64>, wall: Timestamp) {
-        let half_ms = asked.end.saturating_sub(asked.start) / 2;
-        let heard = Heard {
-            ahead_ms: signed(wall.0) - signed(asked.start + half_ms),
+    pub(super) fn record_response(&self, node: NodeId, round_trip: &Range<u64>, wall: Timestamp) {
+        let half_ms = round_trip.end.saturating_sub(round_trip.start) / 2;
+        let reading = Reading {
+            ahead_ms: signed(wall.0) - signed(round_trip.start + half_ms),
             uncertainty_ms: half_ms + 1,
         };
         let members = self.inner.view.others();
         let mut others = self.inner.others.lock();
         others.retain(|node, _| members.contains(node));
-        let known = others.entry(node).or_insert(heard);
-        *known = known.and(heard);
+        let known = others.entry(node).or_insert(reading);
+        *known = known.merge(reading);
     }
 
     /// Returns the median of the members' wall clocks.
@@ -105,8 +105,9 @@ impl MembersClock {
     pub fn wall(&self, reached: Timestamp) -> Option<Timestamp> {
         let steady_ms = self.steady_ms();
         let (clocks, members) = self.clocks(steady_ms);
-        let had_time = u128::from(steady_ms - self.inner.began_ms) >= SILENCE_MAX.as_millis();
-        let are_enough = clocks.len() == members || (had_time && clocks.len() > members / 2);
+        let has_waited =
+            u128::from(steady_ms - self.inner.created_at_ms) >= SILENCE_MAX.as_millis();
+        let are_enough = clocks.len() == members || (has_waited && clocks.len() > members / 2);
         are_enough.then(|| {
             let own = self.own(steady_ms);
             let median = median(clocks, |clock| {
@@ -121,7 +122,7 @@ impl MembersClock {
     /// Waits until enough members have reported their clocks to determine the time.
     pub async fn known(&self) {
         while self.wall(Timestamp(0)).is_none() {
-            sleep(KNOWN_PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -142,27 +143,29 @@ impl MembersClock {
     }
 
     /// Returns all known clock readings, including the local one, and the total number of members.
-    fn clocks(&self, steady_ms: u64) -> (Vec<(NodeId, Heard)>, usize) {
+    fn clocks(&self, steady_ms: u64) -> (Vec<(NodeId, Reading)>, usize) {
         let members = self.inner.view.others();
         let others = self.inner.others.lock();
-        let heard = members.iter();
-        let heard = heard.filter_map(|node| Some((*node, *others.get(node)?)));
-        let clocks = heard.chain([(self.inner.view.node(), self.own(steady_ms))]);
+        let reading = members.iter();
+        let reading = reading.filter_map(|node| Some((*node, *others.get(node)?)));
+        let clocks = reading.chain([(self.inner.view.node(), self.own(steady_ms))]);
         (clocks.collect(), members.len() + 1)
     }
 
-    fn own(&self, steady_ms: u64) -> Heard {
-        Heard {
+    fn own(&self, steady_ms: u64) -> Reading {
+        Reading {
             ahead_ms: signed(self.inner.clock.now().0) - signed(steady_ms),
             uncertainty_ms: 0,
         }
     }
 
     /// Checks for time jumps that are not visible to timers. Must be called frequently.
-    pub(super) fn look_for_jumps(&self) {
+    pub(super) fn check_for_jumps(&self) {
         let wall = self.wall(Timestamp(0));
         let ahead_ms = wall.map(|wall| signed(wall.0) - signed(self.steady_ms()));
-        self.inner.jumps.look(self.inner.sleep.woke_at(), ahead_ms);
+        self.inner
+            .jumps
+            .sample(self.inner.sleep.woke_at(), ahead_ms);
     }
 
     /// Returns a receiver that is notified shortly after the machine resumes from suspension or the
@@ -172,14 +175,14 @@ impl MembersClock {
     }
 }
 
-impl Heard {
+impl Reading {
     fn at(self, steady_ms: u64) -> Timestamp {
         Timestamp(steady_ms.saturating_add_signed(self.ahead_ms))
     }
 
     /// Merges a new reading into this one. The existing reading is retained unless the new one
     /// contradicts it or is more precise.
-    fn and(self, new: Heard) -> Heard {
+    fn merge(self, new: Reading) -> Reading {
         let agree = self.ahead_ms.abs_diff(new.ahead_ms) <= new.uncertainty_ms;
         if agree && self.uncertainty_ms <= new.uncertainty_ms {
             self
@@ -191,7 +194,7 @@ impl Heard {
 
 /// Returns the median reading. If there are two middle values, returns the earlier one unless
 /// `is_too_early` rejects it.
-fn median(mut clocks: Vec<(NodeId, Heard)>, is_too_early: impl Fn(Heard) -> bool) -> Heard {
+fn median(mut clocks: Vec<(NodeId, Reading)>, is_too_early: impl Fn(Reading) -> bool) -> Reading {
     clocks.sort_by_key(|(_, clock)| clock.ahead_ms);
     let (_, earlier) = clocks[(clocks.len() - 1) / 2];
     let (_, later) = clocks[clocks.len() / 2];

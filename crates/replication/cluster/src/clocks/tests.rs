@@ -14,25 +14,25 @@ const OWN: Timestamp = Timestamp(1_000_000 + HOUR_MS);
 
 fn members_clock(members: u64) -> MembersClock {
     let clock = TestClock {
-        began: Instant::now(),
+        created_at: Instant::now(),
         ahead_ms: HOUR_MS,
     };
     let view = ClusterView::new(NodeId(1), &membership_of(1..=members));
     MembersClock::new(Arc::new(clock), view)
 }
 
-fn hear(clock: &MembersClock, node: u64, wall: Timestamp) {
+fn report_time(clock: &MembersClock, node: u64, wall: Timestamp) {
     let now_ms = clock.steady_ms();
-    clock.heard(NodeId(node), &(now_ms..now_ms), wall);
+    clock.record_response(NodeId(node), &(now_ms..now_ms), wall);
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_wrong_clock_of_three_counts_for_nothing_also_when_another_member_has_gone() {
+async fn one_wrong_clock_of_three_is_ignored_even_while_members_are_down() {
     let clock = members_clock(3);
     assert_eq!(clock.wall(OWN), None);
     let right = Timestamp(1_000_000);
-    hear(&clock, 2, right);
-    hear(&clock, 3, right.plus_ms(2));
+    report_time(&clock, 2, right);
+    report_time(&clock, 3, right.plus_ms(2));
     assert_eq!(clock.wall(OWN), Some(right.plus_ms(2)));
     assert_eq!(clock.wrong(), BTreeSet::from([NodeId(1)]));
     // No member responds for a day.
@@ -42,18 +42,18 @@ async fn one_wrong_clock_of_three_counts_for_nothing_also_when_another_member_ha
 }
 
 #[tokio::test(start_paused = true)]
-async fn of_two_clocks_the_earlier_one_counts_unless_that_time_is_over() {
+async fn the_earlier_of_two_clocks_is_used_unless_its_time_has_passed() {
     let clock = members_clock(2);
-    hear(&clock, 2, Timestamp(1_000_000));
+    report_time(&clock, 2, Timestamp(1_000_000));
     assert_eq!(clock.wall(Timestamp(0)), Some(Timestamp(1_000_000)));
     assert_eq!(clock.wall(Timestamp(2_000_000)), Some(OWN));
     assert_eq!(clock.wrong(), BTreeSet::new());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_majority_is_enough_when_the_others_had_time_to_answer() {
+async fn a_majority_is_enough_after_a_grace_period() {
     let clock = members_clock(3);
-    hear(&clock, 2, OWN);
+    report_time(&clock, 2, OWN);
     assert_eq!(clock.wall(OWN), None);
     clock.known().await;
     assert_eq!(
@@ -66,9 +66,9 @@ async fn a_majority_is_enough_when_the_others_had_time_to_answer() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_that_knows_the_time_knows_it_also_when_members_come() {
+async fn the_log_clock_stays_known_when_a_member_is_added() {
     let clock = members_clock(3);
-    hear(&clock, 2, OWN);
+    report_time(&clock, 2, OWN);
     let log_clock = LogClock::new(clock.clone());
     log_clock.known().await;
     clock.inner.view.set_membership(&membership_of(1..=4));
@@ -77,12 +77,12 @@ async fn a_group_that_knows_the_time_knows_it_also_when_members_come() {
 }
 
 #[test]
-fn a_slow_answer_does_not_replace_a_quick_one_that_it_agrees_with() {
-    let heard = |ahead_ms, uncertainty_ms| Heard {
+fn an_imprecise_reading_does_not_replace_a_consistent_precise_one() {
+    let reading = |ahead_ms, uncertainty_ms| Reading {
         ahead_ms,
         uncertainty_ms,
     };
-    assert_eq!(heard(100, 1).and(heard(300, 250)), heard(100, 1));
-    assert_eq!(heard(100, 1).and(heard(103, 1)), heard(103, 1));
-    assert_eq!(heard(300, 250).and(heard(100, 1)), heard(100, 1));
+    assert_eq!(reading(100, 1).merge(reading(300, 250)), reading(100, 1));
+    assert_eq!(reading(100, 1).merge(reading(103, 1)), reading(103, 1));
+    assert_eq!(reading(300, 250).merge(reading(100, 1)), reading(100, 1));
 }

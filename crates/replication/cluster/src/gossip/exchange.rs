@@ -8,13 +8,13 @@ use squorum_proto::cluster::members_client::MembersClient;
 use squorum_types::NodeId;
 
 use super::Gossip;
+use crate::incarnations::{Admission, Announcement, IdentityConflict};
 use crate::report::NodeReport;
-use crate::starts::{Admission, IdentityConflict, Told};
 
 const TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout for an identity check. It is longer than the gossip timeout because the peer may have to
 /// read from disk.
-const RECOGNITION_TIMEOUT: Duration = Duration::from_secs(5);
+const IDENTITY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An error returned when a gossip exchange does not yield a usable report.
 #[derive(Debug, thiserror::Error)]
@@ -26,23 +26,23 @@ pub(crate) enum GossipError {
     #[error("the response is malformed or comes from an incompatible version")]
     Malformed,
     #[error("the responding node is not the member that it claims to be: {0}")]
-    Stranger(#[from] IdentityConflict),
+    IdentityConflict(#[from] IdentityConflict),
     #[error("the member has restarted and is waiting for its identity to be verified")]
-    Waits,
+    NotParticipating,
     #[error("the member has not accepted this node's identity")]
-    NotReceived,
+    NotAdmitted,
 }
 
 pub(super) struct GossipReply {
     pub(super) report: NodeReport,
-    pub(super) told: Option<Told>,
+    pub(super) announcement: Option<Announcement>,
     pub(super) admission: Admission,
-    lacks: Option<proto::EntryId>,
+    missing_entry: Option<proto::EntryId>,
 }
 
 /// Requests a member's report on behalf of a node that is not running. `own` is the report to send
 /// for that node.
-pub(crate) async fn report_of(
+pub(crate) async fn request_report(
     peers: &Peers,
     node: NodeId,
     own: proto::NodeReport,
@@ -52,8 +52,8 @@ pub(crate) async fn report_of(
         report: Some(own),
         ..proto::GossipRequest::default()
     };
-    let answer = ask(node, &connection, request, TIMEOUT).await?;
-    Ok(answer.report)
+    let reply = request_gossip(node, &connection, request, TIMEOUT).await?;
+    Ok(reply.report)
 }
 
 impl Gossip {
@@ -65,38 +65,39 @@ impl Gossip {
         report: NodeReport,
     ) -> Result<GossipReply, GossipError> {
         let request = self.request(report, Vec::new());
-        let answer = ask(node, connection, request, TIMEOUT).await;
-        let (told, admission) = match &answer {
-            Ok(answer) => (answer.told, answer.admission.clone()),
-            Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Admission::Silent),
-            Err(_) => (None, Admission::Absent),
+        let reply = request_gossip(node, connection, request, TIMEOUT).await;
+        let (announcement, admission) = match &reply {
+            Ok(reply) => (reply.announcement, reply.admission.clone()),
+            Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Admission::TimedOut),
+            Err(_) => (None, Admission::Unreachable),
         };
-        let told = told.map(|told| told.start);
-        self.starts.admissions.hear(node, told, admission);
-        answer
+        let announcement = announcement.map(|announcement| announcement.incarnation);
+        self.starts.admissions.record(node, announcement, admission);
+        reply
     }
 
     /// Verifies that the responding process is the member itself, and not a copy or a restored
     /// backup.
-    pub(super) async fn recognise(
+    pub(super) async fn verify_identity(
         &self,
         node: NodeId,
         connection: &Connection,
-        told: Option<Told>,
+        announcement: Option<Announcement>,
     ) -> Result<(), GossipError> {
-        if self.starts.knows(node, told) {
+        if self.starts.is_verified(node, announcement) {
             return Ok(());
         }
-        let lately = self.reporter.source.acknowledged_by(node);
-        let acknowledged = self.starts.acknowledged(node, lately);
+        let recent = self.reporter.source.acknowledged_by(node);
+        let acknowledged = self.starts.acknowledged(node, recent);
         let request = self.request(self.reporter.report(), acknowledged);
-        let answer = ask(node, connection, request, RECOGNITION_TIMEOUT).await?;
-        let told = answer.told.ok_or(GossipError::Malformed)?;
-        self.starts.check_peer(node, told, answer.lacks)?;
-        if told.takes_part {
+        let reply = request_gossip(node, connection, request, IDENTITY_CHECK_TIMEOUT).await?;
+        let announcement = reply.announcement.ok_or(GossipError::Malformed)?;
+        self.starts
+            .check_peer(node, announcement, reply.missing_entry)?;
+        if announcement.is_participating {
             Ok(())
         } else {
-            Err(GossipError::Waits)
+            Err(GossipError::NotParticipating)
         }
     }
 
@@ -107,13 +108,13 @@ impl Gossip {
     ) -> proto::GossipRequest {
         proto::GossipRequest {
             report: Some(report.into()),
-            start: self.starts.told().map(Into::into),
+            incarnation: self.starts.announcement().map(Into::into),
             acknowledged,
         }
     }
 }
 
-async fn ask(
+async fn request_gossip(
     node: NodeId,
     connection: &Connection,
     request: proto::GossipRequest,
@@ -126,12 +127,12 @@ async fn ask(
     let report = report.filter(|report| report.node == node);
     Ok(GossipReply {
         report: report.ok_or(GossipError::Malformed)?,
-        told: response.start.map(Into::into),
+        announcement: response.incarnation.map(Into::into),
         admission: match response.rejection {
             Some(reason) => Admission::Rejected(reason),
-            None if response.is_undecided => Admission::Undecided,
-            None => Admission::Fine,
+            None if response.is_pending => Admission::Pending,
+            None => Admission::Admitted,
         },
-        lacks: response.lacks,
+        missing_entry: response.missing_entry,
     })
 }

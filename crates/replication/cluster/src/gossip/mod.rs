@@ -21,19 +21,19 @@ use squorum_types::{NodeId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
-pub(crate) use self::exchange::{GossipError, report_of};
+pub(crate) use self::exchange::{GossipError, request_report};
 use self::search::Search;
 use self::service::GossipService;
 use super::Seeds;
 use super::clocks::MembersClock;
+use super::incarnations::{Admission, Incarnations};
 use super::report::Reporter;
-use super::starts::{Admission, Incarnations};
 use super::view::{ClockOffset, ClusterView};
 use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(200);
 /// Delay before polling a member again while that member is still verifying this node's identity.
-const UNDECIDED_PAUSE: Duration = Duration::from_millis(50);
+const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The task that polls the other members and records their reports in the [`ClusterView`].
 #[derive(Clone, Debug)]
@@ -55,36 +55,36 @@ impl Gossip {
         reporter: Reporter,
         starts: Incarnations,
     ) -> MembersServer<impl proto::members_server::Members> {
-        let answering = GossipService {
+        let service = GossipService {
             peers,
             reporter,
             starts,
         };
-        MembersServer::new(answering).max_decoding_message_size(MESSAGE_BYTES_MAX)
+        MembersServer::new(service).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
     /// Runs until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
-            () = self.ask_all() => {}
-            () = self.publish_silence() => {}
+            () = self.poll_all_members() => {}
+            () = self.publish_liveness() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
 
-    async fn ask_all(&self) {
+    async fn poll_all_members(&self) {
         let mut others = self.view.watch_others();
-        let mut asked = BTreeSet::new();
+        let mut polled = BTreeSet::new();
         let mut loops = FuturesUnordered::new();
         loop {
             let members = others.borrow_and_update().clone();
-            for node in members.difference(&asked) {
-                loops.push(self.ask_while_member(*node));
+            for node in members.difference(&polled) {
+                loops.push(self.poll_while_member(*node));
             }
-            asked.extend(members);
+            polled.extend(members);
             tokio::select! {
                 Some(node) = loops.next() => {
-                    asked.remove(&node);
+                    polled.remove(&node);
                 }
                 changed = others.changed() => {
                     if changed.is_err() {
@@ -96,10 +96,10 @@ impl Gossip {
     }
 
     /// Polls `node` until it leaves the cluster, then returns its ID.
-    async fn ask_while_member(&self, node: NodeId) -> NodeId {
+    async fn poll_while_member(&self, node: NodeId) -> NodeId {
         let mut others = self.view.watch_others();
         tokio::select! {
-            () = self.ask_repeatedly(node) => {}
+            () = self.poll_repeatedly(node) => {}
             // This cannot fail, because the view owns the sender and lives as long as the node.
             _ = others.wait_for(|others| !others.contains(&node)) => {}
         }
@@ -108,17 +108,17 @@ impl Gossip {
 
     /// Periodically publishes the set of live members. A timer is needed because a member that
     /// stops responding triggers no event.
-    async fn publish_silence(&self) {
+    async fn publish_liveness(&self) {
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
             self.view.publish_alive();
-            self.clocks.look_for_jumps();
+            self.clocks.check_for_jumps();
         }
     }
 
-    async fn ask_repeatedly(&self, node: NodeId) {
+    async fn poll_repeatedly(&self, node: NodeId) {
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut search = Search::default();
@@ -126,26 +126,29 @@ impl Gossip {
         loop {
             tokio::select! {
                 _ = ticks.tick() => {}
-                () = self.is_waited_for(node) => {}
+                () = self.identity_check_pending(node) => {}
             }
-            let result = self.ask(node).await;
+            let result = self.poll(node).await;
             let is_alive = self.view.is_alive(node);
             // These errors mean that one of the two nodes has just started and is still being
             // verified.
-            let is_there = matches!(&result, Err(GossipError::Waits | GossipError::NotReceived));
+            let is_verifying = matches!(
+                &result,
+                Err(GossipError::NotParticipating | GossipError::NotAdmitted)
+            );
             match &result {
                 Ok(()) if !was_alive => tracing::info!(%node, "member is reachable again"),
-                Err(error) if was_alive && !is_alive && !is_there => {
+                Err(error) if was_alive && !is_alive && !is_verifying => {
                     tracing::warn!(%node, %error, "member is unreachable");
                 }
                 _ => {}
             }
             if let Err(GossipError::Call(error)) = &result
-                && error.says_removed(self.peers.node())
+                && error.reports_removal_of(self.peers.node())
             {
-                self.view.set_expelled();
+                self.view.mark_removed();
             }
-            was_alive = is_alive || (was_alive && is_there);
+            was_alive = is_alive || (was_alive && is_verifying);
             if result.is_err() && !is_alive {
                 search.step(self, node).await;
             }
@@ -154,63 +157,65 @@ impl Gossip {
 
     /// Completes when `node` should be polled early because an identity check is pending on either
     /// side.
-    async fn is_waited_for(&self, node: NodeId) {
+    async fn identity_check_pending(&self, node: NodeId) {
         let own = async {
-            match self.starts.admissions.is_undecided(node) {
-                true => sleep(UNDECIDED_PAUSE).await,
+            match self.starts.admissions.is_pending(node) {
+                true => sleep(PENDING_RETRY_DELAY).await,
                 false => std::future::pending().await,
             }
         };
         tokio::select! {
             () = own => {}
-            () = self.starts.claims.woken() => {}
+            () = self.starts.claims.notified() => {}
         }
     }
 
-    async fn ask(&self, node: NodeId) -> Result<(), GossipError> {
+    async fn poll(&self, node: NodeId) -> Result<(), GossipError> {
         let connection = self.peers.connection(node, Lane::Request)?;
         let address = self.peers.address(node).unwrap_or_default();
-        self.ask_at(node, &address, connection).await.map(drop)
+        self.poll_at(node, &address, connection).await.map(drop)
     }
 
     /// Gossips with the member `node` at `address`. Returns the member's advertised address, if it
     /// has one.
-    async fn ask_at(
+    async fn poll_at(
         &self,
         node: NodeId,
         address: &str,
         connection: Connection,
     ) -> Result<Option<String>, GossipError> {
-        let connection = connection.to_any_start();
+        let connection = connection.to_any_incarnation();
         let report = self.reporter.report();
-        self.starts.note_own(&report);
-        let (sent_at, asked_at) = (Instant::now(), report.wall_clock);
-        let asked_ms = self.clocks.steady_ms();
-        let answer = self.exchange(node, &connection, report).await?;
-        let offset = clock_offset(asked_at, sent_at.elapsed(), answer.report.wall_clock);
-        let asked = asked_ms..self.clocks.steady_ms();
-        self.recognise(node, &connection, answer.told).await?;
-        if let Some(told) = answer.told {
+        self.starts.record_own_report(&report);
+        let (sent_at, requested_at) = (Instant::now(), report.wall_clock);
+        let requested_ms = self.clocks.steady_ms();
+        let reply = self.exchange(node, &connection, report).await?;
+        let offset = clock_offset(requested_at, sent_at.elapsed(), reply.report.wall_clock);
+        let polled = requested_ms..self.clocks.steady_ms();
+        self.verify_identity(node, &connection, reply.announcement)
+            .await?;
+        if let Some(announcement) = reply.announcement {
             let claims = &self.starts.claims;
-            claims.runs(node, told.start, address, sent_at);
+            claims.record_running(node, announcement.incarnation, address, sent_at);
         }
-        if answer.admission != Admission::Fine {
-            return Err(GossipError::NotReceived);
+        if reply.admission != Admission::Admitted {
+            return Err(GossipError::NotAdmitted);
         }
-        let report = answer.report;
+        let report = reply.report;
         let address = report.address.clone();
-        self.starts.note(&report);
-        self.clocks.heard(node, &asked, report.wall_clock);
-        self.view.heard(node, sent_at, report, offset);
+        self.starts.record_report(&report);
+        self.clocks
+            .record_response(node, &polled, report.wall_clock);
+        self.view.record_response(node, sent_at, report, offset);
         Ok(address)
     }
 }
 
 /// Estimates the offset of a peer's clock, assuming that the peer read its clock halfway through
 /// the round trip.
-fn clock_offset(asked_at: Timestamp, round_trip: Duration, peers: Timestamp) -> ClockOffset {
+fn clock_offset(requested_at: Timestamp, round_trip: Duration, peers: Timestamp) -> ClockOffset {
     let half_ms = round_trip.as_millis() as u64 / 2;
-    let own_ms = asked_at.0.saturating_add(half_ms);
+    let own_ms = requested_at.0.saturating_add(half_ms);
     ClockOffset {
         offset_ms: (i128::from(peers.0) - i128::from(own_ms))
             .clamp(i64::MIN.into(), i64::MAX.into()) as i64,

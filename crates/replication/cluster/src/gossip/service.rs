@@ -4,8 +4,8 @@ use squorum_proto::cluster::members_server::Members;
 use squorum_types::NodeId;
 use tonic::{Request, Response, Status};
 
+use crate::incarnations::{Admission, Announcement, Incarnations};
 use crate::report::Reporter;
-use crate::starts::{Admission, Incarnations, Told};
 
 /// Maximum length of an advertised address: a 253-byte host name, a colon and a port. The limit is
 /// needed because addresses are passed on to all other members.
@@ -36,17 +36,22 @@ impl Members for GossipService {
             let reason = format!("the address is longer than {ADDRESS_BYTES_MAX} bytes");
             return Err(Status::invalid_argument(reason));
         }
-        let (node, told) = (NodeId(report.node), request.start.map(Into::into));
-        let admission = self.starts.receive(node, told, &report.address);
-        if self.peers.counts(node, told.map(|told: Told| told.start)) {
+        let (node, announcement) = (NodeId(report.node), request.incarnation.map(Into::into));
+        let admission = self
+            .starts
+            .admit_caller(node, announcement, &report.address);
+        if self.peers.accepts(
+            node,
+            announcement.map(|announcement: Announcement| announcement.incarnation),
+        ) {
             self.learn_address(node, report.address);
         }
-        let lacks = self.starts.lacks(request.acknowledged).await;
+        let missing_entry = self.starts.missing_entry(request.acknowledged).await;
         Ok(Response::new(proto::GossipResponse {
             report: Some(self.reporter.report().into()),
-            start: self.starts.told().map(Into::into),
-            lacks,
-            is_undecided: admission == Admission::Undecided,
+            incarnation: self.starts.announcement().map(Into::into),
+            missing_entry,
+            is_pending: admission == Admission::Pending,
             rejection: match admission {
                 Admission::Rejected(reason) => Some(reason),
                 _ => None,
@@ -58,13 +63,13 @@ impl Members for GossipService {
 impl GossipService {
     /// Updates a member's address. Nodes that are not in the address book are ignored.
     fn learn_address(&self, node: NodeId, address: String) {
-        let Some(former) = self.peers.address(node) else {
+        let Some(old_address) = self.peers.address(node) else {
             return;
         };
-        if address.is_empty() || address == former {
+        if address.is_empty() || address == old_address {
             return;
         }
-        tracing::info!(%node, former, address, "member address changed");
+        tracing::info!(%node, old_address, address, "member address changed");
         self.peers.set_address(node, address);
     }
 }

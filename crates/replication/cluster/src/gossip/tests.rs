@@ -11,8 +11,8 @@ use squorum_types::{Clock, GroupId, GroupMembership};
 use tokio::task::JoinHandle;
 
 use super::*;
-use crate::starts::Past;
-use crate::testing::{Network, Served, TestClock};
+use crate::incarnations::DiskState;
+use crate::testing::{Network, ServerHandle, TestClock};
 use crate::{
     ClusterRecord, DigestAt, DiskSpace, GroupReport, Introducer, Introduction, OtherMembers,
     RejectedPeer, ReportSource, Stage,
@@ -21,7 +21,7 @@ use crate::{
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 /// An entry that members have acknowledged to their leader but have not reported in gossip.
-const LATELY: (GroupId, LogId) = (GroupId(7), LogId { term: 4, index: 99 });
+const RECENTLY_ACKNOWLEDGED: (GroupId, LogId) = (GroupId(7), LogId { term: 4, index: 99 });
 
 struct Source(NodeId);
 
@@ -31,7 +31,7 @@ impl ReportSource for Source {
     }
 
     fn acknowledged_by(&self, _: NodeId) -> Vec<(GroupId, LogId)> {
-        vec![LATELY]
+        vec![RECENTLY_ACKNOWLEDGED]
     }
 
     fn rejected(&self) -> Vec<RejectedPeer> {
@@ -107,7 +107,7 @@ struct Node {
     starts: Incarnations,
     gossip: JoinHandle<()>,
     stop: watch::Sender<bool>,
-    _served: Served,
+    _server: ServerHandle,
 }
 
 fn address(node: NodeId) -> String {
@@ -130,18 +130,24 @@ fn record() -> ClusterRecord {
 /// Starts a node at the address `at`. If `advertise` is set, the node includes that address in its
 /// reports.
 fn start(network: &Network, node: NodeId, at: &str, advertise: bool) -> Node {
-    start_after(network, node, at, advertise, Past::default())
+    start_with_disk(network, node, at, advertise, DiskState::default())
 }
 
-fn start_after(network: &Network, node: NodeId, at: &str, advertise: bool, past: Past) -> Node {
+fn start_with_disk(
+    network: &Network,
+    node: NodeId,
+    at: &str,
+    advertise: bool,
+    disk_state: DiskState,
+) -> Node {
     let peers = network.peers(node);
-    let starts = Incarnations::after(past, &peers);
+    let starts = Incarnations::after(disk_state, &peers);
     peers.set_cluster([1; 16]);
     for other in NODES.into_iter().filter(|other| *other != node) {
         peers.set_address(other, address(other));
     }
     let clock = TestClock {
-        began: Instant::now(),
+        created_at: Instant::now(),
         ahead_ms: node.0 * 10_000,
     };
     let own_address = advertise.then(|| at.to_owned());
@@ -171,7 +177,7 @@ fn start_after(network: &Network, node: NodeId, at: &str, advertise: bool, past:
             starts.clone(),
         ))
         .for_anyone(introducer.service());
-    let served = network.serve(&peers, at, services);
+    let server = network.serve(&peers, at, services);
     let view = ClusterView::new(node, &record().membership());
     let gossip = Gossip {
         peers: peers.clone(),
@@ -189,7 +195,7 @@ fn start_after(network: &Network, node: NodeId, at: &str, advertise: bool, past:
         starts,
         gossip: tokio::spawn(gossip.run(stopped)),
         stop,
-        _served: served,
+        _server: server,
     }
 }
 
@@ -202,7 +208,7 @@ impl Node {
 }
 
 #[tokio::test(start_paused = true)]
-async fn members_hear_how_the_others_are() {
+async fn members_receive_each_others_reports() {
     let network = Network::default();
     let nodes = NODES.map(|node| start(&network, node, &address(node), false));
     for node in &nodes {
@@ -228,7 +234,7 @@ async fn members_hear_how_the_others_are() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_member_that_dies_is_missed_and_found_again() {
+async fn a_member_failure_and_recovery_are_detected() {
     let network = Network::default();
     let [first, second, third] = NODES.map(|node| start(&network, node, &address(node), false));
     first.sees_alive(&[1, 2, 3]).await;
@@ -247,7 +253,7 @@ async fn a_member_that_dies_is_missed_and_found_again() {
 /// A node that accepts connections but cannot open any receives no responses, so it must consider
 /// itself cut off.
 #[tokio::test(start_paused = true)]
-async fn a_node_that_cannot_ask_is_cut_off_though_it_is_asked() {
+async fn a_node_with_only_incoming_connections_is_cut_off() {
     let network = Network::default();
     network.isolate(NodeId(1), true);
     let nodes = NODES.map(|node| start(&network, node, &address(node), false));
@@ -259,7 +265,7 @@ async fn a_node_that_cannot_ask_is_cut_off_though_it_is_asked() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_member_that_comes_back_elsewhere_is_found() {
+async fn a_member_is_found_at_its_new_address() {
     for advertise in [true, false] {
         let network = Network::default();
         let [first, second, third] = NODES.map(|node| start(&network, node, &address(node), false));
@@ -280,7 +286,7 @@ async fn a_member_that_comes_back_elsewhere_is_found() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_address_that_no_host_can_have_is_not_passed_on() {
+async fn an_overlong_address_is_ignored() {
     let network = Network::default();
     let [first, _second, third] = NODES.map(|node| start(&network, node, &address(node), false));
     first.sees_alive(&[1, 2, 3]).await;
@@ -294,20 +300,20 @@ async fn an_address_that_no_host_can_have_is_not_passed_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_does_not_run_learns_whether_the_others_serve_without_it() {
+async fn a_stopped_node_can_check_whether_the_cluster_is_available() {
     let network = Network::default();
-    let ask = async || {
+    let request_gossip = async || {
         let (node, seeds) = (NodeId(1), NODES.map(address));
         let others = OtherMembers::new(node, address(node), &seeds, network.dialer(node));
         others.serve_without_it().await
     };
     let start = |node| start(&network, node, &address(node), false);
     let _second = start(NodeId(2));
-    let reason = ask().await.unwrap_err();
+    let reason = request_gossip().await.unwrap_err();
     assert!(
         reason.contains("node0000000000000003:9326 is not responding"),
         "{reason}"
     );
     let _third = start(NodeId(3));
-    assert_eq!(ask().await, Ok(()));
+    assert_eq!(request_gossip().await, Ok(()));
 }

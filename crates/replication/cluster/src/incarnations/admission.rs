@@ -12,72 +12,73 @@ use tokio::time::Instant;
 
 /// Maximum time to wait for a member to verify this node's identity. A member that cannot connect
 /// to this node never completes the check.
-const PATIENCE: Duration = Duration::from_secs(15);
+const VERIFICATION_TIMEOUT: Duration = Duration::from_secs(15);
 /// Maximum time to wait for a member's first response. The wait is short because one member may be
 /// hung while the rest of the cluster needs this node.
-const SILENCE_MAX: Duration = Duration::from_secs(2);
-const PAUSE: Duration = Duration::from_millis(100);
+const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A member's decision about the identity of a node that contacts it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Admission {
-    Fine,
+    Admitted,
     /// The member has not verified the caller's identity yet.
-    Undecided,
+    Pending,
     /// The member has determined that the caller is a copy or an old backup, for the given reason.
     Rejected(String),
     /// The member accepted the connection but did not respond in time.
-    Silent,
+    TimedOut,
     /// The member could not be reached at its address.
-    Absent,
+    Unreachable,
 }
 
 /// The latest decision of each member, and the incarnation of the member that made the decision.
-type Said = BTreeMap<NodeId, (Option<Incarnation>, Admission)>;
+type Decisions = BTreeMap<NodeId, (Option<Incarnation>, Admission)>;
 
 /// The decisions of the other members about this node's identity. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Admissions {
-    said: Arc<watch::Sender<Said>>,
-    takes_part: Arc<AtomicBool>,
+    decisions: Arc<watch::Sender<Decisions>>,
+    is_participating: Arc<AtomicBool>,
 }
 
 impl Admissions {
-    pub fn hear(&self, member: NodeId, start: Option<Incarnation>, admission: Admission) {
-        self.said.send_if_modified(|said| {
+    pub fn record(&self, member: NodeId, incarnation: Option<Incarnation>, admission: Admission) {
+        self.decisions.send_if_modified(|decisions| {
             // Only the process that rejected this node can withdraw the rejection. The rejection
             // remains in effect if that process becomes unreachable or a copy of it responds.
-            let holds = |(by, former): &(Option<Incarnation>, Admission)| {
-                matches!(former, Admission::Rejected(_)) && *by != start || *former == admission
+            let is_unchanged = |(by, former): &(Option<Incarnation>, Admission)| {
+                matches!(former, Admission::Rejected(_)) && *by != incarnation
+                    || *former == admission
             };
-            if said.get(&member).is_some_and(holds) {
+            if decisions.get(&member).is_some_and(is_unchanged) {
                 return false;
             }
             if let Admission::Rejected(reason) = &admission {
                 tracing::warn!(%member, reason, "a member rejected this node");
             }
-            said.insert(member, (start, admission));
+            decisions.insert(member, (incarnation, admission));
             true
         });
     }
 
     /// Returns `true` if `member` is still verifying this node's identity.
-    pub fn is_undecided(&self, member: NodeId) -> bool {
-        let said = self.said.borrow();
-        matches!(said.get(&member), Some((_, Admission::Undecided)))
+    pub fn is_pending(&self, member: NodeId) -> bool {
+        let decisions = self.decisions.borrow();
+        matches!(decisions.get(&member), Some((_, Admission::Pending)))
     }
 
     /// Returns a message with the rejecting member and its reason, if any member has rejected this
     /// node.
     pub fn rejection(&self) -> Option<String> {
-        let said = self.said.borrow();
-        said.iter().find_map(rejection)
+        let decisions = self.decisions.borrow();
+        decisions.iter().find_map(rejection)
     }
 
     /// Returns `true` if this node has passed the identity check and may vote, lead and serve
     /// requests.
-    pub fn takes_part(&self) -> bool {
-        self.takes_part.load(Ordering::Relaxed)
+    pub fn is_participating(&self) -> bool {
+        self.is_participating.load(Ordering::Relaxed)
     }
 
     /// Waits until the reachable members have checked this node's identity and none of them rejects
@@ -90,30 +91,35 @@ impl Admissions {
         others: &BTreeSet<NodeId>,
         progress: &watch::Sender<Option<String>>,
     ) {
-        let (began, mut said) = (Instant::now(), self.said.subscribe());
+        let (created_at, mut decisions) = (Instant::now(), self.decisions.subscribe());
         loop {
-            let reason = waits_for(others, &said.borrow_and_update(), began.elapsed());
+            let reason = wait_reason(others, &decisions.borrow_and_update(), created_at.elapsed());
             progress
                 .send_if_modified(|current| std::mem::replace(current, reason.clone()) != reason);
             if reason.is_none() {
                 break;
             }
-            let _ = tokio::time::timeout(PAUSE, said.changed()).await;
+            let _ = tokio::time::timeout(POLL_INTERVAL, decisions.changed()).await;
         }
-        self.takes_part.store(true, Ordering::Relaxed);
+        self.is_participating.store(true, Ordering::Relaxed);
     }
 }
 
 /// Returns the reason that a node must keep waiting after `waited` has elapsed, or `None` if the
 /// node may participate.
-fn waits_for(others: &BTreeSet<NodeId>, said: &Said, waited: Duration) -> Option<String> {
-    let is_open = |member: &&NodeId| match said.get(member).map(|(_, admission)| admission) {
-        Some(Admission::Undecided) => waited < PATIENCE,
-        None | Some(Admission::Silent) => waited < SILENCE_MAX,
-        Some(_) => false,
-    };
-    said.iter().find_map(rejection).or_else(|| {
-        let member = others.iter().find(is_open)?;
+fn wait_reason(
+    others: &BTreeSet<NodeId>,
+    decisions: &Decisions,
+    waited: Duration,
+) -> Option<String> {
+    let is_outstanding =
+        |member: &&NodeId| match decisions.get(member).map(|(_, admission)| admission) {
+            Some(Admission::Pending) => waited < VERIFICATION_TIMEOUT,
+            None | Some(Admission::TimedOut) => waited < FIRST_RESPONSE_TIMEOUT,
+            Some(_) => false,
+        };
+    decisions.iter().find_map(rejection).or_else(|| {
+        let member = others.iter().find(is_outstanding)?;
         Some(format!(
             "waiting for node {member} to verify this node's identity"
         ))
@@ -137,39 +143,49 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_takes_part_once_nobody_refuses_it() {
+    fn a_node_participates_once_no_member_rejects_it() {
         let others = BTreeSet::from([NodeId(2), NodeId(3)]);
-        let waits = |second, third, waited| {
-            let said = [(NodeId(2), second), (NodeId(3), third)];
-            let said = said.into_iter();
-            let said = said.filter_map(|(node, said)| Some((node, (None, said?))));
-            waits_for(&others, &said.collect(), Duration::from_secs(waited)).unwrap_or_default()
+        let wait_reason_after = |second, third, waited| {
+            let decisions = [(NodeId(2), second), (NodeId(3), third)];
+            let decisions = decisions.into_iter();
+            let decisions =
+                decisions.filter_map(|(node, decisions)| Some((node, (None, decisions?))));
+            wait_reason(&others, &decisions.collect(), Duration::from_secs(waited))
+                .unwrap_or_default()
         };
-        let (fine, absent) = (Some(Admission::Fine), Some(Admission::Absent));
-        assert_eq!(waits(fine.clone(), absent.clone(), 0), "");
-        assert_eq!(waits(absent.clone(), absent, 0), "");
-        let (silent, undecided) = (Some(Admission::Silent), Some(Admission::Undecided));
-        for (open, seconds) in [(None, 2), (silent, 2), (undecided, 15)] {
-            let looks = waits(fine.clone(), open.clone(), seconds - 1);
-            assert!(looks.contains("3 to verify"), "{looks}");
-            assert_eq!(waits(fine.clone(), open, seconds), "");
+        let (admitted, unreachable) = (Some(Admission::Admitted), Some(Admission::Unreachable));
+        assert_eq!(
+            wait_reason_after(admitted.clone(), unreachable.clone(), 0),
+            ""
+        );
+        assert_eq!(wait_reason_after(unreachable.clone(), unreachable, 0), "");
+        let (timed_out, pending) = (Some(Admission::TimedOut), Some(Admission::Pending));
+        for (open, seconds) in [(None, 2), (timed_out, 2), (pending, 15)] {
+            let reason = wait_reason_after(admitted.clone(), open.clone(), seconds - 1);
+            assert!(reason.contains("3 to verify"), "{reason}");
+            assert_eq!(wait_reason_after(admitted.clone(), open, seconds), "");
         }
         let rejected = Some(Admission::Rejected("a copy".to_owned()));
-        assert!(waits(rejected, fine, 3_600).contains("2 rejected this node: a copy"));
+        assert!(
+            wait_reason_after(rejected, admitted, 3_600).contains("2 rejected this node: a copy")
+        );
     }
 
     #[test]
-    fn who_has_refused_and_is_away_refuses_still() {
+    fn only_the_rejecting_process_can_withdraw_a_rejection() {
         let admissions = Admissions::default();
-        let start = |number| Some(Incarnation { count: 1, number });
-        let hear = |start, admission| {
-            admissions.hear(NodeId(2), start, admission);
-            admissions.said.borrow()[&NodeId(2)].1.clone()
+        let incarnation = |number| Some(Incarnation { count: 1, number });
+        let record = |incarnation, admission| {
+            admissions.record(NodeId(2), incarnation, admission);
+            admissions.decisions.borrow()[&NodeId(2)].1.clone()
         };
         let rejected = Admission::Rejected("a copy".to_owned());
-        assert_eq!(hear(start(1), rejected.clone()), rejected);
-        assert_eq!(hear(None, Admission::Absent), rejected);
-        assert_eq!(hear(start(2), Admission::Fine), rejected);
-        assert_eq!(hear(start(1), Admission::Fine), Admission::Fine);
+        assert_eq!(record(incarnation(1), rejected.clone()), rejected);
+        assert_eq!(record(None, Admission::Unreachable), rejected);
+        assert_eq!(record(incarnation(2), Admission::Admitted), rejected);
+        assert_eq!(
+            record(incarnation(1), Admission::Admitted),
+            Admission::Admitted
+        );
     }
 }

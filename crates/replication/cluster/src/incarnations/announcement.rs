@@ -3,31 +3,31 @@ use squorum_proto::cluster as proto;
 
 /// The incarnation and participation state that a node reports in gossip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Told {
-    pub start: Incarnation,
+pub struct Announcement {
+    pub incarnation: Incarnation,
     /// Whether the node has started participating. This is `false` while the node waits for the
     /// other members to verify its identity.
-    pub takes_part: bool,
+    pub is_participating: bool,
 }
 
-impl From<proto::Incarnation> for Told {
-    fn from(start: proto::Incarnation) -> Told {
-        Told {
-            start: Incarnation {
-                count: start.count,
-                number: start.number,
+impl From<proto::Incarnation> for Announcement {
+    fn from(incarnation: proto::Incarnation) -> Announcement {
+        Announcement {
+            incarnation: Incarnation {
+                count: incarnation.boot_count,
+                number: incarnation.nonce,
             },
-            takes_part: start.takes_part,
+            is_participating: incarnation.is_participating,
         }
     }
 }
 
-impl From<Told> for proto::Incarnation {
-    fn from(told: Told) -> proto::Incarnation {
+impl From<Announcement> for proto::Incarnation {
+    fn from(announcement: Announcement) -> proto::Incarnation {
         proto::Incarnation {
-            count: told.start.count,
-            number: told.start.number,
-            takes_part: told.takes_part,
+            boot_count: announcement.incarnation.count,
+            nonce: announcement.incarnation.number,
+            is_participating: announcement.is_participating,
         }
     }
 }

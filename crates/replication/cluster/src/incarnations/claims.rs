@@ -11,10 +11,10 @@ use squorum_types::NodeId;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use super::{Admission, IdentityConflict, Told};
+use super::{Admission, Announcement, IdentityConflict};
 
 /// Time after which a claim expires if the claimant sends no further requests.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CLAIM_EXPIRY: Duration = Duration::from_secs(5);
 /// Maximum number of claims to track.
 const COUNT_MAX: usize = 16;
 
@@ -33,51 +33,56 @@ struct IdentityClaim {
     /// The claimant's boot counter.
     count: u64,
     since: Instant,
-    heard_at: Instant,
+    last_seen_at: Instant,
     /// The time at which a later incarnation of the member was first observed.
     superseded_at: Option<Instant>,
     /// The result of the identity check, or `None` while the check is pending.
-    verdict: Option<Result<(), IdentityConflict>>,
+    result: Option<Result<(), IdentityConflict>>,
 }
 
 /// The recent identity claims of unadmitted incarnations. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
     claims: Arc<Mutex<BTreeMap<(NodeId, u64), IdentityClaim>>>,
-    woken: Arc<Notify>,
+    notified: Arc<Notify>,
 }
 
 impl Claims {
     /// Records a request from a process that claims to be `node`, and returns the current decision
     /// on that claim. If there is no decision yet, triggers an immediate gossip round.
-    pub(super) fn hear(&self, node: NodeId, told: Told, address: String) -> Admission {
+    pub(super) fn record(
+        &self,
+        node: NodeId,
+        announcement: Announcement,
+        address: String,
+    ) -> Admission {
         let now = Instant::now();
         let mut claims = self.claims.lock();
-        claims.retain(|_, claim| now.saturating_duration_since(claim.heard_at) < PATIENCE);
-        let key = (node, told.start.number);
+        claims.retain(|_, claim| now.saturating_duration_since(claim.last_seen_at) < CLAIM_EXPIRY);
+        let key = (node, announcement.incarnation.number);
         if claims.len() >= COUNT_MAX && !claims.contains_key(&key) {
-            return Admission::Undecided;
+            return Admission::Pending;
         }
         let claim = claims.entry(key).or_insert_with(|| IdentityClaim {
             address: String::new(),
-            count: told.start.count,
+            count: announcement.incarnation.count,
             since: now,
-            heard_at: now,
+            last_seen_at: now,
             superseded_at: None,
-            verdict: None,
+            result: None,
         });
         claim.address = address;
-        claim.heard_at = now;
-        match &claim.verdict {
+        claim.last_seen_at = now;
+        match &claim.result {
             None => {
                 self.wake();
-                Admission::Undecided
+                Admission::Pending
             }
             Some(Ok(())) => {
-                if told.takes_part {
+                if announcement.is_participating {
                     self.wake();
                 }
-                Admission::Fine
+                Admission::Admitted
             }
             Some(Err(reason)) => Admission::Rejected(reason.to_string()),
         }
@@ -85,18 +90,20 @@ impl Claims {
 
     /// Triggers an immediate gossip round.
     pub(super) fn wake(&self) {
-        self.woken.notify_waiters();
+        self.notified.notify_waiters();
     }
 
     /// Waits until a pending identity check requires an immediate gossip round.
-    pub async fn woken(&self) {
-        self.woken.notified().await;
+    pub async fn notified(&self) {
+        self.notified.notified().await;
     }
 
     /// Returns the addresses of all processes that claim to be `node`.
     pub fn addresses(&self, node: NodeId) -> Vec<String> {
         let claims = self.claims.lock();
-        let claims = claims.iter().filter(|((of, _), _)| *of == node);
+        let claims = claims
+            .iter()
+            .filter(|((claimed_node, _), _)| *claimed_node == node);
         claims.map(|(_, claim)| claim.address.clone()).collect()
     }
 
@@ -104,11 +111,11 @@ impl Claims {
     pub(super) fn decide(
         &self,
         node: NodeId,
-        start: Incarnation,
-        verdict: &Result<(), IdentityConflict>,
+        incarnation: Incarnation,
+        result: &Result<(), IdentityConflict>,
     ) {
-        if let Some(claim) = self.claims.lock().get_mut(&(node, start.number)) {
-            claim.decide(node, verdict.clone());
+        if let Some(claim) = self.claims.lock().get_mut(&(node, incarnation.number)) {
+            claim.decide(node, result.clone());
         }
     }
 
@@ -119,15 +126,22 @@ impl Claims {
     /// processes never run on the same data directory. The exception is a claimant with a lower
     /// boot counter, which may be the member's previous process. Such a claimant is treated as a
     /// copy only if it sends another request after its successor has responded.
-    pub fn runs(&self, node: NodeId, start: Incarnation, address: &str, asked_at: Instant) {
+    pub fn record_running(
+        &self,
+        node: NodeId,
+        incarnation: Incarnation,
+        address: &str,
+        requested_at: Instant,
+    ) {
         let mut claims = self.claims.lock();
-        for ((of, number), claim) in claims.iter_mut() {
-            if *of == node && *number != start.number && claim.since < asked_at {
-                if claim.count < start.count && !claim.outlives_successor() {
+        for ((claimed_node, number), claim) in claims.iter_mut() {
+            if *claimed_node == node && *number != incarnation.number && claim.since < requested_at
+            {
+                if claim.count < incarnation.count && !claim.outlives_successor() {
                     continue;
                 }
                 let address = address.to_owned();
-                claim.decide(node, Err(IdentityConflict::Runs { address }));
+                claim.decide(node, Err(IdentityConflict::OriginalRunning { address }));
             }
         }
     }
@@ -137,9 +151,9 @@ impl Claims {
         let (claims, now) = (self.claims.lock(), Instant::now());
         let recent = claims
             .iter()
-            .filter(|(_, claim)| now.saturating_duration_since(claim.heard_at) < PATIENCE);
+            .filter(|(_, claim)| now.saturating_duration_since(claim.last_seen_at) < CLAIM_EXPIRY);
         let rejected = recent.filter_map(|((node, _), claim)| {
-            let reason = claim.verdict.as_ref()?.as_ref().err()?;
+            let reason = claim.result.as_ref()?.as_ref().err()?;
             Some(RejectedPeer {
                 node: *node,
                 address: claim.address.clone(),
@@ -177,25 +191,28 @@ impl IdentityClaim {
         if self.superseded_at.is_none() {
             // Discard an earlier approval so that the claimant is verified again if it is still
             // running.
-            self.verdict.take_if(|verdict| verdict.is_ok());
+            self.result.take_if(|result| result.is_ok());
         }
-        self.heard_at > *self.superseded_at.get_or_insert_with(Instant::now)
+        self.last_seen_at > *self.superseded_at.get_or_insert_with(Instant::now)
     }
 
     /// Stores the result of an identity check. A claimant that was seen running at the same time as
     /// the member stays rejected, regardless of later results.
-    fn decide(&mut self, node: NodeId, verdict: Result<(), IdentityConflict>) {
-        if matches!(self.verdict, Some(Err(IdentityConflict::Runs { .. }))) {
+    fn decide(&mut self, node: NodeId, result: Result<(), IdentityConflict>) {
+        if matches!(
+            self.result,
+            Some(Err(IdentityConflict::OriginalRunning { .. }))
+        ) {
             return;
         }
         let address = &self.address;
-        match &verdict {
-            Err(reason) if self.verdict.as_ref() != Some(&verdict) => {
+        match &result {
+            Err(reason) if self.result.as_ref() != Some(&result) => {
                 tracing::warn!(%node, address, %reason, "rejected a node that claims to be a member");
             }
             _ => {}
         }
-        self.verdict = Some(verdict);
+        self.result = Some(result);
     }
 }
 
@@ -206,25 +223,25 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_previous_process_is_a_copy_only_if_it_is_still_running() {
         let (claims, node) = (Claims::default(), NodeId(3));
-        let start = |count| Incarnation {
+        let incarnation = |count| Incarnation {
             count,
             number: count,
         };
-        let previous = Told {
-            start: start(5),
-            takes_part: true,
+        let previous = Announcement {
+            incarnation: incarnation(5),
+            is_participating: true,
         };
         let successor_responds = async || {
             tokio::time::advance(Duration::from_millis(200)).await;
-            claims.runs(node, start(6), "node3:9326", Instant::now());
+            claims.record_running(node, incarnation(6), "node3:9326", Instant::now());
         };
-        claims.hear(node, previous, "node3:9326".to_owned());
-        claims.decide(node, previous.start, &Ok(()));
+        claims.record(node, previous, "node3:9326".to_owned());
+        claims.decide(node, previous.incarnation, &Ok(()));
         successor_responds().await;
         successor_responds().await;
         assert_eq!(claims.rejected(), []);
-        let admission = claims.hear(node, previous, "copy:9326".to_owned());
-        assert_eq!(admission, Admission::Undecided);
+        let admission = claims.record(node, previous, "copy:9326".to_owned());
+        assert_eq!(admission, Admission::Pending);
         successor_responds().await;
         assert_eq!(claims.rejected()[0].address, "copy:9326");
     }

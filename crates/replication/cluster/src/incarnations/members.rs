@@ -25,7 +25,7 @@ impl PeerIncarnations {
     /// Restores the state from `notes`, which were persisted before this node started.
     pub(super) fn new(peers: Peers, notes: Notes) -> PeerIncarnations {
         let acknowledged = notes.into_iter().map(|(node, note)| {
-            peers.admit(node, note.start);
+            peers.admit(node, note.incarnation);
             (node, note.acknowledged)
         });
         let acknowledged = Arc::new(Mutex::new(acknowledged.collect()));
@@ -38,7 +38,7 @@ impl PeerIncarnations {
 
     /// Admits `incarnation` as the member's current process. If `is_restored` is set, the member's
     /// previous acknowledgements are discarded.
-    pub(super) fn admit(&self, node: NodeId, start: Incarnation, is_restored: bool) {
+    pub(super) fn admit(&self, node: NodeId, incarnation: Incarnation, is_restored: bool) {
         {
             let mut acknowledged = self.acknowledged.lock();
             let acknowledged = acknowledged.entry(node).or_default();
@@ -46,7 +46,7 @@ impl PeerIncarnations {
                 acknowledged.clear();
             }
         }
-        self.peers.admit(node, start);
+        self.peers.admit(node, incarnation);
         self.admissions.send_modify(|count| *count += 1);
     }
 
@@ -58,18 +58,18 @@ impl PeerIncarnations {
 
     /// Records the applied entries in a member's report. Applied entries are committed, so the
     /// member must never lose them.
-    pub(super) fn note(&self, report: &NodeReport) {
+    pub(super) fn record_report(&self, report: &NodeReport) {
         // Skip groups without a term, which version 0.1.0 does not report.
         let groups = report.groups.iter().filter(|group| group.applied_term > 0);
         let applied = |group: &GroupReport| LogId::new(group.applied_term, group.applied_index);
-        self.note_entries(
+        self.record_entries(
             report.node,
             groups.map(|group| (group.group, applied(group))),
         );
     }
 
     /// Records that the member has durably stored `entries` and all entries that precede them.
-    pub(super) fn note_entries(
+    pub(super) fn record_entries(
         &self,
         node: NodeId,
         entries: impl IntoIterator<Item = (GroupId, LogId)>,
@@ -93,10 +93,10 @@ impl PeerIncarnations {
         let mut acknowledged = self.acknowledged.lock();
         acknowledged.retain(|node, _| self.peers.admitted(*node).is_some());
         let notes = acknowledged.iter().filter_map(|(node, acknowledged)| {
-            let start = self.peers.admitted(*node)?;
+            let incarnation = self.peers.admitted(*node)?;
             let acknowledged = acknowledged.clone();
             let note = Note {
-                start,
+                incarnation,
                 acknowledged,
             };
             Some((*node, note))

@@ -24,15 +24,15 @@
 //!    all members may have been restored from backups taken at different times.
 
 mod admission;
+mod announcement;
 mod claims;
-mod keeper;
 mod members;
 mod notes;
+mod notes_writer;
 mod own_log;
 mod rejection;
 #[cfg(test)]
 mod testing;
-mod told;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -46,17 +46,17 @@ use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 
 pub(crate) use self::admission::{Admission, Admissions};
+pub(crate) use self::announcement::Announcement;
 pub(crate) use self::claims::Claims;
 pub use self::claims::RejectedPeer;
-pub use self::keeper::NotesKeeper;
 use self::members::PeerIncarnations;
 use self::notes::{Notes, read_notes};
+pub use self::notes_writer::NotesKeeper;
 use self::own_log::OwnLog;
 pub(crate) use self::rejection::IdentityConflict;
-use self::rejection::judge;
+use self::rejection::verify;
 #[cfg(test)]
-pub(crate) use self::testing::Past;
-pub(crate) use self::told::Told;
+pub(crate) use self::testing::DiskState;
 use super::report::NodeReport;
 
 /// Tracks and verifies the incarnations of all members, including this node. Cheap to clone.
@@ -89,10 +89,13 @@ impl Incarnations {
     }
 
     /// Returns the incarnation and participation state that this node reports in gossip.
-    pub fn told(&self) -> Option<Told> {
-        let start = self.peers.start()?;
-        let takes_part = self.admissions.takes_part();
-        Some(Told { start, takes_part })
+    pub fn announcement(&self) -> Option<Announcement> {
+        let incarnation = self.peers.incarnation()?;
+        let is_participating = self.admissions.is_participating();
+        Some(Announcement {
+            incarnation,
+            is_participating,
+        })
     }
 
     /// Waits until this node may participate in the cluster. Returns immediately if the node has no
@@ -102,7 +105,7 @@ impl Incarnations {
         others: &BTreeSet<NodeId>,
         progress: &watch::Sender<Option<String>>,
     ) {
-        if self.peers.start().is_some() {
+        if self.peers.incarnation().is_some() {
             self.admissions.settle(others, progress).await;
             self.claims.wake();
         }
@@ -110,12 +113,20 @@ impl Incarnations {
 
     /// Returns this node's decision about a caller that claims to be `node` and advertises
     /// `address`.
-    pub fn receive(&self, node: NodeId, told: Option<Told>, address: &str) -> Admission {
-        if self.peers.counts(node, told.map(|told| told.start)) {
-            return Admission::Fine;
+    pub fn admit_caller(
+        &self,
+        node: NodeId,
+        announcement: Option<Announcement>,
+        address: &str,
+    ) -> Admission {
+        if self.peers.accepts(
+            node,
+            announcement.map(|announcement| announcement.incarnation),
+        ) {
+            return Admission::Admitted;
         }
-        match told {
-            Some(told) => self.claims.hear(node, told, address.to_owned()),
+        match announcement {
+            Some(announcement) => self.claims.record(node, announcement, address.to_owned()),
             None => {
                 Admission::Rejected("it runs an older version than the cluster requires".to_owned())
             }
@@ -123,10 +134,10 @@ impl Incarnations {
     }
 
     /// Returns `true` if the process that responded as `node` needs no further identity check.
-    pub fn knows(&self, node: NodeId, told: Option<Told>) -> bool {
-        match told {
-            Some(told) => self.peers.admitted(node) == Some(told.start),
-            None => self.peers.counts(node, None),
+    pub fn is_verified(&self, node: NodeId, announcement: Option<Announcement>) -> bool {
+        match announcement {
+            Some(announcement) => self.peers.admitted(node) == Some(announcement.incarnation),
+            None => self.peers.accepts(node, None),
         }
     }
 
@@ -134,15 +145,15 @@ impl Incarnations {
     ///
     /// `recent` contains the entries that the member acknowledged to this node as its leader. The
     /// member may have stopped before it reported those entries in gossip.
-    pub fn acknowledged(&self, node: NodeId, lately: Vec<(GroupId, LogId)>) -> Vec<proto::EntryId> {
-        self.members.note_entries(node, lately);
+    pub fn acknowledged(&self, node: NodeId, recent: Vec<(GroupId, LogId)>) -> Vec<proto::EntryId> {
+        self.members.record_entries(node, recent);
         self.members.acknowledged(node)
     }
 
     /// Returns the first of `entries` that is missing from this node's log. A peer has recorded
     /// that this node acknowledged all of them.
-    pub async fn lacks(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
-        self.own_log.lacks(entries).await
+    pub async fn missing_entry(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
+        self.own_log.missing_entry(entries).await
     }
 
     /// Verifies the process that responded as `node`, given its incarnation and the first
@@ -151,29 +162,35 @@ impl Incarnations {
     pub fn check_peer(
         &self,
         node: NodeId,
-        told: Told,
-        lacks: Option<proto::EntryId>,
+        announcement: Announcement,
+        missing_entry: Option<proto::EntryId>,
     ) -> Result<(), IdentityConflict> {
-        let lacks = lacks.map(|entry| (GroupId(entry.group), entry.index));
+        let missing_entry = missing_entry.map(|entry| (GroupId(entry.group), entry.index));
         let known = self.peers.admitted(node);
-        let verdict = known.map_or(Ok(()), |known| judge(known, told.start, lacks));
-        let is_restored = verdict.is_err() && !self.own_log.has_served();
-        let verdict = if is_restored { Ok(()) } else { verdict };
-        self.claims.decide(node, told.start, &verdict);
-        if verdict.is_ok() && told.takes_part && known != Some(told.start) {
-            self.members.admit(node, told.start, is_restored);
+        let result = known.map_or(Ok(()), |known| {
+            verify(known, announcement.incarnation, missing_entry)
+        });
+        let is_restored = result.is_err() && !self.own_log.has_committed();
+        let result = if is_restored { Ok(()) } else { result };
+        self.claims.decide(node, announcement.incarnation, &result);
+        if result.is_ok()
+            && announcement.is_participating
+            && known != Some(announcement.incarnation)
+        {
+            self.members
+                .admit(node, announcement.incarnation, is_restored);
         }
-        verdict
+        result
     }
 
     /// Records the applied entries in the report of an admitted member.
-    pub fn note(&self, report: &NodeReport) {
-        self.members.note(report);
+    pub fn record_report(&self, report: &NodeReport) {
+        self.members.record_report(report);
     }
 
     /// Checks this node's own report for entries committed since startup.
-    pub fn note_own(&self, report: &NodeReport) {
-        self.own_log.note(report);
+    pub fn record_own_report(&self, report: &NodeReport) {
+        self.own_log.record_report(report);
     }
 
     /// Returns the state to persist for the other members.
@@ -185,7 +202,7 @@ impl Incarnations {
 impl fmt::Debug for Incarnations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Incarnations")
-            .field("own", &self.peers.start())
+            .field("own", &self.peers.incarnation())
             .finish_non_exhaustive()
     }
 }

@@ -25,7 +25,7 @@ pub(super) type Notes = BTreeMap<NodeId, Note>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     /// The member's admitted incarnation.
-    pub start: Incarnation,
+    pub incarnation: Incarnation,
     /// The last committed entry that the member has acknowledged in each group.
     pub acknowledged: BTreeMap<GroupId, LogId>,
 }
@@ -51,8 +51,8 @@ pub(super) fn read_notes<V: View>(store: &V) -> Result<Notes, StoreError> {
 pub(super) fn write_notes<S: Store>(store: &S, notes: &Notes) -> Result<(), StoreError> {
     let members = notes.iter().map(|(node, note)| proto::MemberNote {
         node: node.0,
-        start_count: note.start.count,
-        start_number: note.start.number,
+        boot_count: note.incarnation.count,
+        nonce: note.incarnation.number,
         acknowledged: encode_entries(&note.acknowledged),
     });
     let notes = proto::MemberNotes {
@@ -69,9 +69,9 @@ pub(super) fn write_notes<S: Store>(store: &S, notes: &Notes) -> Result<(), Stor
 impl From<proto::MemberNote> for Note {
     fn from(note: proto::MemberNote) -> Note {
         Note {
-            start: Incarnation {
-                count: note.start_count,
-                number: note.start_number,
+            incarnation: Incarnation {
+                count: note.boot_count,
+                number: note.nonce,
             },
             acknowledged: decode_entries(&note.acknowledged).collect(),
         }
@@ -106,7 +106,7 @@ mod tests {
     #[test]
     fn golden() {
         let note = Note {
-            start: Incarnation {
+            incarnation: Incarnation {
                 count: 3,
                 number: 5,
             },

@@ -36,9 +36,9 @@ impl<S: Store> NotesKeeper<S> {
             if notes == written {
                 continue;
             }
-            let (store, noted) = (self.store.clone(), notes.clone());
+            let (store, to_write) = (self.store.clone(), notes.clone());
             let write = move || -> Result<(), StoreError> {
-                write_notes(&store, &noted)?;
+                write_notes(&store, &to_write)?;
                 if has_admitted { store.flush() } else { Ok(()) }
             };
             match self.apply_on.run(write).await {

@@ -11,69 +11,72 @@ use squorum_types::GroupId;
 use super::notes::decode_entries;
 use crate::report::NodeReport;
 
-type Holds = dyn Fn(GroupId, LogId) -> bool + Send + Sync;
+type HasEntry = dyn Fn(GroupId, LogId) -> bool + Send + Sync;
 
 /// Answers the queries about this node's write-ahead log that identity checks require. Cheap to
 /// clone.
 #[derive(Clone)]
 pub(super) struct OwnLog {
-    holds: Arc<Holds>,
+    has_entry: Arc<HasEntry>,
     apply_on: ApplyOn,
     /// The last log index of each group when the node started.
-    ends: Arc<BTreeMap<GroupId, u64>>,
-    has_served: Arc<AtomicBool>,
+    last_indexes: Arc<BTreeMap<GroupId, u64>>,
+    has_committed: Arc<AtomicBool>,
 }
 
 impl OwnLog {
     pub(super) fn open<S: Store>(log: &Log, store: &S, apply_on: ApplyOn) -> OwnLog {
         let groups = log.groups().into_iter();
-        let ends = groups.filter_map(|group| Some((group, log.state(group).last?.index)));
-        let ends = ends.collect();
+        let last_indexes = groups.filter_map(|group| Some((group, log.state(group).last?.index)));
+        let last_indexes = last_indexes.collect();
         let (log, store) = (log.clone(), store.clone());
         // A read error can be ignored, because an unreadable log stops the node through a separate
         // path.
-        let holds = move |group, entry| holds_entry(group, entry, &log, &store).unwrap_or(true);
-        OwnLog::new(Arc::new(holds), apply_on, ends)
+        let has_entry = move |group, entry| holds_entry(group, entry, &log, &store).unwrap_or(true);
+        OwnLog::new(Arc::new(has_entry), apply_on, last_indexes)
     }
 
     pub(super) fn new(
-        holds: Arc<Holds>,
+        has_entry: Arc<HasEntry>,
         apply_on: ApplyOn,
-        ends: BTreeMap<GroupId, u64>,
+        last_indexes: BTreeMap<GroupId, u64>,
     ) -> OwnLog {
         OwnLog {
-            holds,
+            has_entry,
             apply_on,
-            ends: Arc::new(ends),
-            has_served: Arc::default(),
+            last_indexes: Arc::new(last_indexes),
+            has_committed: Arc::default(),
         }
     }
 
     /// Returns the first of `entries` that this node does not have.
-    pub(super) async fn lacks(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
+    pub(super) async fn missing_entry(
+        &self,
+        entries: Vec<proto::EntryId>,
+    ) -> Option<proto::EntryId> {
         if entries.is_empty() {
             return None;
         }
-        let holds = Arc::clone(&self.holds);
-        let look = move || {
+        let has_entry = Arc::clone(&self.has_entry);
+        let find_missing = move || {
             let mut entry_ids = decode_entries(&entries);
-            let lacking = entry_ids.position(|(group, entry)| !holds(group, entry))?;
-            entries.get(lacking).copied()
+            let missing = entry_ids.position(|(group, entry)| !has_entry(group, entry))?;
+            entries.get(missing).copied()
         };
-        self.apply_on.run(look).await
+        self.apply_on.run(find_missing).await
     }
 
     /// Checks this node's own report for entries committed since startup.
-    pub(super) fn note(&self, report: &NodeReport) {
-        let end = |group| self.ends.get(group).copied().unwrap_or(0);
+    pub(super) fn record_report(&self, report: &NodeReport) {
+        let end = |group| self.last_indexes.get(group).copied().unwrap_or(0);
         let mut groups = report.groups.iter();
         if groups.any(|group| group.applied_index > end(&group.group)) {
-            self.has_served.store(true, Ordering::Relaxed);
+            self.has_committed.store(true, Ordering::Relaxed);
         }
     }
 
     /// Returns `true` if the cluster has committed an entry since this node started.
-    pub(super) fn has_served(&self) -> bool {
-        self.has_served.load(Ordering::Relaxed)
+    pub(super) fn has_committed(&self) -> bool {
+        self.has_committed.load(Ordering::Relaxed)
     }
 }

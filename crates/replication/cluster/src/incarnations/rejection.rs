@@ -16,17 +16,17 @@ pub enum IdentityConflict {
         "its data directory is an old backup or a copy, and is missing entry {index} of \
          {group}, which the member had acknowledged"
     )]
-    LessLog { group: GroupId, index: u64 },
+    MissingEntry { group: GroupId, index: u64 },
     #[error("its data directory is a copy, and the original is running at {address}")]
-    Runs { address: String },
+    OriginalRunning { address: String },
 }
 
 /// Checks the `claimed` incarnation against `known`, the member's last admitted incarnation.
 /// `missing_entry` is the first entry that the member acknowledged and the claimant does not have.
-pub(super) fn judge(
+pub(super) fn verify(
     known: Incarnation,
     claimed: Incarnation,
-    lacks: Option<(GroupId, u64)>,
+    missing_entry: Option<(GroupId, u64)>,
 ) -> Result<(), IdentityConflict> {
     if claimed == known {
         return Ok(());
@@ -36,8 +36,8 @@ pub(super) fn judge(
     }
     // A copy's first incarnation has the same boot counter as the member's next one, so only the
     // log can distinguish them.
-    match lacks {
-        Some((group, index)) => Err(IdentityConflict::LessLog { group, index }),
+    match missing_entry {
+        Some((group, index)) => Err(IdentityConflict::MissingEntry { group, index }),
         None => Ok(()),
     }
 }
@@ -47,21 +47,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_goes_on_from_where_it_was_and_nobody_else_does() {
-        let start = |count, number| Incarnation { count, number };
-        let known = start(8, 1);
-        let lacks = Some((GroupId(1), 7));
-        assert_eq!(judge(known, known, lacks), Ok(()));
-        assert_eq!(judge(known, start(9, 2), None), Ok(()));
+    fn only_a_later_incarnation_with_a_complete_log_is_accepted() {
+        let incarnation = |count, number| Incarnation { count, number };
+        let known = incarnation(8, 1);
+        let missing_entry = Some((GroupId(1), 7));
+        assert_eq!(verify(known, known, missing_entry), Ok(()));
+        assert_eq!(verify(known, incarnation(9, 2), None), Ok(()));
         assert_eq!(
-            judge(known, start(8, 2), None),
+            verify(known, incarnation(8, 2), None),
             Err(IdentityConflict::Outdated)
         );
         assert_eq!(
-            judge(known, start(7, 2), None),
+            verify(known, incarnation(7, 2), None),
             Err(IdentityConflict::Outdated)
         );
-        let less = judge(known, start(9, 2), lacks).map_err(|rejection| rejection.to_string());
+        let less = verify(known, incarnation(9, 2), missing_entry)
+            .map_err(|rejection| rejection.to_string());
         assert!(less.is_err_and(|rejection| rejection.contains("missing entry 7 of shard-0")));
     }
 }

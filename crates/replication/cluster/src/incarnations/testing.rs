@@ -13,8 +13,8 @@ const GROUPS: u32 = 8;
 
 /// The simulated contents of a node's disk at startup.
 #[derive(Clone, Debug, Default)]
-pub struct Past {
-    pub start: Option<Incarnation>,
+pub struct DiskState {
+    pub incarnation: Option<Incarnation>,
     pub notes: Notes,
     /// The last log index of every group.
     pub log_end: u64,
@@ -23,16 +23,16 @@ pub struct Past {
 }
 
 impl Incarnations {
-    pub fn after(past: Past, peers: &Peers) -> Incarnations {
-        if let Some(start) = past.start {
-            peers.set_start(start);
+    pub fn after(disk_state: DiskState, peers: &Peers) -> Incarnations {
+        if let Some(incarnation) = disk_state.incarnation {
+            peers.set_start(incarnation);
         }
-        let ends = (0..GROUPS).map(|group| (GroupId(group), past.log_end));
+        let ends = (0..GROUPS).map(|group| (GroupId(group), disk_state.log_end));
         let ends = ends.collect();
-        let holds = Arc::new(move |_, _| !past.is_old);
+        let holds = Arc::new(move |_, _| !disk_state.is_old);
         Incarnations {
             peers: peers.clone(),
-            members: PeerIncarnations::new(peers.clone(), past.notes),
+            members: PeerIncarnations::new(peers.clone(), disk_state.notes),
             own_log: OwnLog::new(holds, ApplyOn::Caller, ends),
             claims: Claims::default(),
             admissions: Admissions::default(),

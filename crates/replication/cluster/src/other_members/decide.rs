@@ -25,7 +25,7 @@ pub(super) enum MemberReply {
     /// The requesting node has been removed from the cluster.
     Removed,
     /// The request failed for the given reason.
-    Nothing(String),
+    Failed(String),
 }
 
 /// Returns the newest of `records`, preferring records that list `node` as a member.
@@ -39,13 +39,13 @@ pub(super) fn newest(
 
 /// Checks the replies of the other members to determine whether the cluster is available without
 /// `node`. The error explains why the node is still needed, or why that could not be determined.
-pub(super) fn serve_without(
+pub(super) fn check_available_without(
     node: NodeId,
     record: &ClusterRecord,
-    answers: &[(Member, MemberReply)],
+    replies: &[(Member, MemberReply)],
 ) -> Result<(), String> {
-    let is_removal = |(_, answer): &(Member, MemberReply)| matches!(answer, MemberReply::Removed);
-    if answers.iter().any(is_removal) {
+    let is_removal = |(_, reply): &(Member, MemberReply)| matches!(reply, MemberReply::Removed);
+    if replies.iter().any(is_removal) {
         return Ok(());
     }
     if record.member(node).is_none() {
@@ -55,57 +55,63 @@ pub(super) fn serve_without(
         ));
     }
     let needed = majority(record.membership().active().count());
-    let counting = answers.iter();
-    let counting = counting.filter(|(member, _)| member.state == MemberState::Active);
-    let (mut serving, mut objections) = (0, Vec::new());
-    for (member, answer) in counting {
-        let objection = match answer {
-            MemberReply::Report(report) => objection(record, report, &heard(node, report, answers)),
-            MemberReply::Nothing(reason) => Some(format!("is not responding: {reason}")),
+    let voters = replies.iter();
+    let voters = voters.filter(|(member, _)| member.state == MemberState::Active);
+    let (mut serving, mut reasons) = (0, Vec::new());
+    for (member, reply) in voters {
+        let reason = match reply {
+            MemberReply::Report(report) => {
+                unavailability_reason(record, report, &reachable(node, report, replies))
+            }
+            MemberReply::Failed(reason) => Some(format!("is not responding: {reason}")),
             MemberReply::Removed => None,
         };
-        match objection {
-            Some(objection) => objections.push(format!("{} {objection}", member.address)),
+        match reason {
+            Some(reason) => reasons.push(format!("{} {reason}", member.address)),
             None => serving += 1,
         }
     }
     if serving >= needed {
         return Ok(());
     }
-    Err(match objections.is_empty() {
+    Err(match reasons.is_empty() {
         true => "the cluster has no other members".to_owned(),
-        false => objections.join("; "),
+        false => reasons.join("; "),
     })
 }
 
 /// Returns the members that the author of `report` can reach. `node` is excluded, because the
 /// report may predate its failure.
-fn heard(node: NodeId, report: &NodeReport, answers: &[(Member, MemberReply)]) -> BTreeSet<NodeId> {
-    let answered = answers.iter();
-    let answered = answered.filter(|(_, answer)| matches!(answer, MemberReply::Report(_)));
-    let mut heard = match report.hears.is_empty() {
-        true => answered.map(|(member, _)| member.node).collect(),
+fn reachable(
+    node: NodeId,
+    report: &NodeReport,
+    replies: &[(Member, MemberReply)],
+) -> BTreeSet<NodeId> {
+    let responded = replies.iter();
+    let responded = responded.filter(|(_, reply)| matches!(reply, MemberReply::Report(_)));
+    let mut reachable = match report.hears.is_empty() {
+        true => responded.map(|(member, _)| member.node).collect(),
         false => report.hears.clone(),
     };
-    heard.remove(&node);
-    heard
+    reachable.remove(&node);
+    reachable
 }
 
 /// Returns the reason that a member cannot serve requests with only the peers that it can reach, if
 /// any.
-fn objection(
+fn unavailability_reason(
     record: &ClusterRecord,
     report: &NodeReport,
-    heard: &BTreeSet<NodeId>,
+    reachable: &BTreeSet<NodeId>,
 ) -> Option<String> {
     let active = record.membership().active_set();
-    if active.intersection(heard).count() < majority(active.len()) {
+    if active.intersection(reachable).count() < majority(active.len()) {
         return Some("cannot reach a majority without this node".to_owned());
     }
     let is_led = |group: &GroupId| {
         let mut reports = report.groups.iter().filter(|report| report.group == *group);
         let leader = reports.next().and_then(|report| report.leader);
-        leader.is_some_and(|leader| heard.contains(&leader))
+        leader.is_some_and(|leader| reachable.contains(&leader))
     };
     let leaderless = record.groups().find(|group| !is_led(group))?;
     Some(format!("cannot reach a leader of {leaderless}"))
@@ -137,11 +143,11 @@ mod tests {
 
     /// Returns the report of a member that can reach the given nodes. The last of those nodes leads
     /// all groups.
-    fn report(node: u64, hears: &[u64]) -> MemberReply {
-        let hears: Vec<_> = hears.iter().copied().map(NodeId).collect();
+    fn report(node: u64, reachable: &[u64]) -> MemberReply {
+        let reachable: Vec<_> = reachable.iter().copied().map(NodeId).collect();
         let group = |group| GroupReport {
             group: GroupId(group),
-            leader: hears.last().copied(),
+            leader: reachable.last().copied(),
             term: 1,
             applied_index: 1,
             applied_term: 1,
@@ -161,7 +167,7 @@ mod tests {
             has_started: true,
             feature_level: 2,
             stored_feature_level: 2,
-            hears: hears.into_iter().collect(),
+            hears: reachable.into_iter().collect(),
             usable_bytes: None,
             state_failure: None,
             rejected: Vec::new(),
@@ -172,46 +178,49 @@ mod tests {
         }))
     }
 
-    fn silence() -> MemberReply {
-        MemberReply::Nothing("refused".to_owned())
+    fn failure() -> MemberReply {
+        MemberReply::Failed("refused".to_owned())
     }
 
     /// Evaluates the replies of members 2 and up. Returns the error message, or an empty string if
     /// the cluster is available without member 1.
-    fn judged(record: &ClusterRecord, answers: &[MemberReply]) -> String {
+    fn evaluate(record: &ClusterRecord, replies: &[MemberReply]) -> String {
         let others = record.members.iter().filter(|member| member.node != NODE);
-        let answers: Vec<_> = others.cloned().zip(answers.iter().cloned()).collect();
-        let judged = serve_without(NODE, record, &answers);
-        judged.err().unwrap_or_default()
+        let replies: Vec<_> = others.cloned().zip(replies.iter().cloned()).collect();
+        let evaluate = check_available_without(NODE, record, &replies);
+        evaluate.err().unwrap_or_default()
     }
 
     #[test]
-    fn a_majority_of_all_members_must_serve_without_the_node() {
+    fn a_majority_must_be_available_without_the_node() {
         let (second, third) = (report(2, &[2, 3]), report(3, &[2, 3]));
-        assert_eq!(judged(&record(3), &[second.clone(), third]), "");
-        let alone = judged(&record(3), &[second, silence()]);
+        assert_eq!(evaluate(&record(3), &[second.clone(), third]), "");
+        let alone = evaluate(&record(3), &[second, failure()]);
         assert_eq!(alone, "node3:9326 is not responding: refused");
-        assert!(judged(&record(2), &[report(2, &[2])]).contains("cannot reach a majority"));
-        assert_eq!(judged(&record(1), &[]), "the cluster has no other members");
+        assert!(evaluate(&record(2), &[report(2, &[2])]).contains("cannot reach a majority"));
+        assert_eq!(
+            evaluate(&record(1), &[]),
+            "the cluster has no other members"
+        );
         let all = [2, 3, 4, 5].map(|node| report(node, &[2, 3, 4, 5]));
-        let with_silence = |count| [&all[..count], &[silence(), silence()]].concat();
-        assert_eq!(judged(&record(5), &with_silence(3)), "");
-        assert_ne!(judged(&record(5), &with_silence(2)), "");
+        let with_failures = |count| [&all[..count], &[failure(), failure()]].concat();
+        assert_eq!(evaluate(&record(5), &with_failures(3)), "");
+        assert_ne!(evaluate(&record(5), &with_failures(2)), "");
     }
 
     /// The node has only just failed, so reports still list it, while another member may have been
     /// down for a long time.
     #[test]
-    fn who_counts_on_the_node_does_not_serve_without_it() {
+    fn a_member_that_depends_on_the_node_is_not_available_without_it() {
         let third = report(3, &[1, 2, 3]);
-        let judged = |second| judged(&record(3), &[second, third.clone()]);
-        assert_eq!(judged(report(2, &[1, 2, 3])), "");
-        assert!(judged(report(2, &[1, 2])).contains("cannot reach a majority"));
-        assert!(judged(report(2, &[2, 3, 1])).contains("cannot reach a leader of meta"));
+        let evaluate = |second| evaluate(&record(3), &[second, third.clone()]);
+        assert_eq!(evaluate(report(2, &[1, 2, 3])), "");
+        assert!(evaluate(report(2, &[1, 2])).contains("cannot reach a majority"));
+        assert!(evaluate(report(2, &[2, 3, 1])).contains("cannot reach a leader of meta"));
     }
 
     #[test]
-    fn a_member_of_the_first_release_is_believed_with_those_who_answer() {
+    fn a_first_release_member_is_assumed_to_reach_all_responders() {
         let older = |node| match report(node, &[2, 3]) {
             MemberReply::Report(report) => MemberReply::Report(Box::new(NodeReport {
                 hears: BTreeSet::new(),
@@ -219,29 +228,29 @@ mod tests {
             })),
             other => other,
         };
-        assert_eq!(judged(&record(3), &[older(2), older(3)]), "");
-        assert!(judged(&record(3), &[older(2), silence()]).contains("cannot reach a majority"));
+        assert_eq!(evaluate(&record(3), &[older(2), older(3)]), "");
+        assert!(evaluate(&record(3), &[older(2), failure()]).contains("cannot reach a majority"));
     }
 
     #[test]
-    fn members_that_do_not_know_the_node_say_nothing_unless_it_was_removed() {
+    fn an_unlisted_node_is_unneeded_only_if_it_was_removed() {
         let mut record = record(3);
         record.members.remove(0);
         let third = report(3, &[2, 3]);
-        assert_ne!(judged(&record, &[report(2, &[2, 3]), third.clone()]), "");
-        assert_eq!(judged(&record, &[MemberReply::Removed, third]), "");
+        assert_ne!(evaluate(&record, &[report(2, &[2, 3]), third.clone()]), "");
+        assert_eq!(evaluate(&record, &[MemberReply::Removed, third]), "");
     }
 
     #[test]
-    fn members_on_their_way_do_not_count() {
+    fn joining_members_are_not_counted() {
         let mut record = record(3);
         let both = [2, 3].map(|node| report(node, &[2, 3]));
         record.members[2].state = MemberState::Joining;
-        assert_ne!(judged(&record, &both), "");
+        assert_ne!(evaluate(&record, &both), "");
     }
 
     #[test]
-    fn the_newest_record_that_names_the_node_counts() {
+    fn the_newest_record_that_lists_the_node_is_used() {
         let newer = |members, membership_version| ClusterRecord {
             membership_version,
             ..record(members)

@@ -15,9 +15,9 @@ use squorum_peer::{Dialer, Peers};
 use squorum_proto::cluster as proto;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
-use self::decide::{MemberReply, newest, serve_without};
-use super::bootstrap::introduction_of;
-use super::gossip::{GossipError, report_of};
+use self::decide::{MemberReply, check_available_without, newest};
+use super::bootstrap::request_introduction;
+use super::gossip::{GossipError, request_report};
 use super::{ClusterRecord, Seeds, Stage};
 
 /// A client that queries the other members of a cluster on behalf of a node that is not running.
@@ -51,18 +51,19 @@ impl OtherMembers {
         self.peers.set_cluster(record.cluster_id.0);
         let node = self.peers.node();
         let others = record.members.iter().filter(|member| member.node != node);
-        let asked = others.map(async |member| (member.clone(), self.ask(member).await));
-        serve_without(node, &record, &join_all(asked).await)
+        let requests = others.map(async |member| (member.clone(), self.query_member(member).await));
+        check_available_without(node, &record, &join_all(requests).await)
     }
 
     /// Fetches the newest cluster record from the seeds.
     async fn record(&self) -> Result<ClusterRecord, String> {
         let seeds = self.seeds.addresses().iter();
         let others = seeds.filter(|seed| **seed != self.address);
-        let asked = others.map(async |seed| (seed, introduction_of(&self.peers, seed).await));
+        let requests =
+            others.map(async |seed| (seed, request_introduction(&self.peers, seed).await));
         let (mut records, mut reasons) = (Vec::new(), Vec::new());
-        for (seed, answer) in join_all(asked).await {
-            let introduction = match answer {
+        for (seed, reply) in join_all(requests).await {
+            let introduction = match reply {
                 Ok(introduction) => introduction,
                 Err(error) => {
                     reasons.push(format!("{seed} is not responding: {error}"));
@@ -80,7 +81,7 @@ impl OtherMembers {
         newest(self.peers.node(), records).ok_or_else(|| reasons.join("; "))
     }
 
-    async fn ask(&self, member: &Member) -> MemberReply {
+    async fn query_member(&self, member: &Member) -> MemberReply {
         let (node, own) = (member.node, self.peers.node());
         // An address obtained from a seed is more recent than the address in the record.
         if self.peers.address(node).is_none() {
@@ -92,10 +93,10 @@ impl OtherMembers {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             ..proto::NodeReport::default()
         };
-        match report_of(&self.peers, node, report).await {
+        match request_report(&self.peers, node, report).await {
             Ok(report) => MemberReply::Report(Box::new(report)),
-            Err(GossipError::Call(error)) if error.says_removed(own) => MemberReply::Removed,
-            Err(error) => MemberReply::Nothing(error.to_string()),
+            Err(GossipError::Call(error)) if error.reports_removal_of(own) => MemberReply::Removed,
+            Err(error) => MemberReply::Failed(error.to_string()),
         }
     }
 }

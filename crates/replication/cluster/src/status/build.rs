@@ -31,7 +31,7 @@ pub struct StatusInput<'a> {
 }
 
 /// The state of a Raft group, combined from the reports of its replicas.
-pub(super) struct GroupSituation<'a> {
+pub(super) struct ObservedGroup<'a> {
     pub(super) group: GroupId,
     /// The group's leader, if it is alive.
     pub(super) leader: Option<NodeId>,
@@ -60,8 +60,8 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
     let groups = input.record.groups();
     let groups: Vec<_> = groups.map(|group| observed_group(input, group)).collect();
     let findings = findings(input, &groups);
-    let served = groups.iter().any(|group| group.leader.is_some());
-    let verdict = if !has_majority(input) || !served {
+    let server = groups.iter().any(|group| group.leader.is_some());
+    let health = if !has_majority(input) || !server {
         ClusterHealth::NoQuorum
     } else if findings.iter().any(|f| f.severity > Severity::Info) {
         ClusterHealth::Degraded
@@ -74,7 +74,7 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
         this_node: Some(input.this_node.to_string()),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         feature_level: Some(input.feature_levels.lowest),
-        health: verdict,
+        health,
         nodes: members
             .map(|member| node_status(input, member, &groups))
             .collect(),
@@ -85,24 +85,28 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
 }
 
 pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
-    alive_count(input) >= majority(counting(input).count())
+    alive_count(input) >= majority(active_members(input).count())
 }
 
 /// Returns `true` if the cluster has a majority without `member`, which is required to replace that
 /// member.
 pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
-    let others = counting(input).filter(|other| other.is_alive && other.node != member);
-    others.count() >= majority(counting(input).count())
+    let others = active_members(input).filter(|other| other.is_alive && other.node != member);
+    others.count() >= majority(active_members(input).count())
 }
 
 /// Returns the active members, which are the only ones that count toward a majority.
-pub(super) fn counting<'a>(input: &StatusInput<'a>) -> impl Iterator<Item = &'a ObservedMember> {
-    input.members.iter().filter(|member| member.counts)
+pub(super) fn active_members<'a>(
+    input: &StatusInput<'a>,
+) -> impl Iterator<Item = &'a ObservedMember> {
+    input.members.iter().filter(|member| member.is_active)
 }
 
 /// Returns the number of active members that are alive.
 pub(super) fn alive_count(input: &StatusInput<'_>) -> usize {
-    counting(input).filter(|member| member.is_alive).count()
+    active_members(input)
+        .filter(|member| member.is_alive)
+        .count()
 }
 
 /// Returns a member's address for display, or an empty string if the address is unknown.
@@ -119,7 +123,7 @@ pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
 
 /// Combines the members' reports for `group`. The leader is taken from the live replica with the
 /// highest term.
-fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation<'a> {
+fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<'a> {
     let report = |member: &'a ObservedMember| {
         let report = member.report.as_deref()?;
         report.groups.iter().find(|report| report.group == group)
@@ -136,7 +140,7 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation
     let is_alive = |node: &NodeId| input.members.iter().any(|m| m.node == *node && m.is_alive);
     let leader = newest.and_then(|report| report.leader).filter(is_alive);
     let known = replicas.iter().filter_map(|(_, report)| *report);
-    GroupSituation {
+    ObservedGroup {
         group,
         leader,
         term: newest.map_or(0, |report| report.term),
@@ -148,7 +152,7 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation
 fn node_status(
     input: &StatusInput<'_>,
     member: &ObservedMember,
-    groups: &[GroupSituation<'_>],
+    groups: &[ObservedGroup<'_>],
 ) -> NodeStatus {
     let leads = groups
         .iter()
@@ -172,7 +176,7 @@ fn node_status(
         },
         membership: membership_status(input.membership, member.node),
         replaces: replaces.map(|node| node.to_string()),
-        last_heard_ms: member.last_heard.map(as_ms),
+        last_heard_ms: member.last_seen.map(as_ms),
         version: report.map(|report| report.version.clone()),
         leads: leads.count() as u32,
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
@@ -196,7 +200,7 @@ fn waiting(candidate: &JoiningNode) -> WaitingNode {
     }
 }
 
-fn group_status(group: &GroupSituation<'_>) -> GroupStatus {
+fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
     let voters = group.voters();
     let replicas = group.replicas.iter().map(|(member, report)| {
         let digest = report.and_then(|report| report.latest_digest);
@@ -217,7 +221,7 @@ fn group_status(group: &GroupSituation<'_>) -> GroupStatus {
     }
 }
 
-impl GroupSituation<'_> {
+impl ObservedGroup<'_> {
     /// Returns the voters according to the leader or, without a leader, the replica with the
     /// highest applied index.
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {

@@ -6,7 +6,8 @@ use squorum_meta::{Member, MemberState};
 use squorum_types::NodeId;
 
 use super::build::{
-    GroupSituation, StatusInput, address, alive_count, counting, has_majority, has_majority_without,
+    ObservedGroup, StatusInput, active_members, address, alive_count, has_majority,
+    has_majority_without,
 };
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
 use super::{Finding, FindingKind, Severity};
@@ -31,7 +32,7 @@ const RESTORE_MAJORITY: &str = "Start the unreachable members with their data di
 ///
 /// While the cluster has no majority, no finding recommends changing the membership or discarding
 /// data.
-pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Vec<Finding> {
+pub(super) fn findings(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Vec<Finding> {
     let members = input.members.iter();
     let mut findings: Vec<_> = members
         .clone()
@@ -41,24 +42,24 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -
     findings.extend(cut_off(input));
     findings.extend(leaderless(input, groups));
     findings.extend(groups.iter().flat_map(|group| lagging(input, group)));
-    findings.extend(groups.iter().filter_map(|group| differing(input, group)));
+    findings.extend(groups.iter().filter_map(|group| diverged(input, group)));
     findings.extend(wrong_clocks(input));
     findings.extend(
         members
             .clone()
-            .filter_map(|member| unwritten_state(input, member)),
+            .filter_map(|member| state_write_failure(input, member)),
     );
     findings.extend(members.filter_map(|member| full_disk(input, member)));
     findings.extend(several_versions(input));
     findings.extend(upgrade(input).filter(|_| has_majority(input)));
-    findings.extend(comings_and_goings(input, groups));
+    findings.extend(membership_changes(input, groups));
     findings.extend(
         input
             .waiting
             .iter()
             .map(|candidate| waiting(input, candidate)),
     );
-    findings.extend(refused_nodes(input));
+    findings.extend(rejected_nodes(input));
     // The sort is stable, so findings of equal severity keep the order above.
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     findings
@@ -66,7 +67,7 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -
 
 fn unreachable(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
     let (node, address) = (input.names.label(member.node), address(input, member.node));
-    let spare = alive_count(input).saturating_sub(majority(counting(input).count()));
+    let spare = alive_count(input).saturating_sub(majority(active_members(input).count()));
     let consequence = match spare {
         0 if has_majority(input) => {
             "The cluster is available, but cannot tolerate another failure."
@@ -74,7 +75,7 @@ fn unreachable(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
         0 => "The cluster has lost its majority.",
         _ => "The cluster is available and can tolerate another failure.",
     };
-    let since = match member.last_heard {
+    let since = match member.last_seen {
         Some(silence) => format!("for {} s", silence.as_secs()),
         None => "since this node started".to_owned(),
     };
@@ -100,7 +101,7 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     if has_majority(input) {
         return None;
     }
-    let all = counting(input).count();
+    let all = active_members(input).count();
     let (alive, needed) = (alive_count(input), majority(all));
     Some(Finding::new(
         FindingKind::NoQuorum,
@@ -111,7 +112,7 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
 }
 
 /// Returns a finding for each member that is joining or leaving the cluster.
-fn comings_and_goings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Vec<Finding> {
+fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Vec<Finding> {
     let finding = |member: &Member| {
         let node = input.names.label(member.node);
         let (kind, change) = match (member.state, member.replaces) {
@@ -125,7 +126,7 @@ fn comings_and_goings(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) ->
             }
             (_, None) => (FindingKind::NodeJoining, "joining the cluster".to_owned()),
         };
-        let is_voter = |group: &&GroupSituation<'_>| group.voters().contains(&member.node);
+        let is_voter = |group: &&ObservedGroup<'_>| group.voters().contains(&member.node);
         let (voting, all) = (groups.iter().filter(is_voter).count(), groups.len());
         Some(Finding::new(
             kind,
@@ -173,25 +174,25 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
             "The node used to be member {}, but has lost its data.",
             input.names.label(lost)
         ),
-        None => "The node started with an empty data directory.".to_owned(),
+        None => "The node's data directory was empty when it started.".to_owned(),
     };
     let what = format!("node {node} at {} is waiting to join", candidate.address);
     Finding::new(FindingKind::NodeWaitingToJoin, what, why, next_step)
 }
 
 /// Returns one finding per rejected node, even if several members have rejected it.
-fn refused_nodes(input: &StatusInput<'_>) -> Vec<Finding> {
+fn rejected_nodes(input: &StatusInput<'_>) -> Vec<Finding> {
     let alive = input.members.iter().filter(|member| member.is_alive);
     let reports = alive.filter_map(|member| member.report.as_deref());
     let rejected = reports.flat_map(|report| &report.rejected);
     let rejected: BTreeMap<_, _> = rejected
         .map(|rejected| ((rejected.node, &rejected.address), rejected))
         .collect();
-    let finding = |rejected| refused_node(input, rejected);
+    let finding = |rejected| rejected_node(input, rejected);
     rejected.into_values().map(finding).collect()
 }
 
-fn refused_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
+fn rejected_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
     let (node, address) = (input.names.label(rejected.node), &rejected.address);
     let next_step = if has_majority(input) {
         format!(
@@ -214,7 +215,7 @@ fn refused_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
 
 /// Returns a single finding for all groups without a leader, because the loss of a majority affects
 /// every group.
-fn leaderless(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Option<Finding> {
+fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<Finding> {
     let names = groups.iter().filter(|group| group.leader.is_none());
     let names: Vec<_> = names.map(|group| group.group.to_string()).collect();
     let what = match &names[..] {
@@ -240,7 +241,7 @@ fn leaderless(input: &StatusInput<'_>, groups: &[GroupSituation<'_>]) -> Option<
 
 /// Returns a finding for each replica of `group` that is far behind. Unreachable members are skipped
 /// because they already have a finding.
-fn lagging(input: &StatusInput<'_>, group: &GroupSituation<'_>) -> Vec<Finding> {
+fn lagging(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Vec<Finding> {
     let replicas = group.replicas.iter();
     let alive = replicas.filter(|(member, _)| member.is_alive);
     let lags = alive.filter_map(|(member, report)| Some((member, group.lag_entries((*report)?))));
@@ -258,7 +259,7 @@ fn lagging(input: &StatusInput<'_>, group: &GroupSituation<'_>) -> Vec<Finding> 
 }
 
 /// Returns a finding if two replicas of `group` have different digests at the same log index.
-fn differing(input: &StatusInput<'_>, group: &GroupSituation<'_>) -> Option<Finding> {
+fn diverged(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Option<Finding> {
     let mut first = BTreeMap::new();
     for (member, report) in &group.replicas {
         for at in report.iter().flat_map(|report| &report.fixed_digests) {
@@ -309,8 +310,8 @@ fn wrong_clocks(input: &StatusInput<'_>) -> Vec<Finding> {
         .iter()
         .filter_map(|(member, (offset_ms, uncertainty_ms))| {
             let off_ms = offset_ms.saturating_sub(*median_ms);
-            let surely_ms = off_ms.unsigned_abs().saturating_sub(*uncertainty_ms);
-            (surely_ms > CLOCK_OFFSET_MS_MAX).then(|| wrong_clock(input, member.node, off_ms))
+            let minimum_ms = off_ms.unsigned_abs().saturating_sub(*uncertainty_ms);
+            (minimum_ms > CLOCK_OFFSET_MS_MAX).then(|| wrong_clock(input, member.node, off_ms))
         });
     wrong.collect()
 }
@@ -333,7 +334,7 @@ fn wrong_clock(input: &StatusInput<'_>, node: NodeId, off_ms: i64) -> Finding {
 
 /// Returns a finding if a member cannot flush its state store. Such a member keeps running until the
 /// next write to its state, and then exits.
-fn unwritten_state(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
+fn state_write_failure(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
     let report = member.report.as_ref().filter(|_| member.is_alive)?;
     let failure = report.state_failure.as_ref()?;
     let node = input.names.label(member.node);

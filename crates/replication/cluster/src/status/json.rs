@@ -39,7 +39,7 @@ with_legacy_name!(leader_count, leads, u32);
 with_legacy_name!(is_voter, votes, bool);
 with_legacy_name!(applied_index, applied, Option<u64>);
 
-/// Maps the overall health to the JSON field `health` and to the legacy field `verdict`, which uses
+/// Maps the overall health to the JSON field `health` and to the legacy field `health`, which uses
 /// different values.
 pub(super) mod health {
     use serde::de::Error;

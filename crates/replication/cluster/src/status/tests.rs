@@ -21,7 +21,7 @@ const GIB: u64 = 1 << 30;
 
 /// A healthy cluster with three nodes and two groups. Node 1 leads the metadata group, and node 2
 /// leads the shard.
-struct Scene {
+struct Scenario {
     record: ClusterRecord,
     membership: ClusterMembership,
     waiting: Vec<JoiningNode>,
@@ -30,8 +30,8 @@ struct Scene {
     meta_level: u32,
 }
 
-impl Scene {
-    fn new() -> Scene {
+impl Scenario {
+    fn new() -> Scenario {
         let membership = membership_of(1..=3);
         let record = ClusterRecord {
             cluster_id: ClusterId([1; 16]),
@@ -44,16 +44,16 @@ impl Scene {
         };
         let members = [1, 2, 3].map(|node| ObservedMember {
             node: NodeId(node),
-            counts: true,
+            is_active: true,
             is_alive: true,
-            last_heard: Some(Duration::from_millis(100)),
+            last_seen: Some(Duration::from_millis(100)),
             report: Some(Arc::new(report(node))),
             clock_offset: (node != 1).then_some(ClockOffset {
                 offset_ms: node as i64,
                 uncertainty_ms: 2,
             }),
         });
-        Scene {
+        Scenario {
             record,
             membership,
             waiting: Vec::new(),
@@ -77,10 +77,10 @@ impl Scene {
         change(Arc::make_mut(report));
     }
 
-    fn silence(&mut self, node: u64) {
+    fn make_unreachable(&mut self, node: u64) {
         let member = self.member(node);
         member.is_alive = false;
-        member.last_heard = Some(Duration::from_secs(12));
+        member.last_seen = Some(Duration::from_secs(12));
     }
 
     fn status(&self) -> ClusterStatus {
@@ -108,9 +108,9 @@ impl Scene {
     /// Asserts that the cluster has the given health and exactly one finding, and returns that
     /// finding.
     #[track_caller]
-    fn finding(&self, verdict: ClusterHealth) -> Finding {
+    fn finding(&self, health: ClusterHealth) -> Finding {
         let status = self.status();
-        assert_eq!(status.health, verdict, "{status:?}");
+        assert_eq!(status.health, health, "{status:?}");
         assert_eq!(status.findings.len(), 1, "{:?}", status.findings);
         status.findings[0].clone()
     }
@@ -163,8 +163,8 @@ fn report(node: u64) -> NodeReport {
 }
 
 #[test]
-fn a_cluster_that_is_well_has_no_findings() {
-    let status = Scene::new().status();
+fn a_healthy_cluster_has_no_findings() {
+    let status = Scenario::new().status();
     assert_eq!(
         (status.health, &status.findings[..]),
         (ClusterHealth::Healthy, &[][..])
@@ -183,10 +183,10 @@ fn a_cluster_that_is_well_has_no_findings() {
 
 /// Scripts depend on these field names and values.
 #[test]
-fn the_words_in_json_stay_as_they_are() {
-    let mut scene = Scene::new();
-    scene.silence(3);
-    let json = serde_json::to_value(scene.status()).unwrap();
+fn json_names_and_values_are_stable() {
+    let mut scenario = Scenario::new();
+    scenario.make_unreachable(3);
+    let json = serde_json::to_value(scenario.status()).unwrap();
     assert_eq!(json["cluster_id"], "01010101010101010101010101010101");
     assert_eq!(json["this_node"], "0000000000000001");
     assert_eq!(json["verdict"], "degraded");
@@ -212,7 +212,7 @@ fn health_is_serialized_under_both_names() {
     ] {
         let status = ClusterStatus {
             health,
-            ..Scene::new().status()
+            ..Scenario::new().status()
         };
         let mut json = serde_json::to_value(&status).unwrap();
         assert_eq!(json["health"], current);
@@ -228,7 +228,7 @@ fn health_is_serialized_under_both_names() {
 
 #[test]
 fn renamed_fields_are_also_serialized_under_their_legacy_names() {
-    let json = serde_json::to_value(Scene::new().status()).unwrap();
+    let json = serde_json::to_value(Scenario::new().status()).unwrap();
     let (node, replica) = (&json["nodes"][1], &json["groups"][1]["replicas"][0]);
     for (object, current, legacy, value) in [
         (node, "last_seen_ms", "last_heard_ms", json!(100)),
@@ -292,18 +292,18 @@ fn findings_use_a_name_only_if_it_works_in_a_command() {
         ("a b", ID),
         ("00000000000000ff", ID),
     ] {
-        let mut scene = Scene::new();
-        scene.change(2, |report| report.name = "shared".to_owned());
-        scene.change(3, |report| report.name = name.to_owned());
-        scene.silence(3);
-        let finding = scene.finding(ClusterHealth::Degraded);
+        let mut scenario = Scenario::new();
+        scenario.change(2, |report| report.name = "shared".to_owned());
+        scenario.change(3, |report| report.name = name.to_owned());
+        scenario.make_unreachable(3);
+        let finding = scenario.finding(ClusterHealth::Degraded);
         assert_eq!(
             finding.what,
             format!("node {label} at moved:1 is unreachable")
         );
         let command = format!("`squorum node replace {label}`");
         assert!(finding.next_step.contains(&command), "{finding:?}");
-        let names = NodeNames::new(&scene.members, &scene.membership);
+        let names = NodeNames::new(&scenario.members, &scenario.membership);
         assert_eq!(
             names.replace_ids(&format!("node {ID}")),
             format!("node {label}")
@@ -312,41 +312,41 @@ fn findings_use_a_name_only_if_it_works_in_a_command() {
 }
 
 #[test]
-fn one_node_of_three_may_be_missing() {
-    let mut scene = Scene::new();
-    scene.silence(3);
-    let finding = scene.finding(ClusterHealth::Degraded);
+fn one_unreachable_node_of_three_is_a_warning() {
+    let mut scenario = Scenario::new();
+    scenario.make_unreachable(3);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Warning);
     assert!(finding.what.contains("0000000000000003 at moved:1"));
     assert!(finding.why.contains("12 s") && finding.why.contains("cannot tolerate another"));
 }
 
 #[test]
-fn a_leader_that_is_gone_leads_no_more() {
-    let mut scene = Scene::new();
-    scene.silence(2);
-    let status = scene.status();
+fn an_unreachable_leader_is_not_shown_as_leader() {
+    let mut scenario = Scenario::new();
+    scenario.make_unreachable(2);
+    let status = scenario.status();
     assert_eq!(status.health, ClusterHealth::Degraded);
     assert_eq!(status.groups[1].leader, None);
     assert!(status.findings[0].what.contains("shard-0 has no leader"));
     // The remaining nodes elect a new leader, and the report with the higher term takes precedence.
-    scene.change(3, |report| {
+    scenario.change(3, |report| {
         report.groups[1].term = 4;
         report.groups[1].leader = Some(NodeId(3));
     });
-    let status = scene.status();
+    let status = scenario.status();
     assert_eq!(status.groups[1].leader.as_deref(), Some("0000000000000003"));
     assert_eq!(status.groups[1].term, 4);
     assert_eq!(status.findings.len(), 1);
 }
 
 #[test]
-fn without_a_majority_nothing_is_well() {
-    let mut scene = Scene::new();
-    scene.silence(2);
-    scene.silence(3);
-    scene.member(3).last_heard = None;
-    let status = scene.status();
+fn without_a_majority_all_findings_are_critical() {
+    let mut scenario = Scenario::new();
+    scenario.make_unreachable(2);
+    scenario.make_unreachable(3);
+    scenario.member(3).last_seen = None;
+    let status = scenario.status();
     assert_eq!(status.health, ClusterHealth::NoQuorum);
     let all = status.findings.iter();
     assert!(
@@ -355,10 +355,10 @@ fn without_a_majority_nothing_is_well() {
     );
     let advice = &status.findings[0].next_step;
     assert!(all.clone().all(|finding| finding.next_step == *advice));
-    let whats: Vec<_> = all.map(|finding| finding.what.as_str()).collect();
+    let summaries: Vec<_> = all.map(|finding| finding.what.as_str()).collect();
     assert!(
-        whats.contains(&"this node cannot reach a majority of the cluster"),
-        "{whats:?}"
+        summaries.contains(&"this node cannot reach a majority of the cluster"),
+        "{summaries:?}"
     );
     assert!(
         status.findings[1]
@@ -369,28 +369,28 @@ fn without_a_majority_nothing_is_well() {
 
 /// A cluster in which no group has a leader is unavailable even if all members are reachable.
 #[test]
-fn no_leader_anywhere_is_no_quorum() {
-    let mut scene = Scene::new();
+fn a_cluster_without_any_leader_is_unavailable() {
+    let mut scenario = Scenario::new();
     for node in 1..=3 {
-        scene.change(node, |report| {
+        scenario.change(node, |report| {
             report.groups.iter_mut().for_each(|g| g.leader = None)
         });
     }
-    let finding = scene.finding(ClusterHealth::NoQuorum);
+    let finding = scenario.finding(ClusterHealth::NoQuorum);
     assert_eq!(finding.what, "Raft groups meta, shard-0 have no leader");
 }
 
 #[test]
 fn a_replica_far_behind_is_a_finding() {
-    let mut scene = Scene::new();
-    scene.change(2, |report| report.groups[1].last_log_index = 7_001);
-    assert_eq!(scene.status().health, ClusterHealth::Healthy);
-    scene.change(2, |report| {
+    let mut scenario = Scenario::new();
+    scenario.change(2, |report| report.groups[1].last_log_index = 7_001);
+    assert_eq!(scenario.status().health, ClusterHealth::Healthy);
+    scenario.change(2, |report| {
         report.groups[1].applied_index = 7_002;
         report.groups[1].last_log_index = 7_004;
     });
-    scene.change(1, |report| report.groups[1].applied_index = 7_000);
-    let finding = scene.finding(ClusterHealth::Degraded);
+    scenario.change(1, |report| report.groups[1].applied_index = 7_000);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert!(
         finding
             .what
@@ -399,9 +399,9 @@ fn a_replica_far_behind_is_a_finding() {
         finding.what
     );
     // The lag of an unreachable node is not reported separately.
-    scene.silence(3);
+    scenario.make_unreachable(3);
     assert!(
-        scene
+        scenario
             .finding(ClusterHealth::Degraded)
             .what
             .contains("unreachable")
@@ -409,27 +409,27 @@ fn a_replica_far_behind_is_a_finding() {
 }
 
 #[test]
-fn whose_clock_is_wrong_is_judged_by_the_median() {
-    let mut scene = Scene::new();
+fn clocks_are_compared_with_the_median() {
+    let mut scenario = Scenario::new();
     let offset = |offset_ms, uncertainty_ms| {
         Some(ClockOffset {
             offset_ms,
             uncertainty_ms,
         })
     };
-    scene.member(3).clock_offset = offset(-1_400, 500);
-    assert_eq!(scene.status().health, ClusterHealth::Healthy);
-    scene.member(3).clock_offset = offset(-1_400, 5);
-    let finding = scene.finding(ClusterHealth::Degraded);
+    scenario.member(3).clock_offset = offset(-1_400, 500);
+    assert_eq!(scenario.status().health, ClusterHealth::Healthy);
+    scenario.member(3).clock_offset = offset(-1_400, 5);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert!(
         finding.what.contains("0000000000000003 is 1400 ms behind"),
         "{}",
         finding.what
     );
     // In this case, the local clock is the wrong one.
-    scene.member(2).clock_offset = offset(60_000, 5);
-    scene.member(3).clock_offset = offset(60_010, 5);
-    let finding = scene.finding(ClusterHealth::Degraded);
+    scenario.member(2).clock_offset = offset(60_000, 5);
+    scenario.member(3).clock_offset = offset(60_010, 5);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert!(
         finding.what.contains("0000000000000001 is 60000 ms behind"),
         "{}",
@@ -438,19 +438,19 @@ fn whose_clock_is_wrong_is_judged_by_the_median() {
 }
 
 #[test]
-fn a_state_that_cannot_be_written_is_told_by_every_member() {
-    let mut scene = Scene::new();
-    scene.change(2, |report| {
+fn a_state_write_failure_on_a_peer_is_reported() {
+    let mut scenario = Scenario::new();
+    scenario.change(2, |report| {
         report.state_failure = Some("it is broken".to_owned())
     });
-    let finding = scene.finding(ClusterHealth::Degraded);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     let what = "node 0000000000000002 cannot write its state to disk";
     let why = "The state store reported an error: it is broken.";
     assert_eq!((&*finding.what, &*finding.why), (what, why));
 }
 
 #[test]
-fn a_disk_is_full_by_share_and_by_size() {
+fn disk_thresholds_are_both_relative_and_absolute() {
     for (free_bytes, total_bytes, severity) in [
         (11 * GIB, 100 * GIB, None),
         (9 * GIB, 100 * GIB, Some(Severity::Warning)),
@@ -460,14 +460,14 @@ fn a_disk_is_full_by_share_and_by_size() {
         (GIB / 1000, GIB / 8, Some(Severity::Critical)),
         (0, 0, None),
     ] {
-        let mut scene = Scene::new();
-        scene.change(2, |report| {
+        let mut scenario = Scenario::new();
+        scenario.change(2, |report| {
             report.disk = Some(DiskSpace {
                 free_bytes,
                 total_bytes,
             });
         });
-        let found = scene
+        let found = scenario
             .status()
             .findings
             .first()
@@ -478,9 +478,9 @@ fn a_disk_is_full_by_share_and_by_size() {
 
 #[test]
 fn replicas_that_differ_are_critical() {
-    let mut scene = Scene::new();
-    scene.change(3, |report| report.groups[1].fixed_digests[0].digest = 0xce);
-    let finding = scene.finding(ClusterHealth::Degraded);
+    let mut scenario = Scenario::new();
+    scenario.change(3, |report| report.groups[1].fixed_digests[0].digest = 0xce);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Critical);
     assert!(
         finding
@@ -488,42 +488,42 @@ fn replicas_that_differ_are_critical() {
             .contains("shard-0 on nodes 0000000000000001 and 0000000000000003")
     );
     // Digests at different indexes are not comparable.
-    scene.change(3, |report| report.groups[1].fixed_digests[0].index = 2048);
-    assert_eq!(scene.status().health, ClusterHealth::Healthy);
+    scenario.change(3, |report| report.groups[1].fixed_digests[0].index = 2048);
+    assert_eq!(scenario.status().health, ClusterHealth::Healthy);
 }
 
 #[test]
-fn an_upgrade_under_way_is_no_fault() {
-    let mut scene = Scene::new();
-    scene.change(3, |report| report.version = "99.0.0".to_owned());
-    let finding = scene.finding(ClusterHealth::Healthy);
+fn mixed_versions_do_not_degrade_the_cluster() {
+    let mut scenario = Scenario::new();
+    scenario.change(3, |report| report.version = "99.0.0".to_owned());
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert_eq!(finding.severity, Severity::Info);
     assert!(finding.why.contains("99.0.0 runs on 0000000000000003"));
 }
 
 #[test]
-fn an_update_can_be_finished_when_all_nodes_have_the_new_version() {
-    let mut scene = Scene::new();
-    scene.meta_level = 1;
-    let finding = scene.finding(ClusterHealth::Healthy);
+fn an_upgrade_can_be_finished_when_all_nodes_have_the_new_version() {
+    let mut scenario = Scenario::new();
+    scenario.meta_level = 1;
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(finding.next_step.contains("squorum upgrade finish"));
-    scene.change(3, |report| report.feature_level = 1);
-    let finding = scene.finding(ClusterHealth::Healthy);
+    scenario.change(3, |report| report.feature_level = 1);
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert_eq!(finding.what, "node 0000000000000003 runs an older version");
-    scene.meta_level = 2;
-    assert_eq!(scene.status().findings, []);
+    scenario.meta_level = 2;
+    assert_eq!(scenario.status().findings, []);
 }
 
 #[test]
-fn a_node_with_an_older_version_is_not_taken_in() {
-    let mut scene = Scene::new();
-    scene.waiting = vec![JoiningNode {
+fn a_joining_node_must_support_the_feature_level() {
+    let mut scenario = Scenario::new();
+    scenario.waiting = vec![JoiningNode {
         node: NodeId(9),
         address: "node9:9326".to_owned(),
         replaces: None,
         feature_level: 1,
     }];
-    let finding = scene.finding(ClusterHealth::Healthy);
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(
         finding
             .next_step
@@ -532,33 +532,33 @@ fn a_node_with_an_older_version_is_not_taken_in() {
 }
 
 #[test]
-fn who_comes_to_a_members_place_is_to_replace_it() {
-    let mut scene = Scene::new();
+fn a_joining_node_is_suggested_as_a_replacement() {
+    let mut scenario = Scenario::new();
     let candidate = |address: &str| JoiningNode {
         node: NodeId(9),
         address: address.to_owned(),
         replaces: None,
         feature_level: 2,
     };
-    scene.waiting = vec![candidate("node2:9326")];
+    scenario.waiting = vec![candidate("node2:9326")];
     let replace = "squorum node replace 0000000000000002";
-    let finding = scene.finding(ClusterHealth::Healthy);
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(finding.next_step.contains(replace), "{finding:?}");
-    scene.waiting = vec![candidate("elsewhere:9326")];
-    let finding = scene.finding(ClusterHealth::Healthy);
+    scenario.waiting = vec![candidate("elsewhere:9326")];
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(!finding.next_step.contains("replace"), "{finding:?}");
-    scene.silence(3);
-    let findings = scene.status().findings;
+    scenario.make_unreachable(3);
+    let findings = scenario.status().findings;
     assert_eq!(findings.len(), 2);
     let replace = "squorum node replace 0000000000000003";
     assert!(findings.iter().all(|f| f.next_step.contains(replace)));
 }
 
 #[test]
-fn a_copy_that_is_refused_is_named() {
-    let mut scene = Scene::new();
+fn a_rejected_copy_is_reported_once() {
+    let mut scenario = Scenario::new();
     for node in [1, 3] {
-        scene.change(node, |report| {
+        scenario.change(node, |report| {
             report.rejected = vec![RejectedPeer {
                 node: NodeId(2),
                 address: "copy:9326".to_owned(),
@@ -566,7 +566,7 @@ fn a_copy_that_is_refused_is_named() {
             }];
         });
     }
-    let finding = scene.finding(ClusterHealth::Healthy);
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(
         finding
             .what
@@ -576,79 +576,79 @@ fn a_copy_that_is_refused_is_named() {
 }
 
 #[test]
-fn members_on_their_way_are_no_fault_and_do_not_count() {
-    let mut scene = Scene::new();
-    scene.membership.members[2].state = MemberState::Joining;
-    scene.membership.members[2].replaces = Some(NodeId(7));
-    scene.member(3).counts = false;
-    let finding = scene.finding(ClusterHealth::Healthy);
+fn a_joining_member_is_informational_and_not_counted() {
+    let mut scenario = Scenario::new();
+    scenario.membership.members[2].state = MemberState::Joining;
+    scenario.membership.members[2].replaces = Some(NodeId(7));
+    scenario.member(3).is_active = false;
+    let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(finding.what.contains("is replacing node 0000000000000007"));
     assert!(finding.why.contains("voter in 2 of 2 Raft groups"));
-    let joins = &scene.status().nodes[2];
+    let joins = &scenario.status().nodes[2];
     assert_eq!(joins.membership, MembershipStatus::Joining);
     // One of the two active members is not a majority.
-    scene.silence(2);
-    assert_eq!(scene.status().health, ClusterHealth::NoQuorum);
+    scenario.make_unreachable(2);
+    assert_eq!(scenario.status().health, ClusterHealth::NoQuorum);
 }
 
 #[test]
-fn a_node_that_waits_says_for_what() {
+fn a_starting_node_reports_what_it_is_waiting_for() {
     let status = ClusterStatus::waiting(Some("waiting for seed c:9326: refused".to_owned()));
     assert_eq!(status.health, ClusterHealth::NoQuorum);
     assert!(status.findings[0].why.contains("c:9326"));
 }
 
 #[test]
-fn a_node_that_is_alone_although_it_has_seeds() {
-    let mut scene = Scene::new();
-    scene.members.truncate(1);
-    scene.change(1, |report| {
+fn a_single_node_with_seeds_is_reported() {
+    let mut scenario = Scenario::new();
+    scenario.members.truncate(1);
+    scenario.change(1, |report| {
         for group in &mut report.groups {
             group.leader = Some(NodeId(1));
         }
     });
-    let finding = scene.finding(ClusterHealth::Degraded);
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert!(
         finding.what.contains("the only member of its cluster"),
         "{finding:?}"
     );
     assert!(finding.next_step.contains("b:1, c:1"), "{finding:?}");
-    scene.other_seeds[1].state = SeedState::OtherCluster(ClusterId([2; 16]));
-    let finding = scene.finding(ClusterHealth::Degraded);
+    scenario.other_seeds[1].state = SeedState::OtherCluster(ClusterId([2; 16]));
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert_eq!(finding.severity, Severity::Critical);
     assert!(
         finding.why.starts_with("Seed c:1 is in cluster 0202"),
         "{finding:?}"
     );
-    scene.other_seeds.truncate(1);
-    scene.other_seeds[0].state = SeedState::ThisNode;
-    assert_eq!(scene.status().health, ClusterHealth::Healthy);
+    scenario.other_seeds.truncate(1);
+    scenario.other_seeds[0].state = SeedState::ThisNode;
+    assert_eq!(scenario.status().health, ClusterHealth::Healthy);
 }
 
 #[test]
 fn two_members_are_a_warning_that_does_not_delay_an_upgrade() {
-    let mut scene = Scene::new();
-    scene.membership.members.pop();
-    scene.members.pop();
-    let finding = scene.finding(ClusterHealth::Degraded);
+    let mut scenario = Scenario::new();
+    scenario.membership.members.pop();
+    scenario.members.pop();
+    let finding = scenario.finding(ClusterHealth::Degraded);
     assert_eq!(
         finding.what,
         "a cluster with two members cannot tolerate any failure"
     );
-    assert!(scene.evaluate(is_stable));
+    assert!(scenario.evaluate(is_stable));
 }
 
 #[test]
 fn without_a_majority_no_advice_needs_one_or_discards_data() {
-    let mut scene = Scene::new();
-    scene.meta_level = 1;
-    scene.waiting = vec![JoiningNode {
+    let mut scenario = Scenario::new();
+    scenario.meta_level = 1;
+    scenario.waiting = vec![JoiningNode {
         node: NodeId(9),
         address: "node2:9326".to_owned(),
         replaces: None,
         feature_level: 2,
     }];
-    scene.change(1, |report| {
+    scenario.change(1, |report| {
         report.state_failure = Some("it is broken".to_owned());
         report.disk = Some(DiskSpace {
             free_bytes: 0,
@@ -660,9 +660,9 @@ fn without_a_majority_no_advice_needs_one_or_discards_data() {
             reason: "it is a copy".to_owned(),
         }];
     });
-    scene.silence(2);
-    scene.silence(3);
-    let findings = scene.status().findings;
+    scenario.make_unreachable(2);
+    scenario.make_unreachable(3);
+    let findings = scenario.status().findings;
     assert_eq!(findings.len(), 8, "{findings:?}");
     for Finding { next_step, .. } in findings {
         for advice in ["squorum node", "squorum upgrade", "empty", "delete"] {
@@ -672,10 +672,10 @@ fn without_a_majority_no_advice_needs_one_or_discards_data() {
 }
 
 #[test]
-fn a_member_that_was_never_heard_has_its_stored_name() {
-    let mut scene = Scene::new();
-    scene.silence(3);
-    scene.member(3).report = None;
-    scene.membership.members[2].name = "node3".to_owned();
-    assert_eq!(scene.status().nodes[2].name.as_deref(), Some("node3"));
+fn a_member_that_never_responded_has_its_stored_name() {
+    let mut scenario = Scenario::new();
+    scenario.make_unreachable(3);
+    scenario.member(3).report = None;
+    scenario.membership.members[2].name = "node3".to_owned();
+    assert_eq!(scenario.status().nodes[2].name.as_deref(), Some("node3"));
 }

@@ -28,7 +28,7 @@ use tower::Service;
 
 pub(crate) const CONNECTIONS_MAX: usize = 16;
 pub(crate) const CLUSTER: [u8; 16] = [7; 16];
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy, Default)]
 struct Raw;
@@ -86,8 +86,8 @@ impl UnaryService<Bytes> for Echo {
                 b"sleep" => std::future::pending().await,
                 b"refuse" => Err(Status::resource_exhausted("rejected on request")),
                 body => {
-                    let answer = [format!("{from}:").as_bytes(), body].concat();
-                    Ok(tonic::Response::new(answer.into()))
+                    let response = [format!("{from}:").as_bytes(), body].concat();
+                    Ok(tonic::Response::new(response.into()))
                 }
             }
         }
@@ -191,19 +191,19 @@ pub(crate) fn peers_over(id: u64, cluster: Option<[u8; 16]>, dialer: Arc<dyn Dia
 }
 
 /// Calls the members-only echo service.
-pub(crate) async fn ask(connection: &Connection, body: &str) -> Result<String, CallError> {
-    ask_within(connection, "/test.Echo/Ask", body, PATIENCE).await
+pub(crate) async fn echo_call(connection: &Connection, body: &str) -> Result<String, CallError> {
+    echo_with_timeout(connection, "/test.Echo/Ask", body, TIMEOUT).await
 }
 
 /// Calls the echo service that is open to non-members.
-pub(crate) async fn ask_as_anyone(
+pub(crate) async fn echo_as_non_member(
     connection: &Connection,
     body: &str,
 ) -> Result<String, CallError> {
-    ask_within(connection, "/test.OpenEcho/Ask", body, PATIENCE).await
+    echo_with_timeout(connection, "/test.OpenEcho/Ask", body, TIMEOUT).await
 }
 
-pub(crate) async fn ask_within(
+pub(crate) async fn echo_with_timeout(
     connection: &Connection,
     path: &'static str,
     body: &str,
@@ -212,22 +212,22 @@ pub(crate) async fn ask_within(
     let mut client = tonic::client::Grpc::new(connection.clone());
     let request = tonic::Request::new(Bytes::copy_from_slice(body.as_bytes()));
     let path = PathAndQuery::from_static(path);
-    let answer = call(connection, timeout, client.unary(request, path, Raw)).await?;
-    Ok(String::from_utf8(answer.to_vec()).unwrap())
+    let response = call(connection, timeout, client.unary(request, path, Raw)).await?;
+    Ok(String::from_utf8(response.to_vec()).unwrap())
 }
 
 /// A TCP dialer that counts its connections. While `is_unresponsive` is set, new connections
 /// succeed but never receive any data.
 #[derive(Clone, Default)]
-pub(crate) struct Switch {
-    pub(crate) is_deaf: Arc<AtomicBool>,
+pub(crate) struct TestDialer {
+    pub(crate) is_unresponsive: Arc<AtomicBool>,
     pub(crate) dials: Arc<AtomicU64>,
 }
 
-impl Dialer for Switch {
+impl Dialer for TestDialer {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
         self.dials.fetch_add(1, Ordering::SeqCst);
-        if !self.is_deaf.load(Ordering::SeqCst) {
+        if !self.is_unresponsive.load(Ordering::SeqCst) {
             return TcpDialer.dial(address);
         }
         async {

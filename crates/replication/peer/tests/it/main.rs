@@ -3,7 +3,7 @@
 
 mod connections;
 mod echo;
-mod encryption;
 mod handshakes;
-mod starts;
-mod strangers;
+mod incarnations;
+mod non_members;
+mod tls;

@@ -12,10 +12,10 @@ use squorum_peer::{CallError, Lane};
 use squorum_types::NodeId;
 use tokio::net::TcpListener;
 
-use crate::echo::{CLUSTER, CONNECTIONS_MAX, Node, ask, ask_as_anyone, peers};
+use crate::echo::{CLUSTER, CONNECTIONS_MAX, Node, echo_as_non_member, echo_call, peers};
 
 /// Starts a mock proxy that responds to every request with `status` and `headers`.
-async fn stranger(status: u16, headers: &'static [(&'static str, &'static str)]) -> SocketAddr {
+async fn non_member(status: u16, headers: &'static [(&'static str, &'static str)]) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
@@ -37,9 +37,9 @@ async fn stranger(status: u16, headers: &'static [(&'static str, &'static str)])
 }
 
 #[tokio::test]
-async fn a_strangers_no_leaves_the_outcome_open_and_removes_nobody() {
+async fn a_proxy_error_means_an_unknown_outcome_and_no_removal() {
     const GRPC: (&str, &str) = ("content-type", "application/grpc");
-    let answers: [(u16, &[(&str, &str)]); 6] = [
+    let responses: [(u16, &[(&str, &str)]); 6] = [
         (403, &[]),
         (502, &[]),
         (504, &[]),
@@ -55,32 +55,35 @@ async fn a_strangers_no_leaves_the_outcome_open_and_removes_nobody() {
         ),
         (200, &[GRPC, ("grpc-status", "14")]),
     ];
-    for (status, headers) in answers {
+    for (status, headers) in responses {
         let peers = peers(1, Some(CLUSTER));
-        peers.set_address(NodeId(2), stranger(status, headers).await.to_string());
+        peers.set_address(NodeId(2), non_member(status, headers).await.to_string());
         let connection = peers.connection(NodeId(2), Lane::Request).unwrap();
-        let error = ask(&connection, "hello").await.unwrap_err();
-        assert!(matches!(error, CallError::Unsigned { .. }), "{error:?}");
+        let error = echo_call(&connection, "hello").await.unwrap_err();
+        assert!(
+            matches!(error, CallError::UnknownSender { .. }),
+            "{error:?}"
+        );
         assert!(error.may_have_been_processed(), "{status} {headers:?}");
-        assert!(!error.says_removed(NodeId(1)), "{status} {headers:?}");
+        assert!(!error.reports_removal_of(NodeId(1)), "{status} {headers:?}");
     }
 }
 
 #[tokio::test]
-async fn strangers_cannot_fill_the_port() {
+async fn non_members_cannot_exhaust_the_port() {
     let node = Node::start(2, Some(CLUSTER)).await;
     let connect = |id, cluster| {
         let peers = peers(id, cluster);
         peers.set_address(NodeId(2), node.address.to_string());
         (peers.connection(NodeId(2), Lane::Request).unwrap(), peers)
     };
-    let mut strangers = Vec::new();
+    let mut non_members = Vec::new();
     for id in (100..).take(CONNECTIONS_MAX) {
         let (connection, peers) = connect(id, None);
         // Send one request so that the first-request timeout no longer applies to the connection.
-        assert!(ask_as_anyone(&connection, "hello").await.is_ok());
-        strangers.push((connection, peers));
+        assert!(echo_as_non_member(&connection, "hello").await.is_ok());
+        non_members.push((connection, peers));
     }
     let (member, _peers) = connect(1, Some(CLUSTER));
-    assert!(ask(&member, "hello").await.is_ok());
+    assert!(echo_call(&member, "hello").await.is_ok());
 }

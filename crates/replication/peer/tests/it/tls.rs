@@ -43,7 +43,7 @@ async fn serve(encryption: Option<Encryption>) -> SocketAddr {
     address
 }
 
-async fn greet(dialer: &dyn Dialer, address: SocketAddr) -> std::io::Result<String> {
+async fn read_hello(dialer: &dyn Dialer, address: SocketAddr) -> std::io::Result<String> {
     let mut stream = dialer.dial(&address.to_string()).await?;
     stream.write_all(b"P").await?;
     let mut text = String::new();
@@ -52,31 +52,31 @@ async fn greet(dialer: &dyn Dialer, address: SocketAddr) -> std::io::Result<Stri
 }
 
 #[tokio::test]
-async fn tls_is_tried_first_and_plain_connections_end_when_nobody_needs_them() {
+async fn plaintext_is_a_fallback_until_tls_is_required() {
     let directory = tempfile::tempdir().unwrap();
     let (one, two) = (
         encryption(directory.path(), "node1"),
         encryption(directory.path(), "node2"),
     );
     let (encrypted, plain) = (serve(Some(two.clone())).await, serve(None).await);
-    assert_eq!(greet(&one, encrypted).await.unwrap(), "hello");
-    assert_eq!(greet(&one, plain).await.unwrap(), "hello");
-    assert_eq!(greet(&TcpDialer, encrypted).await.unwrap(), "hello");
+    assert_eq!(read_hello(&one, encrypted).await.unwrap(), "hello");
+    assert_eq!(read_hello(&one, plain).await.unwrap(), "hello");
+    assert_eq!(read_hello(&TcpDialer, encrypted).await.unwrap(), "hello");
     assert!(one.has_reached(&encrypted.to_string()) && !one.has_reached(&plain.to_string()));
     assert_eq!(one.failed_handshakes()[0].0, plain.to_string());
 
     one.require();
     two.require();
-    assert_eq!(greet(&one, encrypted).await.unwrap(), "hello");
-    assert!(greet(&one, plain).await.is_err());
+    assert_eq!(read_hello(&one, encrypted).await.unwrap(), "hello");
+    assert!(read_hello(&one, plain).await.is_err());
     assert_ne!(
-        greet(&TcpDialer, encrypted).await.unwrap_or_default(),
+        read_hello(&TcpDialer, encrypted).await.unwrap_or_default(),
         "hello"
     );
 }
 
 #[tokio::test]
-async fn a_silent_stranger_holds_up_nobody() {
+async fn an_idle_connection_does_not_block_others() {
     let directory = tempfile::tempdir().unwrap();
     let (one, two) = (
         encryption(directory.path(), "node1"),
@@ -84,11 +84,11 @@ async fn a_silent_stranger_holds_up_nobody() {
     );
     let address = serve(Some(two)).await;
     let _silent = tokio::net::TcpStream::connect(address).await.unwrap();
-    assert_eq!(greet(&one, address).await.unwrap(), "hello");
+    assert_eq!(read_hello(&one, address).await.unwrap(), "hello");
 }
 
 #[tokio::test]
-async fn unfinished_handshakes_give_way_to_a_node() {
+async fn a_stalled_handshake_is_evicted_for_a_new_connection() {
     let directory = tempfile::tempdir().unwrap();
     let (one, two) = (
         encryption(directory.path(), "node1"),
@@ -97,25 +97,25 @@ async fn unfinished_handshakes_give_way_to_a_node() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let mut incoming = accept_encrypted(listener, two, 1).boxed();
-    let mut stranger = TcpDialer.dial(&address).await.unwrap();
-    stranger.write_all(&[22, 3]).await.unwrap();
+    let mut non_member = TcpDialer.dial(&address).await.unwrap();
+    non_member.write_all(&[22, 3]).await.unwrap();
     // This timeout is shorter than the handshake timeout and timers fire in order, so only an
     // eviction can close the connection in time.
-    let closed = tokio::time::timeout(Duration::from_millis(1_900), stranger.read_u8());
+    let closed = tokio::time::timeout(Duration::from_millis(1_900), non_member.read_u8());
     let (closed, dialled, accepted) = tokio::join!(closed, one.dial(&address), incoming.next());
     assert!(closed.unwrap().is_err());
     assert!(dialled.is_ok() && accepted.unwrap().is_ok());
 }
 
 #[tokio::test]
-async fn an_open_plain_connection_ends_when_tls_is_required() {
+async fn an_open_plaintext_connection_fails_once_tls_is_required() {
     let directory = tempfile::tempdir().unwrap();
     let node = encryption(directory.path(), "node1");
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let mut incoming = accept_encrypted(listener, node.clone(), HANDSHAKES_MAX).boxed();
-    let mut stranger = TcpDialer.dial(&address).await.unwrap();
-    stranger.write_all(b"PRI").await.unwrap();
+    let mut non_member = TcpDialer.dial(&address).await.unwrap();
+    non_member.write_all(b"PRI").await.unwrap();
     let mut accepted = incoming.next().await.unwrap().unwrap();
     assert_eq!(accepted.read_u8().await.unwrap(), b'P');
     node.require();

@@ -2,19 +2,19 @@ use squorum_meta::{ClusterId, Member, MemberState};
 use squorum_types::NodeId;
 
 use super::super::Introduction;
-use super::super::decide::{BootstrapStep, SeedReply, decide, places};
+use super::super::decide::{BootstrapStep, SeedReply, addresses_to_poll, decide};
 use super::{ADDRESSES, empty};
 use crate::{BootstrapError, ClusterRecord, Seeds, Stage};
 
 const NEW: ClusterId = ClusterId([9; 16]);
 
-fn answers<const N: usize>(seeds: [Result<Introduction, &str>; N]) -> Vec<SeedReply> {
-    let answers = seeds.into_iter().zip(ADDRESSES);
-    let answers = answers.map(|(introduction, address)| SeedReply {
+fn replies<const N: usize>(seeds: [Result<Introduction, &str>; N]) -> Vec<SeedReply> {
+    let replies = seeds.into_iter().zip(ADDRESSES);
+    let replies = replies.map(|(introduction, address)| SeedReply {
         address: address.to_owned(),
         introduction: introduction.map_err(str::to_owned),
     });
-    answers.collect()
+    replies.collect()
 }
 
 fn record(nodes: &[u64], stage: Stage) -> ClusterRecord {
@@ -40,15 +40,15 @@ fn with_record(node: u64, record: ClusterRecord) -> Introduction {
 }
 
 #[track_caller]
-fn waits(own: &Introduction, answers: &[SeedReply], expected: &str) {
-    match decide(own, answers, NEW).unwrap() {
+fn assert_waits(own: &Introduction, replies: &[SeedReply], expected: &str) {
+    match decide(own, replies, NEW).unwrap() {
         BootstrapStep::Wait(reason) => assert!(reason.contains(expected), "{reason}"),
         other => panic!("{other:?}"),
     }
 }
 
 #[test]
-fn a_node_without_seeds_founds_alone() {
+fn a_node_without_seeds_bootstraps_alone() {
     let own = Introduction {
         seeds: Seeds::default(),
         ..empty(5, 0)
@@ -61,11 +61,11 @@ fn a_node_without_seeds_founds_alone() {
 }
 
 #[test]
-fn the_lowest_node_founds_with_the_addresses_that_lead_to_the_members() {
+fn the_lowest_id_bootstraps_and_records_each_members_address() {
     let mut second = empty(1, 3);
     second.address = Some("elsewhere:1".to_owned());
-    let round = answers([Ok(empty(2, 3)), Ok(second.clone()), Ok(empty(3, 3))]);
-    waits(&empty(2, 3), &round, "node 0000000000000001 to bootstrap");
+    let round = replies([Ok(empty(2, 3)), Ok(second.clone()), Ok(empty(3, 3))]);
+    assert_waits(&empty(2, 3), &round, "node 0000000000000001 to bootstrap");
     let BootstrapStep::Write(record) = decide(&second, &round, NEW).unwrap() else {
         panic!();
     };
@@ -80,31 +80,31 @@ fn the_lowest_node_founds_with_the_addresses_that_lead_to_the_members() {
 }
 
 #[test]
-fn nodes_say_what_they_wait_for() {
+fn a_waiting_node_reports_the_reason() {
     let own = empty(1, 3);
     let all = [Ok(own.clone()), Ok(empty(2, 3)), Ok(empty(3, 3))];
     let mut round = all.clone();
     round[2] = Err("connection refused");
     let expected = "waiting for seed c:9326: connection refused";
-    waits(&own, &answers(round), expected);
+    assert_waits(&own, &replies(round), expected);
 
     let mut round = all.clone();
     round[2] = Ok(empty(2, 3));
     let expected = "seeds b:9326 and c:9326 refer to the same node";
-    waits(&own, &answers(round), expected);
+    assert_waits(&own, &replies(round), expected);
 
     let mut round = all.clone();
     round[1] = Ok(empty(2, 4));
     let expected = "seed b:9326 has a:9326,b:9326,c:9326,d:9326, but this node";
-    waits(&own, &answers(round), expected);
+    assert_waits(&own, &replies(round), expected);
 
     let mut other = empty(2, 3);
     other.shard_count = 16;
     let mut round = all.clone();
     round[1] = Ok(other);
-    waits(
+    assert_waits(
         &own,
-        &answers(round),
+        &replies(round),
         "16 shards, but this node is configured for 8",
     );
 
@@ -112,22 +112,22 @@ fn nodes_say_what_they_wait_for() {
     other.feature_level = 2;
     let mut round = all.clone();
     round[1] = Ok(other);
-    waits(
+    assert_waits(
         &own,
-        &answers(round),
+        &replies(round),
         "feature level 2, but this node supports 1",
     );
 
     let mut round = all;
     round[0] = Ok(empty(4, 3));
-    waits(&own, &answers(round), "does not include this node");
+    assert_waits(&own, &replies(round), "does not include this node");
 }
 
 #[test]
-fn a_node_that_finds_a_bootstrapped_cluster_asks_to_be_taken_in() {
+fn an_empty_node_requests_to_join_an_existing_cluster() {
     for stage in [Stage::Bootstrapped, Stage::Started] {
         let member = with_record(2, record(&[1, 2, 3], stage));
-        let round = answers([
+        let round = replies([
             Err("connection refused"),
             Ok(member.clone()),
             Err("connection refused"),
@@ -139,21 +139,21 @@ fn a_node_that_finds_a_bootstrapped_cluster_asks_to_be_taken_in() {
         };
         assert_eq!(addresses, ["a:9326", "b:9326", "c:9326"]);
         // This node has lost everything except its ID.
-        let hollow = decide(&empty(3, 3), &round, NEW).unwrap_err();
+        let id_only = decide(&empty(3, 3), &round, NEW).unwrap_err();
         let node = NodeId(3);
-        let expected = BootstrapError::MemoryLost {
+        let expected = BootstrapError::DataLost {
             address,
             cluster,
             node,
         };
-        assert_eq!(hollow, expected);
+        assert_eq!(id_only, expected);
     }
 }
 
 /// The decision must use the newest record, because an older record may still list the node as
 /// admitted.
 #[test]
-fn an_admitted_node_takes_the_record_over_and_one_that_had_it_does_not() {
+fn only_a_newly_admitted_node_copies_the_record() {
     let with_state = |state, membership_version| {
         let bootstrapped = record(&[1, 2, 3], Stage::Started);
         let mut members = bootstrapped.members.clone();
@@ -168,9 +168,9 @@ fn an_admitted_node_takes_the_record_over_and_one_that_had_it_does_not() {
         }
     };
     let admitted = with_state(MemberState::Admitted, 5);
-    let answer = |node, record: &ClusterRecord| Ok(with_record(node, record.clone()));
+    let reply = |node, record: &ClusterRecord| Ok(with_record(node, record.clone()));
     let older = record(&[1, 2, 3], Stage::Started);
-    let round = answers([answer(1, &older), answer(2, &admitted), Err("timeout")]);
+    let round = replies([reply(1, &older), reply(2, &admitted), Err("timeout")]);
     let decision = decide(&empty(4, 3), &round, NEW).unwrap();
     assert_eq!(
         decision,
@@ -182,34 +182,34 @@ fn an_admitted_node_takes_the_record_over_and_one_that_had_it_does_not() {
         MemberState::Leaving,
     ] {
         let newer = with_state(state, 6);
-        let round = answers([answer(1, &admitted), answer(2, &newer), Err("timeout")]);
+        let round = replies([reply(1, &admitted), reply(2, &newer), Err("timeout")]);
         let error = decide(&empty(4, 3), &round, NEW).unwrap_err();
-        assert!(matches!(error, BootstrapError::MemoryLost { .. }));
+        assert!(matches!(error, BootstrapError::DataLost { .. }));
     }
 }
 
 #[test]
-fn who_has_lost_a_members_memory_founds_nothing_and_nobody_founds_with_it() {
+fn a_member_that_lost_its_data_prevents_a_new_bootstrap() {
     let lost = |node| Introduction {
         replaces: Some(NodeId(7)),
         ..empty(node, 3)
     };
-    let round = answers([Ok(lost(1)), Ok(empty(2, 3)), Ok(empty(3, 3))]);
-    waits(&lost(1), &round, "as member 0000000000000007");
-    let round = answers([Ok(empty(1, 3)), Ok(lost(2)), Ok(lost(3))]);
-    waits(&empty(1, 3), &round, "as member 0000000000000007");
+    let round = replies([Ok(lost(1)), Ok(empty(2, 3)), Ok(empty(3, 3))]);
+    assert_waits(&lost(1), &round, "as member 0000000000000007");
+    let round = replies([Ok(empty(1, 3)), Ok(lost(2)), Ok(lost(3))]);
+    assert_waits(&empty(1, 3), &round, "as member 0000000000000007");
     let bootstrap_node = Ok(with_record(1, record(&[1, 2, 3], Stage::Bootstrapping)));
-    let round = answers([bootstrap_node, Ok(lost(2)), Err("timeout")]);
-    waits(&lost(2), &round, "as member 0000000000000007");
+    let round = replies([bootstrap_node, Ok(lost(2)), Err("timeout")]);
+    assert_waits(&lost(2), &round, "as member 0000000000000007");
     // A single node whose only seed is itself.
     let alone = Introduction {
         replaces: Some(NodeId(7)),
         ..empty(1, 1)
     };
-    waits(&alone, &answers([Ok(alone.clone())]), "has lost");
+    assert_waits(&alone, &replies([Ok(alone.clone())]), "has lost");
     // The node can still join an existing cluster.
     let bootstrapped = Ok(with_record(1, record(&[1, 3, 7], Stage::Started)));
-    let round = answers([bootstrapped, Ok(lost(2)), Err("timeout")]);
+    let round = replies([bootstrapped, Ok(lost(2)), Err("timeout")]);
     let decision = decide(&lost(2), &round, NEW).unwrap();
     assert!(
         matches!(decision, BootstrapStep::Apply { .. }),
@@ -218,31 +218,31 @@ fn who_has_lost_a_members_memory_founds_nothing_and_nobody_founds_with_it() {
 }
 
 #[test]
-fn a_member_takes_the_record_over_from_the_founder_alone() {
+fn a_member_copies_the_record_only_from_the_bootstrap_node() {
     let bootstrap = record(&[1, 2, 3], Stage::Bootstrapping);
     let holder = Ok(with_record(2, bootstrap.clone()));
-    let round = answers([Err("timeout"), holder.clone(), Ok(empty(3, 3))]);
-    waits(&empty(3, 3), &round, "waiting for node 0000000000000001");
+    let round = replies([Err("timeout"), holder.clone(), Ok(empty(3, 3))]);
+    assert_waits(&empty(3, 3), &round, "waiting for node 0000000000000001");
     let bootstrap_node = Ok(with_record(1, bootstrap.clone()));
-    let round = answers([bootstrap_node, holder, Ok(empty(3, 3))]);
+    let round = replies([bootstrap_node, holder, Ok(empty(3, 3))]);
     let decision = decide(&empty(3, 3), &round, NEW).unwrap();
     assert_eq!(decision, BootstrapStep::Write(bootstrap));
-    waits(&empty(4, 3), &round, "without this node");
+    assert_waits(&empty(4, 3), &round, "without this node");
 }
 
 #[test]
-fn the_founder_waits_until_every_member_has_the_record() {
+fn the_bootstrap_node_waits_until_every_member_has_the_record() {
     let bootstrap = record(&[1, 2, 3], Stage::Bootstrapping);
     let own = with_record(1, bootstrap.clone());
     let holder = |node| Ok(with_record(node, bootstrap.clone()));
-    let round = answers([holder(1), holder(2), Err("no route")]);
-    waits(&own, &round, "waiting for seed c:9326: no route");
-    let round = answers([holder(1), holder(2), Ok(empty(3, 3))]);
-    waits(&own, &round, "c:9326 has not stored the cluster record yet");
-    let round = answers([holder(1), holder(2), Ok(empty(4, 3))]);
-    waits(&own, &round, "at c:9326 has ID 0000000000000004");
+    let round = replies([holder(1), holder(2), Err("no route")]);
+    assert_waits(&own, &round, "waiting for seed c:9326: no route");
+    let round = replies([holder(1), holder(2), Ok(empty(3, 3))]);
+    assert_waits(&own, &round, "c:9326 has not stored the cluster record yet");
+    let round = replies([holder(1), holder(2), Ok(empty(4, 3))]);
+    assert_waits(&own, &round, "at c:9326 has ID 0000000000000004");
     // A member may respond at a different address than the one in the record.
-    let round = answers([holder(1), holder(3), holder(2)]);
+    let round = replies([holder(1), holder(3), holder(2)]);
     let decision = decide(&own, &round, NEW).unwrap();
     assert_eq!(
         decision,
@@ -251,10 +251,10 @@ fn the_founder_waits_until_every_member_has_the_record() {
 }
 
 #[test]
-fn the_others_hear_from_anyone_that_the_cluster_is_bootstrapped() {
+fn any_node_can_confirm_that_bootstrap_is_complete() {
     let own = with_record(3, record(&[1, 2, 3], Stage::Bootstrapping));
     let started = with_record(2, record(&[1, 2, 3], Stage::Started));
-    let round = answers([Err("timeout"), Ok(started), Ok(own.clone())]);
+    let round = replies([Err("timeout"), Ok(started), Ok(own.clone())]);
     let decision = decide(&own, &round, NEW).unwrap();
     let bootstrapped = record(&[1, 2, 3], Stage::Bootstrapped);
     assert_eq!(decision, BootstrapStep::Write(bootstrapped.clone()));
@@ -263,17 +263,20 @@ fn the_others_hear_from_anyone_that_the_cluster_is_bootstrapped() {
 }
 
 #[test]
-fn a_founder_that_lost_its_disk_is_not_waited_for_in_silence() {
+fn a_bootstrap_node_that_lost_its_disk_is_reported() {
     let own = with_record(2, record(&[1, 2, 3], Stage::Bootstrapping));
-    let round = answers([Ok(empty(1, 3)), Ok(own.clone()), Err("timeout")]);
-    waits(&own, &round, "has lost the cluster record");
-    let round = answers([Ok(empty(7, 3)), Ok(own.clone()), Err("timeout")]);
-    waits(&own, &round, "at a:9326 has ID 0000000000000007");
+    let round = replies([Ok(empty(1, 3)), Ok(own.clone()), Err("timeout")]);
+    assert_waits(&own, &round, "has lost the cluster record");
+    let round = replies([Ok(empty(7, 3)), Ok(own.clone()), Err("timeout")]);
+    assert_waits(&own, &round, "at a:9326 has ID 0000000000000007");
 }
 
 #[test]
-fn members_are_looked_for_where_the_record_says_too() {
+fn addresses_in_the_record_are_polled_as_well_as_seeds() {
     let mut own = with_record(1, record(&[1, 2, 3], Stage::Bootstrapping));
     own.seeds = Seeds::new(["b:9326", "x:1"]);
-    assert_eq!(places(&own), ["a:9326", "b:9326", "c:9326", "x:1"]);
+    assert_eq!(
+        addresses_to_poll(&own),
+        ["a:9326", "b:9326", "c:9326", "x:1"]
+    );
 }

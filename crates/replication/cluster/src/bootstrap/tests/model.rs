@@ -13,7 +13,7 @@ use squorum_meta::ClusterId;
 use squorum_types::{NodeId, Random};
 
 use super::super::Introduction;
-use super::super::decide::{BootstrapStep, SeedReply, decide, places};
+use super::super::decide::{BootstrapStep, SeedReply, addresses_to_poll, decide};
 use super::{ADDRESSES, empty};
 use crate::{BootstrapError, Stage};
 
@@ -26,7 +26,7 @@ struct Machine {
 /// A running process and the responses that it has received in the current round.
 #[derive(Default)]
 struct Process {
-    heard: BTreeMap<String, Result<Introduction, String>>,
+    responses: BTreeMap<String, Result<Introduction, String>>,
 }
 
 struct World {
@@ -36,7 +36,7 @@ struct World {
     ran: BTreeSet<(NodeId, ClusterId)>,
     /// The nodes that ran Raft groups on a disk that has since been lost, each paired with its
     /// cluster.
-    forgot: BTreeSet<(NodeId, ClusterId)>,
+    lost_disk: BTreeSet<(NodeId, ClusterId)>,
 }
 
 impl World {
@@ -51,7 +51,7 @@ impl World {
             machines: machines.collect(),
             random,
             ran: BTreeSet::new(),
-            forgot: BTreeSet::new(),
+            lost_disk: BTreeSet::new(),
         }
     }
 
@@ -61,21 +61,22 @@ impl World {
 
     /// Polls one random address from `machine`. The responses within a round may be arbitrarily far
     /// apart in time.
-    fn ask(&mut self, machine: usize, fails: bool) {
+    fn poll(&mut self, machine: usize, fails: bool) {
         if self.machines[machine].process.is_none() {
             return;
         }
-        let places = places(&self.machines[machine].disk);
-        let place = places[self.random.below(places.len() as u64) as usize].clone();
-        self.ask_at(machine, place, fails);
+        let addresses_to_poll = addresses_to_poll(&self.machines[machine].disk);
+        let polled_address =
+            addresses_to_poll[self.random.below(addresses_to_poll.len() as u64) as usize].clone();
+        self.poll_at(machine, polled_address, fails);
     }
 
-    fn ask_at(&mut self, machine: usize, place: String, fails: bool) {
-        let asked = ADDRESSES
+    fn poll_at(&mut self, machine: usize, polled_address: String, fails: bool) {
+        let target = ADDRESSES
             .iter()
-            .position(|address| *address == place)
+            .position(|address| *address == polled_address)
             .unwrap();
-        let answer = match &self.machines[asked] {
+        let reply = match &self.machines[target] {
             Machine {
                 disk,
                 process: Some(_),
@@ -83,7 +84,7 @@ impl World {
             _ => Err("connection refused".to_owned()),
         };
         let process = self.machines[machine].process.as_mut().unwrap();
-        process.heard.insert(place, answer);
+        process.responses.insert(polled_address, reply);
     }
 
     /// Runs one decision on `machine` with the responses received so far. If `dies` is set, the
@@ -91,16 +92,18 @@ impl World {
     fn decide(&mut self, machine: usize, dies: bool) -> Option<BootstrapError> {
         let new_id = ClusterId(u128::from(self.random.next_u64()).to_be_bytes());
         let Machine { disk, process } = &mut self.machines[machine];
-        let heard = std::mem::take(&mut process.as_mut()?.heard);
-        let answers = places(disk).into_iter().map(|address| SeedReply {
-            introduction: heard
-                .get(&address)
-                .cloned()
-                .unwrap_or_else(|| Err("no response".to_owned())),
-            address,
-        });
-        let answers: Vec<_> = answers.collect();
-        match decide(disk, &answers, new_id) {
+        let responses = std::mem::take(&mut process.as_mut()?.responses);
+        let replies = addresses_to_poll(disk)
+            .into_iter()
+            .map(|address| SeedReply {
+                introduction: responses
+                    .get(&address)
+                    .cloned()
+                    .unwrap_or_else(|| Err("no response".to_owned())),
+                address,
+            });
+        let replies: Vec<_> = replies.collect();
+        match decide(disk, &replies, new_id) {
             Ok(BootstrapStep::Wait(reason)) => assert!(!reason.is_empty()),
             // The model never admits joining nodes.
             Ok(BootstrapStep::Apply { .. }) => {}
@@ -139,7 +142,7 @@ impl World {
             .collect();
         for pair in lost {
             self.ran.remove(&pair);
-            self.forgot.insert(pair);
+            self.lost_disk.insert(pair);
         }
         disk.record = None;
         if !keeps_id {
@@ -161,7 +164,7 @@ impl World {
             bootstrapped.len() <= 1,
             "several clusters: {bootstrapped:?}"
         );
-        let again = self.ran.intersection(&self.forgot).next();
+        let again = self.ran.intersection(&self.lost_disk).next();
         assert_eq!(
             again, None,
             "a node rejoined under its old ID after losing its disk"
@@ -177,7 +180,7 @@ impl World {
             3 => self.machines[machine].process = None,
             4..=15 => {
                 let fails = self.random.once_in(10);
-                self.ask(machine, fails);
+                self.poll(machine, fails);
             }
             16..=20 => {
                 let dies = self.random.once_in(6);
@@ -191,12 +194,12 @@ impl World {
     }
 
     /// Starts all machines and runs fault-free rounds until bootstrap is complete.
-    fn settle(&mut self) {
+    fn run_to_completion(&mut self) {
         for _ in 0..6 {
             for machine in 0..self.machines.len() {
                 self.machines[machine].process.get_or_insert_default();
-                for place in places(&self.machines[machine].disk) {
-                    self.ask_at(machine, place, false);
+                for polled_address in addresses_to_poll(&self.machines[machine].disk) {
+                    self.poll_at(machine, polled_address, false);
                 }
                 let error = self.decide(machine, false);
                 assert_eq!(error, None);
@@ -223,7 +226,7 @@ fn crashes_and_lost_messages_lead_to_one_cluster() {
         for _ in 0..world.random.below(400) {
             world.step(false);
         }
-        world.settle();
+        world.run_to_completion();
         let all: BTreeSet<_> = world
             .machines
             .iter()
@@ -251,8 +254,8 @@ fn lost_disks_never_lead_to_two_clusters() {
             world.machines[machine].process.get_or_insert_default();
         }
         for machine in 0..world.machines.len() {
-            for place in places(&world.machines[machine].disk) {
-                world.ask_at(machine, place, false);
+            for polled_address in addresses_to_poll(&world.machines[machine].disk) {
+                world.poll_at(machine, polled_address, false);
             }
             rejected += u64::from(world.decide(machine, false).is_some());
         }

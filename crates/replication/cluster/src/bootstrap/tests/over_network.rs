@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 
 use super::super::{Bootstrap, Introducer, Introduction};
 use super::{ADDRESSES, empty};
-use crate::testing::{Network, Served, TestEntropy};
+use crate::testing::{Network, ServerHandle, TestEntropy};
 use crate::{BootstrapError, ClusterRecord, read_record};
 
 struct Node {
@@ -21,7 +21,7 @@ struct Node {
     progress: watch::Receiver<Option<String>>,
     bootstrap: JoinHandle<Result<ClusterRecord, BootstrapError>>,
     /// Dropping this handle stops the node's server.
-    _served: Served,
+    _server: ServerHandle,
 }
 
 /// Starts a node with the state in `store`.
@@ -32,7 +32,7 @@ fn start(network: &Network, position: usize, node: u64, store: MemoryStore) -> N
     });
     let peers = network.peers(NodeId(node));
     let services = Services::new().for_anyone(introducer.service());
-    let served = network.serve(&peers, ADDRESSES[position], services);
+    let server = network.serve(&peers, ADDRESSES[position], services);
     let (progress, watching) = watch::channel(None);
     let bootstrap = Bootstrap {
         peers: peers.clone(),
@@ -46,7 +46,7 @@ fn start(network: &Network, position: usize, node: u64, store: MemoryStore) -> N
         peers,
         progress: watching,
         bootstrap: tokio::spawn(bootstrap.run()),
-        _served: served,
+        _server: server,
     }
 }
 
@@ -61,13 +61,14 @@ impl Node {
     }
 
     async fn waits_for(&mut self, text: &str) {
-        let waits = |progress: &Option<String>| progress.as_ref().is_some_and(|p| p.contains(text));
-        self.progress.wait_for(waits).await.unwrap();
+        let assert_waits =
+            |progress: &Option<String>| progress.as_ref().is_some_and(|p| p.contains(text));
+        self.progress.wait_for(assert_waits).await.unwrap();
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn three_nodes_found_one_cluster_though_one_is_minutes_late() {
+async fn three_nodes_bootstrap_even_if_one_starts_minutes_late() {
     let network = Network::default();
     let mut first = start(&network, 0, 7, MemoryStore::new());
     first.waits_for("waiting for seed b:9326: ").await;
@@ -90,7 +91,7 @@ async fn three_nodes_found_one_cluster_though_one_is_minutes_late() {
 /// The bootstrap node crashes after writing its record, either before or after another node has
 /// read the record.
 #[tokio::test(start_paused = true)]
-async fn a_founder_that_dies_half_way_goes_on() {
+async fn bootstrap_resumes_after_the_bootstrap_node_crashes() {
     for seed in 0..20 {
         let network = Network::default();
         let bootstrap_node = start(&network, 0, 1, MemoryStore::new());
@@ -111,7 +112,7 @@ async fn a_founder_that_dies_half_way_goes_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_wiped_node_waits_to_be_taken_in_and_a_hollow_one_is_refused() {
+async fn a_wiped_node_waits_to_join_unless_it_kept_its_old_id() {
     let network = Network::default();
     let mut nodes = [1, 2, 3].map(|node| {
         let position = node as usize - 1;
@@ -122,12 +123,15 @@ async fn a_wiped_node_waits_to_be_taken_in_and_a_hollow_one_is_refused() {
     }
     let [wiped, _second, _third] = nodes;
     wiped.crash(0);
-    let hollow = start(&network, 0, 1, MemoryStore::new());
-    let error = hollow.bootstrap.await.unwrap().unwrap_err();
+    let id_only = start(&network, 0, 1, MemoryStore::new());
+    let error = id_only.bootstrap.await.unwrap().unwrap_err();
     assert!(error.to_string().contains("empty the data directory"));
     let mut wiped = start(&network, 0, 4, MemoryStore::new());
     wiped.waits_for("squorum node add 0000000000000004").await;
-    for (store, peers) in [(&hollow.store, &hollow.peers), (&wiped.store, &wiped.peers)] {
+    for (store, peers) in [
+        (&id_only.store, &id_only.peers),
+        (&wiped.store, &wiped.peers),
+    ] {
         assert_eq!(read_record(store).unwrap(), None);
         assert_eq!(peers.cluster(), None);
     }

@@ -4,82 +4,89 @@ use squorum_peer::Incarnation;
 
 use super::*;
 
-const fn start(count: u64, number: u64) -> Option<Incarnation> {
+const fn incarnation(count: u64, number: u64) -> Option<Incarnation> {
     Some(Incarnation { count, number })
 }
 
 /// A test node that, like the real server, starts participating only if no member rejects it.
-struct Begun {
+struct StartingNode {
     node: Node,
     progress: watch::Receiver<Option<String>>,
-    settling: JoinHandle<()>,
+    admission: JoinHandle<()>,
 }
 
 /// Starts all three members, each with a boot count of five.
-fn begin_all(network: &Network) -> [Begun; 3] {
-    NODES.map(|node| begin(network, node, &address(node), past(start(5, node.0))))
+fn start_all(network: &Network) -> [StartingNode; 3] {
+    NODES.map(|node| {
+        start_node(
+            network,
+            node,
+            &address(node),
+            disk_state(incarnation(5, node.0)),
+        )
+    })
 }
 
-fn past(start: Option<Incarnation>) -> Past {
-    Past {
-        start,
-        ..Past::default()
+fn disk_state(incarnation: Option<Incarnation>) -> DiskState {
+    DiskState {
+        incarnation,
+        ..DiskState::default()
     }
 }
 
-fn begin(network: &Network, node: NodeId, at: &str, past: Past) -> Begun {
-    let begun = start_after(network, node, at, true, past);
+fn start_node(network: &Network, node: NodeId, at: &str, disk_state: DiskState) -> StartingNode {
+    let starting = start_with_disk(network, node, at, true, disk_state);
     let others = NODES.into_iter().filter(|other| *other != node).collect();
-    let (starts, (progress, watching)) = (begun.starts.clone(), watch::channel(None));
-    Begun {
-        node: begun,
+    let (starts, (progress, watching)) = (starting.starts.clone(), watch::channel(None));
+    StartingNode {
+        node: starting,
         progress: watching,
-        settling: tokio::spawn(async move { starts.settle(&others, &progress).await }),
+        admission: tokio::spawn(async move { starts.settle(&others, &progress).await }),
     }
 }
 
-impl Begun {
+impl StartingNode {
     /// Asserts that the node reports `reason` and does not start participating.
-    async fn is_refused(&mut self, reason: &str) {
-        let says = |progress: &Option<String>| {
+    async fn assert_rejected(&mut self, reason: &str) {
+        let has_reason = |progress: &Option<String>| {
             let progress = progress.as_deref();
             progress.is_some_and(|progress| progress.contains(reason))
         };
-        self.progress.wait_for(says).await.unwrap();
+        self.progress.wait_for(has_reason).await.unwrap();
         tokio::time::sleep(Duration::from_secs(10)).await;
-        assert!(!self.settling.is_finished() && self.node.view.is_cut_off());
+        assert!(!self.admission.is_finished() && self.node.view.is_cut_off());
     }
 
-    fn end(self) {
-        self.settling.abort();
+    fn stop(self) {
+        self.admission.abort();
         self.node.gossip.abort();
     }
 }
 
-async fn are_alive(nodes: &[Begun; 3]) {
-    for begun in nodes {
-        begun.node.sees_alive(&[1, 2, 3]).await;
+async fn wait_until_all_alive(nodes: &[StartingNode; 3]) {
+    for starting in nodes {
+        starting.node.sees_alive(&[1, 2, 3]).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_copy_beside_the_member_is_refused_however_much_it_has() {
+async fn a_copy_is_rejected_while_the_original_is_running() {
     let network = Network::default();
-    let members = begin_all(&network);
-    are_alive(&members).await;
+    let members = start_all(&network);
+    wait_until_all_alive(&members).await;
     let rejected = || members[0].node.starts.claims.rejected();
     for is_old in [false, true] {
-        let past = Past {
+        let disk_state = DiskState {
             is_old,
-            ..past(start(6, 30))
+            ..disk_state(incarnation(6, 30))
         };
-        let mut copy = begin(&network, NodeId(3), "copy:1", past);
-        copy.is_refused("the original is running at node0000000000000003:9326")
+        let mut copy = start_node(&network, NodeId(3), "copy:1", disk_state);
+        copy.assert_rejected("the original is running at node0000000000000003:9326")
             .await;
-        are_alive(&members).await;
+        wait_until_all_alive(&members).await;
         assert_eq!(rejected().len(), 1);
         assert_eq!(rejected()[0].address, "copy:1");
-        copy.end();
+        copy.stop();
         tokio::time::sleep(Duration::from_secs(6)).await;
         assert_eq!(rejected(), []);
     }
@@ -88,96 +95,117 @@ async fn a_copy_beside_the_member_is_refused_however_much_it_has() {
 /// The copy stays rejected after the original stops, even though the copy has all of the original's
 /// data.
 #[tokio::test(start_paused = true)]
-async fn who_was_seen_beside_the_member_stays_a_copy() {
+async fn a_copy_stays_rejected_after_the_original_stops() {
     let network = Network::default();
-    let members = begin_all(&network);
-    are_alive(&members).await;
+    let members = start_all(&network);
+    wait_until_all_alive(&members).await;
     let [first, second, third] = members;
-    let mut copy = begin(&network, NodeId(3), "copy:1", past(start(6, 30)));
-    copy.is_refused("the original is running").await;
-    third.end();
-    copy.is_refused("the original is running").await;
+    let mut copy = start_node(
+        &network,
+        NodeId(3),
+        "copy:1",
+        disk_state(incarnation(6, 30)),
+    );
+    copy.assert_rejected("the original is running").await;
+    third.stop();
+    copy.assert_rejected("the original is running").await;
     for member in [&first, &second] {
         assert!(!member.node.view.is_alive(NodeId(3)));
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_old_copy_is_refused_while_the_member_is_down() {
+async fn an_old_copy_is_rejected_while_the_member_is_down() {
     let network = Network::default();
-    let members = begin_all(&network);
-    are_alive(&members).await;
+    let members = start_all(&network);
+    wait_until_all_alive(&members).await;
     let [first, second, third] = members;
-    third.end();
+    third.stop();
     for (at, started, reason) in [
-        ("copy:1", start(6, 30), "missing entry 1040 of meta"),
-        ("copy:2", start(5, 31), "has been restarted since"),
-        ("copy:3", start(4, 32), "has been restarted since"),
+        ("copy:1", incarnation(6, 30), "missing entry 1040 of meta"),
+        ("copy:2", incarnation(5, 31), "has been restarted since"),
+        ("copy:3", incarnation(4, 32), "has been restarted since"),
         // This copy runs at the member's own address.
-        ("node0000000000000003:9326", start(6, 33), "missing entry"),
+        (
+            "node0000000000000003:9326",
+            incarnation(6, 33),
+            "missing entry",
+        ),
     ] {
-        let past = Past {
+        let disk_state = DiskState {
             is_old: true,
-            ..past(started)
+            ..disk_state(started)
         };
-        let mut copy = begin(&network, NodeId(3), at, past);
-        copy.is_refused(reason).await;
+        let mut copy = start_node(&network, NodeId(3), at, disk_state);
+        copy.assert_rejected(reason).await;
         for member in [&first, &second] {
             assert!(!member.node.view.is_alive(NodeId(3)), "{at}");
-            let asked_for = &member.node.starts.notes()[&NodeId(3)].acknowledged;
-            assert_eq!(asked_for.get(&LATELY.0), Some(&LATELY.1));
+            let required = &member.node.starts.notes()[&NodeId(3)].acknowledged;
+            assert_eq!(
+                required.get(&RECENTLY_ACKNOWLEDGED.0),
+                Some(&RECENTLY_ACKNOWLEDGED.1)
+            );
         }
-        copy.end();
+        copy.stop();
     }
-    let third = begin(&network, NodeId(3), &address(NodeId(3)), past(start(6, 3)));
-    are_alive(&[first, second, third]).await;
+    let third = start_node(
+        &network,
+        NodeId(3),
+        &address(NodeId(3)),
+        disk_state(incarnation(6, 3)),
+    );
+    wait_until_all_alive(&[first, second, third]).await;
 }
 
 /// Complete copies of all members start at the same time as the members themselves.
 #[tokio::test(start_paused = true)]
-async fn members_that_restart_at_once_are_never_refused() {
+async fn members_that_restart_together_are_never_rejected() {
     let network = Network::default();
-    let mut members = begin_all(&network);
+    let mut members = start_all(&network);
     for round in 6..12 {
-        are_alive(&members).await;
-        let notes = members.each_ref().map(|begun| begun.node.starts.notes());
-        members.into_iter().for_each(Begun::end);
+        wait_until_all_alive(&members).await;
+        let notes = members
+            .each_ref()
+            .map(|starting| starting.node.starts.notes());
+        members.into_iter().for_each(StartingNode::stop);
         tokio::time::sleep(Duration::from_millis((round - 6) * 500)).await;
-        let after = |node: NodeId, number| Past {
+        let after = |node: NodeId, number| DiskState {
             notes: notes[node.0 as usize - 1].clone(),
             log_end: 1040,
-            ..past(start(round, number))
+            ..disk_state(incarnation(round, number))
         };
         let copy = |node: NodeId| {
             let at = format!("copy{node}:1");
-            begin(&network, node, &at, after(node, 10 * round + node.0))
+            start_node(&network, node, &at, after(node, 10 * round + node.0))
         };
         let mut copies = NODES.map(copy);
-        let back = |node| begin(&network, node, &address(node), after(node, node.0));
+        let back = |node| start_node(&network, node, &address(node), after(node, node.0));
         members = NODES.map(back);
-        are_alive(&members).await;
-        copies[0].is_refused("rejected this node").await;
-        copies.into_iter().for_each(Begun::end);
+        wait_until_all_alive(&members).await;
+        copies[0].assert_rejected("rejected this node").await;
+        copies.into_iter().for_each(StartingNode::stop);
     }
 }
 
 /// Each node is restored from a backup taken at a different time. No node is rejected, because none
 /// has committed anything since it started.
 #[tokio::test(start_paused = true)]
-async fn a_cluster_that_was_restored_comes_up() {
+async fn a_cluster_restored_from_backups_starts() {
     let network = Network::default();
-    let members = begin_all(&network);
-    are_alive(&members).await;
-    let notes = members.each_ref().map(|begun| begun.node.starts.notes());
-    members.into_iter().for_each(Begun::end);
+    let members = start_all(&network);
+    wait_until_all_alive(&members).await;
+    let notes = members
+        .each_ref()
+        .map(|starting| starting.node.starts.notes());
+    members.into_iter().for_each(StartingNode::stop);
     let restored = NODES.map(|node| {
-        let past = Past {
-            start: start(node.0, 40),
+        let disk_state = DiskState {
+            incarnation: incarnation(node.0, 40),
             notes: notes[node.0 as usize - 1].clone(),
             log_end: 1040,
             is_old: true,
         };
-        begin(&network, node, &address(node), past)
+        start_node(&network, node, &address(node), disk_state)
     });
-    are_alive(&restored).await;
+    wait_until_all_alive(&restored).await;
 }
