@@ -1,7 +1,8 @@
 //! Detects seeds that belong to another cluster.
 //!
-//! Only a node with an empty data directory joins the cluster of its seeds. A node that was first started
-//! without seeds remains a cluster of its own, although clients expect all seeds to serve the same queues.
+//! A node joins the cluster of its seeds only if its data directory is empty. A node that was first
+//! started without seeds therefore remains a separate cluster, even though clients expect all seeds
+//! to serve the same queues.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,39 +15,39 @@ use squorum_peer::Peers;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::bootstrap::introduction_of;
+use crate::bootstrap::request_introduction;
 use crate::{Introduction, MembershipWatch, Stage, stopped};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long a seed that stops responding is still assumed to be in the other cluster.
-const FOREIGN_MEMORY: Duration = Duration::from_secs(30);
+/// Time for which a seed in another cluster is still reported as such after it stops responding.
+const OTHER_CLUSTER_EXPIRY: Duration = Duration::from_secs(30);
 
-/// What is behind the address of a seed.
+/// The kind of node found at a seed address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SeedState {
-    /// This node, under another name than it advertises.
+    /// The seed is this node, reached through an address other than its advertised one.
     ThisNode,
-    /// Another node of this cluster.
+    /// The seed is another node in this cluster.
     Member,
     OtherCluster(ClusterId),
-    /// It does not respond, or is in no cluster yet.
+    /// The seed is not responding or is not in a cluster yet.
     Unknown,
 }
 
-/// A seed other than this node's advertised address.
+/// A configured seed address, other than this node's advertised address, and its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seed {
     pub address: String,
     pub state: SeedState,
 }
 
-/// Polls the seeds that are not addresses of members. Cheap to clone.
+/// Polls the seed addresses that do not belong to any known member. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct SeedWatch {
     peers: Peers,
     cluster: ClusterId,
     membership: MembershipWatch,
-    /// The last response of each seed and its time.
+    /// The most recent state of each seed and the time at which it was observed.
     responses: Arc<Mutex<BTreeMap<String, (SeedState, Instant)>>>,
     addresses: Arc<[String]>,
 }
@@ -67,7 +68,7 @@ impl SeedWatch {
         }
     }
 
-    /// Polls until `shutdown`.
+    /// Polls the seeds until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         while !self.addresses.is_empty() {
             let round = async {
@@ -82,11 +83,11 @@ impl SeedWatch {
         }
     }
 
-    /// Asks each seed once which cluster it is in.
+    /// Queries each seed once for its cluster ID.
     pub async fn poll(&self) {
         let seeds = self.addresses.iter();
         let seeds = seeds.filter(|address| !self.is_member(address));
-        join_all(seeds.map(|address| self.ask(address))).await;
+        join_all(seeds.map(|address| self.poll_seed(address))).await;
     }
 
     pub fn seeds(&self) -> Vec<Seed> {
@@ -97,19 +98,23 @@ impl SeedWatch {
         self.addresses.iter().map(seed).collect()
     }
 
-    /// Why the node must not be reported as ready: a seed is in another cluster, and none is in this one.
-    /// One outdated entry among valid seeds does not take a working cluster out of service.
+    /// Returns a reason to fail the readiness check if one seed is in another cluster and no seed
+    /// is in this cluster. The second condition ensures that a single outdated seed does not take a
+    /// working cluster out of service.
     pub fn conflict(&self) -> Option<String> {
         let seeds = self.seeds();
         if seeds.iter().any(|seed| seed.state == SeedState::Member) {
             return None;
         }
-        seeds.iter().find_map(|Seed { address, state }| match state {
-            SeedState::OtherCluster(other) => Some(format!(
-                "seed {address} belongs to another cluster, {other}; `squorum status` shows what to do"
-            )),
-            _ => None,
-        })
+        seeds
+            .iter()
+            .find_map(|Seed { address, state }| match state {
+                SeedState::OtherCluster(other) => Some(format!(
+                    "seed {address} belongs to another cluster ({other}); run `squorum status` \
+                 for advice"
+                )),
+                _ => None,
+            })
     }
 
     fn state(&self, address: &str) -> SeedState {
@@ -117,7 +122,7 @@ impl SeedWatch {
             return SeedState::Member;
         }
         match self.responses.lock().get(address) {
-            Some((SeedState::OtherCluster(_), at)) if at.elapsed() > FOREIGN_MEMORY => {
+            Some((SeedState::OtherCluster(_), at)) if at.elapsed() > OTHER_CLUSTER_EXPIRY => {
                 SeedState::Unknown
             }
             Some((state, _)) => *state,
@@ -131,15 +136,15 @@ impl SeedWatch {
         members.any(|member| self.peers.address(member.node).as_deref() == Some(address))
     }
 
-    async fn ask(&self, address: &str) {
-        let Ok(introduction) = introduction_of(&self.peers, address).await else {
+    async fn poll_seed(&self, address: &str) {
+        let Ok(introduction) = request_introduction(&self.peers, address).await else {
             return;
         };
         let state = self.classify(&introduction);
         let response = (state, Instant::now());
-        let former = self.responses.lock().insert(address.to_owned(), response);
+        let previous = self.responses.lock().insert(address.to_owned(), response);
         if let SeedState::OtherCluster(other) = state
-            && former.is_none_or(|(former, _)| former != state)
+            && previous.is_none_or(|(previous, _)| previous != state)
         {
             let own = self.cluster;
             tracing::warn!(seed = address, %other, %own, "a seed belongs to another cluster");

@@ -1,4 +1,4 @@
-//! Serves the RPCs of other nodes.
+//! The gRPC server for the peer port.
 
 use std::future::Future;
 use std::io;
@@ -27,32 +27,33 @@ use tonic::body::Body;
 use tonic::service::Routes;
 use tower::Service;
 
-use crate::answer;
 use crate::dialer::BoxedIo;
+use crate::eviction::EvictionQueue;
 use crate::handshake::Handshake;
 use crate::link::{CONNECTION_WINDOW_BYTES, FRAME_BYTES_MAX, STREAM_WINDOW_BYTES};
 use crate::peers::{Identity, Peers};
+use crate::response_headers;
 use crate::services::Services;
-use crate::strangers::Strangers;
 
-/// A peer connects only when it has a request. A connection without one is closed after this time, so
-/// that idle strangers cannot occupy the port.
+/// Time after which a connection that has not sent any request is closed, so that idle connections
+/// cannot exhaust the port. Peers connect only when they have a request to send.
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Most calls of one connection that are under way.
+/// Maximum number of concurrent calls per connection.
 const STREAMS_MAX: u32 = 1024;
 
-/// Callers look after their connections themselves; this only clears what they left behind.
+/// Interval between server-side pings. Clients monitor their own connections, so these pings only
+/// clean up abandoned ones.
 const PING_INTERVAL: Duration = Duration::from_secs(5);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long calls that are under way may go on after the shutdown began.
+/// Time that in-flight calls are given to complete during shutdown.
 const GRACE: Duration = Duration::from_millis(500);
 
-/// Pause after an accept that failed, because there are no file descriptors for example.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(10);
+/// Delay after a failed accept, for example when the process has run out of file descriptors.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(10);
 
-/// Serves until `shutdown`, then lets calls that are under way end for a moment.
+/// Serves `services` until `shutdown` completes, then waits briefly for in-flight calls to finish.
 pub async fn serve(
     peers: Peers,
     incoming: impl Stream<Item = io::Result<BoxedIo>> + Send,
@@ -60,49 +61,49 @@ pub async fn serve(
     shutdown: impl Future<Output = ()> + Send,
 ) {
     let connections_max = services.connections_max();
-    let service = Greeted {
+    let service = HandshakeCheck {
         identity: Arc::clone(peers.identity()),
         routes: services.clone().routes(),
         services,
         is_used: Arc::default(),
         is_member: Arc::default(),
     };
-    let (ending, ended) = watch::channel(false);
+    let (shutdown_signal, shutdown_watch) = watch::channel(false);
     let mut connections = JoinSet::new();
-    let mut strangers = Strangers::new(connections_max);
+    let mut eviction = EvictionQueue::new(connections_max);
     let (mut incoming, mut shutdown) = (pin!(incoming), pin!(shutdown));
     loop {
         tokio::select! {
             biased;
             () = &mut shutdown => break,
             Some(_) = connections.join_next() => {}
-            () = strangers.evict_oldest(), if connections.len() >= connections_max => {}
+            () = eviction.evict_oldest(), if connections.len() >= connections_max => {}
             io = incoming.next(), if connections.len() < connections_max => match io {
                 Some(Ok(io)) => {
                     let is_member = Arc::<AtomicBool>::default();
-                    let service = Greeted { is_member: Arc::clone(&is_member), ..service.clone() };
+                    let service = HandshakeCheck { is_member: Arc::clone(&is_member), ..service.clone() };
                     let connection =
-                        serve_connection(io, service, ended.clone(), peers.runtime().clone());
-                    strangers.push(connections.spawn_on(connection, peers.runtime()), is_member);
+                        serve_connection(io, service, shutdown_watch.clone(), peers.runtime().clone());
+                    eviction.push(connections.spawn_on(connection, peers.runtime()), is_member);
                 }
                 Some(Err(error)) if is_of_one_connection(&error) => {
-                    tracing::debug!(%error, "a peer's connection ended before it was accepted");
+                    tracing::debug!(%error, "peer connection closed before it was accepted");
                 }
                 Some(Err(error)) => {
-                    tracing::warn!(%error, "cannot accept a peer's connection");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    tracing::warn!(%error, "could not accept a peer connection");
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
                 None => break,
             },
         }
     }
-    ending.send_replace(true);
+    shutdown_signal.send_replace(true);
     let all = async { while connections.join_next().await.is_some() {} };
     let _ = tokio::time::timeout(GRACE, all).await;
     connections.shutdown().await;
 }
 
-/// The connections that a listener accepts.
+/// Returns a stream of the plaintext connections that `listener` accepts.
 pub fn accept(listener: TcpListener) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     stream::unfold(listener, async |listener| {
         let accepted = listener.accept().await.and_then(|(stream, _)| {
@@ -116,8 +117,8 @@ pub fn accept(listener: TcpListener) -> impl Stream<Item = io::Result<BoxedIo>> 
 
 async fn serve_connection(
     io: BoxedIo,
-    mut service: Greeted,
-    mut ended: watch::Receiver<bool>,
+    mut service: HandshakeCheck,
+    mut shutdown_watch: watch::Receiver<bool>,
     runtime: Handle,
 ) {
     let is_used = Arc::new(AtomicBool::new(false));
@@ -132,8 +133,10 @@ async fn serve_connection(
         .keep_alive_timeout(PING_TIMEOUT)
         .serve_connection(TokioIo::new(io), TowerToHyperService::new(service));
     let mut connection = pin!(connection);
-    let ending = async {
-        let _ = ended.wait_for(|ended| *ended).await;
+    let shutdown_signal = async {
+        let _ = shutdown_watch
+            .wait_for(|shutdown_watch| *shutdown_watch)
+            .await;
     };
     let unused = async {
         tokio::time::sleep(FIRST_REQUEST_TIMEOUT).await;
@@ -144,18 +147,19 @@ async fn serve_connection(
     let result = tokio::select! {
         biased;
         result = connection.as_mut() => result,
-        () = ending => {
+        () = shutdown_signal => {
             connection.as_mut().graceful_shutdown();
             connection.await
         }
         () = unused => return,
     };
     if let Err(error) = result {
-        tracing::debug!(%error, "a connection of a peer ended");
+        tracing::debug!(%error, "incoming peer connection closed");
     }
 }
 
-/// Spawns hyper's tasks on the runtime of the connections, whoever polls them.
+/// A hyper executor that spawns tasks on the peer runtime, regardless of which runtime polls the
+/// connection.
 #[derive(Debug, Clone)]
 pub(crate) struct HandleExecutor(pub(crate) Handle);
 
@@ -169,32 +173,37 @@ where
     }
 }
 
-/// Lets a call through to a service only if its caller may call that service.
+/// Middleware that checks the handshake of each request before routing the request to a service.
 #[derive(Clone)]
-struct Greeted {
+struct HandshakeCheck {
     identity: Arc<Identity>,
     services: Services,
     routes: Routes,
-    /// Set by the first request of the connection.
+    /// Whether the connection has received at least one request.
     is_used: Arc<AtomicBool>,
-    /// Set by the first accepted request that only a member of the cluster may make.
+    /// Whether a members-only request has been accepted on the connection.
     is_member: Arc<AtomicBool>,
 }
 
-impl Greeted {
+impl HandshakeCheck {
     fn check(&self, request: &Request<Incoming>) -> Result<Handshake, Status> {
         let rejection = |reason: String| Status::failed_precondition(reason);
         let handshake = Handshake::read_from(request.headers()).map_err(rejection)?;
         let for_members = !self.services.is_for_anyone(request.uri().path());
         let checked = handshake.check(self.identity.node, self.identity.cluster(), for_members);
         checked.map_err(rejection)?;
-        if for_members && self.identity.has_expelled(handshake.caller) {
-            return Err(answer::removal(handshake.caller));
+        if for_members && self.identity.is_removed(handshake.caller) {
+            return Err(response_headers::removal(handshake.caller));
         }
-        let needs_start = for_members && !self.services.is_for_any_start(request.uri().path());
-        if needs_start && !self.identity.counts(handshake.caller, handshake.start) {
+        let needs_incarnation =
+            for_members && !self.services.is_for_any_incarnation(request.uri().path());
+        if needs_incarnation
+            && !self
+                .identity
+                .accepts(handshake.caller, handshake.incarnation)
+        {
             let caller = handshake.caller;
-            let reason = format!("this start of node {caller} is not admitted here");
+            let reason = format!("the current incarnation of node {caller} has not been admitted");
             return Err(Status::unavailable(reason));
         }
         if for_members {
@@ -204,7 +213,7 @@ impl Greeted {
     }
 }
 
-impl Service<Request<Incoming>> for Greeted {
+impl Service<Request<Incoming>> for HandshakeCheck {
     type Response = Response<Body>;
     type Error = std::convert::Infallible;
     type Future = BoxFuture<'static, Result<Response<Body>, Self::Error>>;
@@ -215,20 +224,20 @@ impl Service<Request<Incoming>> for Greeted {
 
     fn call(&mut self, mut request: Request<Incoming>) -> Self::Future {
         self.is_used.store(true, Ordering::Relaxed);
-        let answer = match self.check(&request) {
+        let response = match self.check(&request) {
             Ok(handshake) => {
                 request.extensions_mut().insert(handshake);
                 Either::Left(self.routes.call(request))
             }
             Err(rejection) => {
                 let (reason, path) = (rejection.message(), request.uri().path());
-                tracing::debug!(reason, path, "a caller was refused");
+                tracing::debug!(reason, path, "rejected a peer request");
                 Either::Right(futures::future::ready(Ok(rejection.into_http())))
             }
         };
-        let (node, start) = (self.identity.node, self.identity.start());
-        let signed = answer.map_ok(move |mut response| {
-            answer::sign(response.headers_mut(), node, start);
+        let (node, incarnation) = (self.identity.node, self.identity.incarnation());
+        let signed = response.map_ok(move |mut response| {
+            response_headers::add_identity(response.headers_mut(), node, incarnation);
             response
         });
         signed.boxed()

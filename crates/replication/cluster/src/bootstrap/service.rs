@@ -11,26 +11,27 @@ use super::Introduction;
 use crate::joining_nodes::{JoiningNode, JoiningNodes};
 use crate::{ClusterRecord, Stage, write_record};
 
-/// Says who this node is. A cheap handle.
+/// Serves this node's introduction and receives join requests. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Introducer {
     introduction: Arc<Mutex<Introduction>>,
     joining_nodes: JoiningNodes,
-    /// Held while the record is changed and written.
-    writing: Arc<Mutex<()>>,
+    /// Serializes updates to the cluster record. Held until the write is durable.
+    write_lock: Arc<Mutex<()>>,
 }
 
 impl Introducer {
-    /// `introduction`: with the record as it is on disk.
+    /// Creates an introducer. The record in `introduction` must match the record on disk.
     pub fn new(introduction: Introduction) -> Introducer {
         Introducer {
             introduction: Arc::new(Mutex::new(introduction)),
             joining_nodes: JoiningNodes::default(),
-            writing: Arc::default(),
+            write_lock: Arc::default(),
         }
     }
 
-    /// For anyone: callers have no cluster yet.
+    /// Returns the gRPC service. It must be open to non-members, because its callers are not in a
+    /// cluster yet.
     pub fn service(&self) -> FoundingServer<Introducer> {
         FoundingServer::new(self.clone())
     }
@@ -39,7 +40,7 @@ impl Introducer {
         self.introduction.lock().clone()
     }
 
-    /// Nodes that have asked to be taken in.
+    /// Returns the nodes that have requested to join the cluster.
     pub fn joining_nodes(&self) -> &JoiningNodes {
         &self.joining_nodes
     }
@@ -50,20 +51,22 @@ impl Introducer {
         stage >= Some(Stage::Started)
     }
 
-    /// Writes this node's record, then tells of it. Blocks for a flush.
+    /// Persists the cluster record, then includes it in this node's introduction. Blocks until the
+    /// store is flushed.
     pub fn record<S: Store>(&self, store: &S, record: ClusterRecord) -> Result<(), StoreError> {
         write_record(store, &record)?;
         self.introduction.lock().record = Some(record);
         Ok(())
     }
 
-    /// Changes the record that this node has, writes it, then tells of it. Blocks for a flush.
+    /// Applies `change` to the cluster record, then persists and publishes the result. Blocks until
+    /// the store is flushed.
     pub fn amend<S: Store>(
         &self,
         store: &S,
         change: impl FnOnce(&ClusterRecord) -> ClusterRecord,
     ) -> Result<(), StoreError> {
-        let _only = self.writing.lock();
+        let _guard = self.write_lock.lock();
         let record = self.introduction.lock().record.clone();
         match record.map(|record| (change(&record), record)) {
             Some((changed, record)) if changed != record => self.record(store, changed),
@@ -88,14 +91,16 @@ impl founding_server::Founding for Introducer {
     ) -> Result<Response<proto::ApplyResponse>, Status> {
         let caller = caller(&request);
         let introduction = request.into_inner().introduction;
-        let introduction = introduction.and_then(|one| Introduction::try_from(one).ok());
-        let introduction = introduction.filter(|one| caller == Some(one.node));
-        let introduction = introduction
-            .ok_or_else(|| Status::invalid_argument("introduction is not the caller's"))?;
+        let introduction =
+            introduction.and_then(|introduction| Introduction::try_from(introduction).ok());
+        let introduction = introduction.filter(|introduction| caller == Some(introduction.node));
+        let introduction = introduction.ok_or_else(|| {
+            Status::invalid_argument("the introduction does not match the caller's node ID")
+        })?;
         if introduction.record.is_none()
             && let Some(address) = introduction.address
         {
-            self.joining_nodes.heard(JoiningNode {
+            self.joining_nodes.record_request(JoiningNode {
                 node: introduction.node,
                 address,
                 replaces: introduction.replaces,

@@ -1,7 +1,7 @@
-//! Members ask each other all the time how they are.
+//! Periodic exchange of reports between the members of a cluster.
 //!
-//! Each peer has a loop of its own, all in one task: one that does not answer delays no other.
-//! Loops begin and end as members come and go.
+//! Each peer is polled by a separate loop, so an unresponsive peer does not delay the others. All
+//! loops run in one task, and they start and stop as members join and leave.
 
 mod exchange;
 mod search;
@@ -21,21 +21,21 @@ use squorum_types::{NodeId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
-pub(crate) use self::exchange::{GossipError, report_of};
+pub(crate) use self::exchange::{GossipError, request_report};
 use self::search::Search;
 use self::service::GossipService;
 use super::Seeds;
 use super::clocks::MembersClock;
+use super::incarnations::{Admission, Incarnations};
 use super::report::Reporter;
-use super::starts::{Admission, Incarnations};
 use super::view::{ClockOffset, ClusterView};
 use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(200);
-/// Pause before asking again a member that has yet to check who this node is.
-const UNDECIDED_PAUSE: Duration = Duration::from_millis(50);
+/// Delay before polling a member again while that member is still verifying this node's identity.
+const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// Asks the other members how they are, and tells the [`ClusterView`].
+/// The task that polls the other members and records their reports in the [`ClusterView`].
 #[derive(Clone, Debug)]
 pub struct Gossip {
     pub peers: Peers,
@@ -43,47 +43,48 @@ pub struct Gossip {
     pub clocks: MembersClock,
     pub reporter: Reporter,
     pub starts: Incarnations,
-    /// Where members that moved are looked for.
+    /// Addresses to try when a member no longer responds at its known address.
     pub seeds: Seeds,
 }
 
 impl Gossip {
-    /// Answers the other members; also before this node has come to its cluster.
+    /// Returns the service that handles gossip requests. The service can run before this node has
+    /// joined its cluster.
     pub fn service(
         peers: Peers,
         reporter: Reporter,
         starts: Incarnations,
     ) -> MembersServer<impl proto::members_server::Members> {
-        let answering = GossipService {
+        let service = GossipService {
             peers,
             reporter,
             starts,
         };
-        MembersServer::new(answering).max_decoding_message_size(MESSAGE_BYTES_MAX)
+        MembersServer::new(service).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Runs until `shutdown`.
+    /// Runs until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
-            () = self.ask_all() => {}
-            () = self.publish_silence() => {}
+            () = self.poll_all_members() => {}
+            () = self.publish_liveness() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
 
-    async fn ask_all(&self) {
+    async fn poll_all_members(&self) {
         let mut others = self.view.watch_others();
-        let mut asked = BTreeSet::new();
+        let mut polled = BTreeSet::new();
         let mut loops = FuturesUnordered::new();
         loop {
             let members = others.borrow_and_update().clone();
-            for node in members.difference(&asked) {
-                loops.push(self.ask_while_member(*node));
+            for node in members.difference(&polled) {
+                loops.push(self.poll_while_member(*node));
             }
-            asked.extend(members);
+            polled.extend(members);
             tokio::select! {
                 Some(node) = loops.next() => {
-                    asked.remove(&node);
+                    polled.remove(&node);
                 }
                 changed = others.changed() => {
                     if changed.is_err() {
@@ -94,29 +95,30 @@ impl Gossip {
         }
     }
 
-    /// Asks `node` how it is until `node` is no member any more; then returns its id.
-    async fn ask_while_member(&self, node: NodeId) -> NodeId {
+    /// Polls `node` until it leaves the cluster, then returns its ID.
+    async fn poll_while_member(&self, node: NodeId) -> NodeId {
         let mut others = self.view.watch_others();
         tokio::select! {
-            () = self.ask_repeatedly(node) => {}
-            // The view lives as long as this node.
+            () = self.poll_repeatedly(node) => {}
+            // This cannot fail, because the view owns the sender and lives as long as the node.
             _ = others.wait_for(|others| !others.contains(&node)) => {}
         }
         node
     }
 
-    /// Silence makes no event by itself.
-    async fn publish_silence(&self) {
+    /// Periodically publishes the set of live members. A timer is needed because a member that
+    /// stops responding triggers no event.
+    async fn publish_liveness(&self) {
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
             self.view.publish_alive();
-            self.clocks.look_for_jumps();
+            self.clocks.check_for_jumps();
         }
     }
 
-    async fn ask_repeatedly(&self, node: NodeId) {
+    async fn poll_repeatedly(&self, node: NodeId) {
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut search = Search::default();
@@ -124,87 +126,96 @@ impl Gossip {
         loop {
             tokio::select! {
                 _ = ticks.tick() => {}
-                () = self.is_waited_for(node) => {}
+                () = self.identity_check_pending(node) => {}
             }
-            let result = self.ask(node).await;
+            let result = self.poll(node).await;
             let is_alive = self.view.is_alive(node);
-            // One of the two has just started, and is being recognised.
-            let is_there = matches!(&result, Err(GossipError::Waits | GossipError::NotReceived));
+            // These errors mean that one of the two nodes has just started and is still being
+            // verified.
+            let is_verifying = matches!(
+                &result,
+                Err(GossipError::NotParticipating | GossipError::NotAdmitted)
+            );
             match &result {
-                Ok(()) if !was_alive => tracing::info!(%node, "member is heard again"),
-                Err(error) if was_alive && !is_alive && !is_there => {
-                    tracing::warn!(%node, %error, "member is not heard any more");
+                Ok(()) if !was_alive => tracing::info!(%node, "member is reachable again"),
+                Err(error) if was_alive && !is_alive && !is_verifying => {
+                    tracing::warn!(%node, %error, "member is unreachable");
                 }
                 _ => {}
             }
             if let Err(GossipError::Call(error)) = &result
-                && error.says_removed(self.peers.node())
+                && error.reports_removal_of(self.peers.node())
             {
-                self.view.set_expelled();
+                self.view.mark_removed();
             }
-            was_alive = is_alive || (was_alive && is_there);
+            was_alive = is_alive || (was_alive && is_verifying);
             if result.is_err() && !is_alive {
                 search.step(self, node).await;
             }
         }
     }
 
-    /// Returns when the next question to `node` should not wait: somebody has yet to be recognised.
-    async fn is_waited_for(&self, node: NodeId) {
+    /// Completes when `node` should be polled early because an identity check is pending on either
+    /// side.
+    async fn identity_check_pending(&self, node: NodeId) {
         let own = async {
-            match self.starts.admissions.is_undecided(node) {
-                true => sleep(UNDECIDED_PAUSE).await,
+            match self.starts.admissions.is_pending(node) {
+                true => sleep(PENDING_RETRY_DELAY).await,
                 false => std::future::pending().await,
             }
         };
         tokio::select! {
             () = own => {}
-            () = self.starts.claims.woken() => {}
+            () = self.starts.claims.notified() => {}
         }
     }
 
-    async fn ask(&self, node: NodeId) -> Result<(), GossipError> {
+    async fn poll(&self, node: NodeId) -> Result<(), GossipError> {
         let connection = self.peers.connection(node, Lane::Request)?;
         let address = self.peers.address(node).unwrap_or_default();
-        self.ask_at(node, &address, connection).await.map(drop)
+        self.poll_at(node, &address, connection).await.map(drop)
     }
 
-    /// Asks whoever is at `address` by the member's name. Answers where the member wants to be reached.
-    async fn ask_at(
+    /// Gossips with the member `node` at `address`. Returns the member's advertised address, if it
+    /// has one.
+    async fn poll_at(
         &self,
         node: NodeId,
         address: &str,
         connection: Connection,
     ) -> Result<Option<String>, GossipError> {
-        let connection = connection.to_any_start();
+        let connection = connection.to_any_incarnation();
         let report = self.reporter.report();
-        self.starts.note_own(&report);
-        let (sent_at, asked_at) = (Instant::now(), report.wall_clock);
-        let asked_ms = self.clocks.steady_ms();
-        let answer = self.exchange(node, &connection, report).await?;
-        let offset = clock_offset(asked_at, sent_at.elapsed(), answer.report.wall_clock);
-        let asked = asked_ms..self.clocks.steady_ms();
-        self.recognise(node, &connection, answer.told).await?;
-        if let Some(told) = answer.told {
+        self.starts.record_own_report(&report);
+        let (sent_at, requested_at) = (Instant::now(), report.wall_clock);
+        let requested_ms = self.clocks.steady_ms();
+        let reply = self.exchange(node, &connection, report).await?;
+        let offset = clock_offset(requested_at, sent_at.elapsed(), reply.report.wall_clock);
+        let polled = requested_ms..self.clocks.steady_ms();
+        self.verify_identity(node, &connection, reply.announcement)
+            .await?;
+        if let Some(announcement) = reply.announcement {
             let claims = &self.starts.claims;
-            claims.runs(node, told.start, address, sent_at);
+            claims.record_running(node, announcement.incarnation, address, sent_at);
         }
-        if answer.admission != Admission::Fine {
-            return Err(GossipError::NotReceived);
+        if reply.admission != Admission::Admitted {
+            return Err(GossipError::NotAdmitted);
         }
-        let report = answer.report;
+        let report = reply.report;
         let address = report.address.clone();
-        self.starts.note(&report);
-        self.clocks.heard(node, &asked, report.wall_clock);
-        self.view.heard(node, sent_at, report, offset);
+        self.starts.record_report(&report);
+        self.clocks
+            .record_response(node, &polled, report.wall_clock);
+        self.view.record_response(node, sent_at, report, offset);
         Ok(address)
     }
 }
 
-/// The peer read its clock at some moment of the round trip; the middle is the best guess.
-fn clock_offset(asked_at: Timestamp, round_trip: Duration, peers: Timestamp) -> ClockOffset {
+/// Estimates the offset of a peer's clock, assuming that the peer read its clock halfway through
+/// the round trip.
+fn clock_offset(requested_at: Timestamp, round_trip: Duration, peers: Timestamp) -> ClockOffset {
     let half_ms = round_trip.as_millis() as u64 / 2;
-    let own_ms = asked_at.0.saturating_add(half_ms);
+    let own_ms = requested_at.0.saturating_add(half_ms);
     ClockOffset {
         offset_ms: (i128::from(peers.0) - i128::from(own_ms))
             .clamp(i64::MIN.into(), i64::MAX.into()) as i64,

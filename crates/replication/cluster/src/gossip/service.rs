@@ -4,13 +4,15 @@ use squorum_proto::cluster::members_server::Members;
 use squorum_types::NodeId;
 use tonic::{Request, Response, Status};
 
+use crate::incarnations::{Admission, Announcement, Incarnations};
 use crate::report::Reporter;
-use crate::starts::{Admission, Incarnations, Told};
 
-/// A host name of 253 bytes, a colon and a port. What a node says of its address goes on to all others.
+/// Maximum length of an advertised address: a 253-byte host name, a colon and a port. The limit is
+/// needed because addresses are passed on to all other members.
 const ADDRESS_BYTES_MAX: usize = 259;
 
-/// Says how this node is, and learns where the caller wants to be reached.
+/// Responds to gossip requests with this node's report, and records the caller's advertised
+/// address.
 pub(super) struct GossipService {
     pub(super) peers: Peers,
     pub(super) reporter: Reporter,
@@ -27,23 +29,29 @@ impl Members for GossipService {
         let request = request.into_inner();
         let report = request.report;
         let report = report.filter(|report| caller == Some(NodeId(report.node)));
-        let report =
-            report.ok_or_else(|| Status::invalid_argument("report is not the caller's"))?;
+        let report = report.ok_or_else(|| {
+            Status::invalid_argument("the report does not match the caller's node ID")
+        })?;
         if report.address.len() > ADDRESS_BYTES_MAX {
-            let reason = format!("the address has more than {ADDRESS_BYTES_MAX} bytes");
+            let reason = format!("the address is longer than {ADDRESS_BYTES_MAX} bytes");
             return Err(Status::invalid_argument(reason));
         }
-        let (node, told) = (NodeId(report.node), request.start.map(Into::into));
-        let admission = self.starts.receive(node, told, &report.address);
-        if self.peers.counts(node, told.map(|told: Told| told.start)) {
+        let (node, announcement) = (NodeId(report.node), request.incarnation.map(Into::into));
+        let admission = self
+            .starts
+            .admit_caller(node, announcement, &report.address);
+        if self.peers.accepts(
+            node,
+            announcement.map(|announcement: Announcement| announcement.incarnation),
+        ) {
             self.learn_address(node, report.address);
         }
-        let lacks = self.starts.lacks(request.acknowledged).await;
+        let missing_entry = self.starts.missing_entry(request.acknowledged).await;
         Ok(Response::new(proto::GossipResponse {
             report: Some(self.reporter.report().into()),
-            start: self.starts.told().map(Into::into),
-            lacks,
-            is_undecided: admission == Admission::Undecided,
+            incarnation: self.starts.announcement().map(Into::into),
+            missing_entry,
+            is_pending: admission == Admission::Pending,
             rejection: match admission {
                 Admission::Rejected(reason) => Some(reason),
                 _ => None,
@@ -53,15 +61,15 @@ impl Members for GossipService {
 }
 
 impl GossipService {
-    /// Notes a member's new address; ignores nodes that the address book does not have.
+    /// Updates a member's address. Nodes that are not in the address book are ignored.
     fn learn_address(&self, node: NodeId, address: String) {
-        let Some(former) = self.peers.address(node) else {
+        let Some(old_address) = self.peers.address(node) else {
             return;
         };
-        if address.is_empty() || address == former {
+        if address.is_empty() || address == old_address {
             return;
         }
-        tracing::info!(%node, former, address, "member has moved");
+        tracing::info!(%node, old_address, address, "member address changed");
         self.peers.set_address(node, address);
     }
 }

@@ -1,11 +1,14 @@
-//! Whether the other members of a cluster serve without a node. Pure.
+//! Decides whether a cluster is available without a given node. The functions in this module
+//! perform no I/O.
 //!
-//! 1. A member does if it hears a majority of the members without that node, and the leader of every group
-//!    among them.
-//! 2. As many must do so as make a majority: together they have all that was ever acknowledged.
-//! 3. A member of the first release does not say whom it hears. It is taken to hear those that have answered
-//!    here in the same round.
-//! 4. A node that was removed is needed for nothing, and one member's word is enough for that.
+//! 1. A member is available without the node if it can reach a majority that excludes the node, and
+//!    if every group has a leader among the members that it reaches.
+//! 2. A majority of the members must be available in this sense. Together, those members have every
+//!    acknowledged entry.
+//! 3. Members running version 0.1.0 do not report which peers they can reach. They are assumed to
+//!    reach the members that responded in the same round.
+//! 4. A node that has been removed from the cluster is never needed. One member's response is
+//!    sufficient evidence of the removal.
 
 use std::collections::BTreeSet;
 
@@ -15,17 +18,17 @@ use squorum_types::{GroupId, NodeId};
 use crate::view::majority;
 use crate::{ClusterRecord, NodeReport};
 
-/// What came of asking a member how it is.
+/// The result of requesting a report from a member.
 #[derive(Clone, Debug)]
 pub(super) enum MemberReply {
     Report(Box<NodeReport>),
-    /// The node that asked is no member any more.
+    /// The requesting node has been removed from the cluster.
     Removed,
-    /// Why there was no answer.
-    Nothing(String),
+    /// The request failed for the given reason.
+    Failed(String),
 }
 
-/// Of the records that seeds have, the newest of the cluster that `node` is a member of, if there is one.
+/// Returns the newest of `records`, preferring records that list `node` as a member.
 pub(super) fn newest(
     node: NodeId,
     records: impl IntoIterator<Item = ClusterRecord>,
@@ -34,75 +37,84 @@ pub(super) fn newest(
     records.max_by_key(|record| (record.member(node).is_some(), record.membership_version))
 }
 
-/// `answers`: of the other members. An error says why `node` is needed, or why nobody knows.
-pub(super) fn serve_without(
+/// Checks the replies of the other members to determine whether the cluster is available without
+/// `node`. The error explains why the node is still needed, or why that could not be determined.
+pub(super) fn check_available_without(
     node: NodeId,
     record: &ClusterRecord,
-    answers: &[(Member, MemberReply)],
+    replies: &[(Member, MemberReply)],
 ) -> Result<(), String> {
-    let is_removal = |(_, answer): &(Member, MemberReply)| matches!(answer, MemberReply::Removed);
-    if answers.iter().any(is_removal) {
+    let is_removal = |(_, reply): &(Member, MemberReply)| matches!(reply, MemberReply::Removed);
+    if replies.iter().any(is_removal) {
         return Ok(());
     }
     if record.member(node).is_none() {
         let cluster = record.cluster_id;
         return Err(format!(
-            "the seeds lead to cluster {cluster}, which does not know this node"
+            "the seeds belong to cluster {cluster}, which does not list this node as a member"
         ));
     }
     let needed = majority(record.membership().active().count());
-    let counting = answers.iter();
-    let counting = counting.filter(|(member, _)| member.state == MemberState::Active);
-    let (mut serving, mut objections) = (0, Vec::new());
-    for (member, answer) in counting {
-        let objection = match answer {
-            MemberReply::Report(report) => objection(record, report, &heard(node, report, answers)),
-            MemberReply::Nothing(reason) => Some(format!("does not answer: {reason}")),
+    let voters = replies.iter();
+    let voters = voters.filter(|(member, _)| member.state == MemberState::Active);
+    let (mut serving, mut reasons) = (0, Vec::new());
+    for (member, reply) in voters {
+        let reason = match reply {
+            MemberReply::Report(report) => {
+                unavailability_reason(record, report, &reachable(node, report, replies))
+            }
+            MemberReply::Failed(reason) => Some(format!("is not responding: {reason}")),
             MemberReply::Removed => None,
         };
-        match objection {
-            Some(objection) => objections.push(format!("{} {objection}", member.address)),
+        match reason {
+            Some(reason) => reasons.push(format!("{} {reason}", member.address)),
             None => serving += 1,
         }
     }
     if serving >= needed {
         return Ok(());
     }
-    Err(match objections.is_empty() {
-        true => "there are none".to_owned(),
-        false => objections.join("; "),
+    Err(match reasons.is_empty() {
+        true => "the cluster has no other members".to_owned(),
+        false => reasons.join("; "),
     })
 }
 
-/// Whom a member hears, but for `node`, which may have been there a moment ago.
-fn heard(node: NodeId, report: &NodeReport, answers: &[(Member, MemberReply)]) -> BTreeSet<NodeId> {
-    let answered = answers.iter();
-    let answered = answered.filter(|(_, answer)| matches!(answer, MemberReply::Report(_)));
-    let mut heard = match report.hears.is_empty() {
-        true => answered.map(|(member, _)| member.node).collect(),
+/// Returns the members that the author of `report` can reach. `node` is excluded, because the
+/// report may predate its failure.
+fn reachable(
+    node: NodeId,
+    report: &NodeReport,
+    replies: &[(Member, MemberReply)],
+) -> BTreeSet<NodeId> {
+    let responded = replies.iter();
+    let responded = responded.filter(|(_, reply)| matches!(reply, MemberReply::Report(_)));
+    let mut reachable = match report.hears.is_empty() {
+        true => responded.map(|(member, _)| member.node).collect(),
         false => report.hears.clone(),
     };
-    heard.remove(&node);
-    heard
+    reachable.remove(&node);
+    reachable
 }
 
-/// Why a member does not serve with those whom it hears.
-fn objection(
+/// Returns the reason that a member cannot serve requests with only the peers that it can reach, if
+/// any.
+fn unavailability_reason(
     record: &ClusterRecord,
     report: &NodeReport,
-    heard: &BTreeSet<NodeId>,
+    reachable: &BTreeSet<NodeId>,
 ) -> Option<String> {
     let active = record.membership().active_set();
-    if active.intersection(heard).count() < majority(active.len()) {
-        return Some("hears no majority without this node".to_owned());
+    if active.intersection(reachable).count() < majority(active.len()) {
+        return Some("cannot reach a majority without this node".to_owned());
     }
     let is_led = |group: &GroupId| {
         let mut reports = report.groups.iter().filter(|report| report.group == *group);
         let leader = reports.next().and_then(|report| report.leader);
-        leader.is_some_and(|leader| heard.contains(&leader))
+        leader.is_some_and(|leader| reachable.contains(&leader))
     };
     let leaderless = record.groups().find(|group| !is_led(group))?;
-    Some(format!("hears no leader of {leaderless}"))
+    Some(format!("cannot reach a leader of {leaderless}"))
 }
 
 #[cfg(test)]
@@ -129,12 +141,13 @@ mod tests {
         }
     }
 
-    /// Of a member that hears these, of whom the last leads all groups.
-    fn report(node: u64, hears: &[u64]) -> MemberReply {
-        let hears: Vec<_> = hears.iter().copied().map(NodeId).collect();
+    /// Returns the report of a member that can reach the given nodes. The last of those nodes leads
+    /// all groups.
+    fn report(node: u64, reachable: &[u64]) -> MemberReply {
+        let reachable: Vec<_> = reachable.iter().copied().map(NodeId).collect();
         let group = |group| GroupReport {
             group: GroupId(group),
-            leader: hears.last().copied(),
+            leader: reachable.last().copied(),
             term: 1,
             applied_index: 1,
             applied_term: 1,
@@ -154,7 +167,7 @@ mod tests {
             has_started: true,
             feature_level: 2,
             stored_feature_level: 2,
-            hears: hears.into_iter().collect(),
+            hears: reachable.into_iter().collect(),
             usable_bytes: None,
             state_failure: None,
             rejected: Vec::new(),
@@ -165,44 +178,49 @@ mod tests {
         }))
     }
 
-    fn silence() -> MemberReply {
-        MemberReply::Nothing("refused".to_owned())
+    fn failure() -> MemberReply {
+        MemberReply::Failed("refused".to_owned())
     }
 
-    /// What the members from the second on answered; nothing if they serve without the first.
-    fn judged(record: &ClusterRecord, answers: &[MemberReply]) -> String {
+    /// Evaluates the replies of members 2 and up. Returns the error message, or an empty string if
+    /// the cluster is available without member 1.
+    fn evaluate(record: &ClusterRecord, replies: &[MemberReply]) -> String {
         let others = record.members.iter().filter(|member| member.node != NODE);
-        let answers: Vec<_> = others.cloned().zip(answers.iter().cloned()).collect();
-        let judged = serve_without(NODE, record, &answers);
-        judged.err().unwrap_or_default()
+        let replies: Vec<_> = others.cloned().zip(replies.iter().cloned()).collect();
+        let evaluate = check_available_without(NODE, record, &replies);
+        evaluate.err().unwrap_or_default()
     }
 
     #[test]
-    fn a_majority_of_all_members_must_serve_without_the_node() {
+    fn a_majority_must_be_available_without_the_node() {
         let (second, third) = (report(2, &[2, 3]), report(3, &[2, 3]));
-        assert_eq!(judged(&record(3), &[second.clone(), third]), "");
-        let alone = judged(&record(3), &[second, silence()]);
-        assert_eq!(alone, "node3:9326 does not answer: refused");
-        assert!(judged(&record(2), &[report(2, &[2])]).contains("hears no majority"));
-        assert_eq!(judged(&record(1), &[]), "there are none");
+        assert_eq!(evaluate(&record(3), &[second.clone(), third]), "");
+        let alone = evaluate(&record(3), &[second, failure()]);
+        assert_eq!(alone, "node3:9326 is not responding: refused");
+        assert!(evaluate(&record(2), &[report(2, &[2])]).contains("cannot reach a majority"));
+        assert_eq!(
+            evaluate(&record(1), &[]),
+            "the cluster has no other members"
+        );
         let all = [2, 3, 4, 5].map(|node| report(node, &[2, 3, 4, 5]));
-        let with_silence = |count| [&all[..count], &[silence(), silence()]].concat();
-        assert_eq!(judged(&record(5), &with_silence(3)), "");
-        assert_ne!(judged(&record(5), &with_silence(2)), "");
+        let with_failures = |count| [&all[..count], &[failure(), failure()]].concat();
+        assert_eq!(evaluate(&record(5), &with_failures(3)), "");
+        assert_ne!(evaluate(&record(5), &with_failures(2)), "");
     }
 
-    /// The node died a moment ago, and one of the others may have been down for long.
+    /// The node has only just failed, so reports still list it, while another member may have been
+    /// down for a long time.
     #[test]
-    fn who_counts_on_the_node_does_not_serve_without_it() {
+    fn a_member_that_depends_on_the_node_is_not_available_without_it() {
         let third = report(3, &[1, 2, 3]);
-        let judged = |second| judged(&record(3), &[second, third.clone()]);
-        assert_eq!(judged(report(2, &[1, 2, 3])), "");
-        assert!(judged(report(2, &[1, 2])).contains("hears no majority"));
-        assert!(judged(report(2, &[2, 3, 1])).contains("hears no leader of meta"));
+        let evaluate = |second| evaluate(&record(3), &[second, third.clone()]);
+        assert_eq!(evaluate(report(2, &[1, 2, 3])), "");
+        assert!(evaluate(report(2, &[1, 2])).contains("cannot reach a majority"));
+        assert!(evaluate(report(2, &[2, 3, 1])).contains("cannot reach a leader of meta"));
     }
 
     #[test]
-    fn a_member_of_the_first_release_is_believed_with_those_who_answer() {
+    fn a_first_release_member_is_assumed_to_reach_all_responders() {
         let older = |node| match report(node, &[2, 3]) {
             MemberReply::Report(report) => MemberReply::Report(Box::new(NodeReport {
                 hears: BTreeSet::new(),
@@ -210,29 +228,29 @@ mod tests {
             })),
             other => other,
         };
-        assert_eq!(judged(&record(3), &[older(2), older(3)]), "");
-        assert!(judged(&record(3), &[older(2), silence()]).contains("hears no majority"));
+        assert_eq!(evaluate(&record(3), &[older(2), older(3)]), "");
+        assert!(evaluate(&record(3), &[older(2), failure()]).contains("cannot reach a majority"));
     }
 
     #[test]
-    fn members_that_do_not_know_the_node_say_nothing_unless_it_was_removed() {
+    fn an_unlisted_node_is_unneeded_only_if_it_was_removed() {
         let mut record = record(3);
         record.members.remove(0);
         let third = report(3, &[2, 3]);
-        assert_ne!(judged(&record, &[report(2, &[2, 3]), third.clone()]), "");
-        assert_eq!(judged(&record, &[MemberReply::Removed, third]), "");
+        assert_ne!(evaluate(&record, &[report(2, &[2, 3]), third.clone()]), "");
+        assert_eq!(evaluate(&record, &[MemberReply::Removed, third]), "");
     }
 
     #[test]
-    fn members_on_their_way_do_not_count() {
+    fn joining_members_are_not_counted() {
         let mut record = record(3);
         let both = [2, 3].map(|node| report(node, &[2, 3]));
         record.members[2].state = MemberState::Joining;
-        assert_ne!(judged(&record, &both), "");
+        assert_ne!(evaluate(&record, &both), "");
     }
 
     #[test]
-    fn the_newest_record_that_names_the_node_counts() {
+    fn the_newest_record_that_lists_the_node_is_used() {
         let newer = |members, membership_version| ClusterRecord {
             membership_version,
             ..record(members)

@@ -7,37 +7,38 @@ use squorum_types::{GroupId, NodeId};
 use super::findings::findings;
 use super::topology;
 use super::{
-    ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeState,
-    NodeStatus, ReplicaStatus, Severity, WaitingNode,
+    ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
+    NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
-/// What a status is made of.
+/// The inputs from which a [`ClusterStatus`] is computed.
 #[derive(Debug)]
 pub struct StatusInput<'a> {
     pub record: &'a ClusterRecord,
     pub membership: &'a ClusterMembership,
     pub waiting: &'a [JoiningNode],
     pub this_node: NodeId,
-    /// This node's seeds, without its own address.
+    /// This node's seeds, excluding its own address.
     pub other_seeds: &'a [Seed],
-    /// All members in the order of their ids.
+    /// All members, ordered by ID.
     pub members: &'a [ObservedMember],
-    /// Where members are reached now.
+    /// The current address of each member.
     pub addresses: &'a BTreeMap<NodeId, String>,
+    pub names: &'a NodeNames,
     pub feature_levels: FeatureLevels,
 }
 
-/// A group as its replicas together show it.
-pub(super) struct GroupSituation<'a> {
+/// The state of a Raft group, combined from the reports of its replicas.
+pub(super) struct ObservedGroup<'a> {
     pub(super) group: GroupId,
     /// The group's leader, if it is alive.
     pub(super) leader: Option<NodeId>,
     pub(super) term: u64,
-    /// Where the log ends, as far as it is known.
+    /// The highest log index that any replica has reported.
     pub(super) last_log_index: u64,
-    /// What each member last said, if anything.
+    /// Each member and its latest report for this group, if any.
     pub(super) replicas: Vec<(&'a ObservedMember, Option<&'a GroupReport>)>,
 }
 
@@ -49,7 +50,8 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     status
 }
 
-/// Whether the cluster is healthy, apart from warnings about its size and seeds, which can be permanent.
+/// Returns `true` if the cluster is healthy, ignoring warnings about its size and seeds, which can
+/// be permanent.
 pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
     operational_status(input).health == ClusterHealth::Healthy
 }
@@ -58,8 +60,8 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
     let groups = input.record.groups();
     let groups: Vec<_> = groups.map(|group| observed_group(input, group)).collect();
     let findings = findings(input, &groups);
-    let served = groups.iter().any(|group| group.leader.is_some());
-    let verdict = if !has_majority(input) || !served {
+    let server = groups.iter().any(|group| group.leader.is_some());
+    let health = if !has_majority(input) || !server {
         ClusterHealth::NoQuorum
     } else if findings.iter().any(|f| f.severity > Severity::Info) {
         ClusterHealth::Degraded
@@ -72,7 +74,7 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
         this_node: Some(input.this_node.to_string()),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         feature_level: Some(input.feature_levels.lowest),
-        health: verdict,
+        health,
         nodes: members
             .map(|member| node_status(input, member, &groups))
             .collect(),
@@ -83,26 +85,31 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
 }
 
 pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
-    alive_count(input) >= majority(counting(input).count())
+    alive_count(input) >= majority(active_members(input).count())
 }
 
-/// Whether a majority remains if `member` is lost, so that the member can be replaced.
+/// Returns `true` if the cluster has a majority without `member`, which is required to replace that
+/// member.
 pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
-    let others = counting(input).filter(|other| other.is_alive && other.node != member);
-    others.count() >= majority(counting(input).count())
+    let others = active_members(input).filter(|other| other.is_alive && other.node != member);
+    others.count() >= majority(active_members(input).count())
 }
 
-/// Members that count for a majority.
-pub(super) fn counting<'a>(input: &StatusInput<'a>) -> impl Iterator<Item = &'a ObservedMember> {
-    input.members.iter().filter(|member| member.counts)
+/// Returns the active members, which are the only ones that count toward a majority.
+pub(super) fn active_members<'a>(
+    input: &StatusInput<'a>,
+) -> impl Iterator<Item = &'a ObservedMember> {
+    input.members.iter().filter(|member| member.is_active)
 }
 
-/// How many of the members that count are alive.
+/// Returns the number of active members that are alive.
 pub(super) fn alive_count(input: &StatusInput<'_>) -> usize {
-    counting(input).filter(|member| member.is_alive).count()
+    active_members(input)
+        .filter(|member| member.is_alive)
+        .count()
 }
 
-/// Where a member is reached, for people.
+/// Returns a member's address for display, or an empty string if the address is unknown.
 pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
     let recorded = || {
         input
@@ -114,8 +121,9 @@ pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
     address.unwrap_or_default()
 }
 
-/// Those who are alive say who leads; whoever knows the highest term knows best.
-fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation<'a> {
+/// Combines the members' reports for `group`. The leader is taken from the live replica with the
+/// highest term.
+fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<'a> {
     let report = |member: &'a ObservedMember| {
         let report = member.report.as_deref()?;
         report.groups.iter().find(|report| report.group == group)
@@ -127,12 +135,12 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation
         .collect();
     let alive = replicas.iter().filter(|(member, _)| member.is_alive);
     let alive = alive.filter_map(|(_, report)| *report);
-    // Of one term there is one leader at most.
+    // Each term has at most one leader, so prefer a report that includes one.
     let newest = alive.max_by_key(|report| (report.term, report.leader));
     let is_alive = |node: &NodeId| input.members.iter().any(|m| m.node == *node && m.is_alive);
     let leader = newest.and_then(|report| report.leader).filter(is_alive);
     let known = replicas.iter().filter_map(|(_, report)| *report);
-    GroupSituation {
+    ObservedGroup {
         group,
         leader,
         term: newest.map_or(0, |report| report.term),
@@ -144,7 +152,7 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> GroupSituation
 fn node_status(
     input: &StatusInput<'_>,
     member: &ObservedMember,
-    groups: &[GroupSituation<'_>],
+    groups: &[ObservedGroup<'_>],
 ) -> NodeStatus {
     let leads = groups
         .iter()
@@ -159,7 +167,7 @@ fn node_status(
     let own_offset = (member.node == input.this_node).then_some(0);
     NodeStatus {
         id: member.node.to_string(),
-        name: name(input, member),
+        name: input.names.name(member.node).map(str::to_owned),
         address: address(input, member.node),
         state: if member.is_alive {
             NodeState::Alive
@@ -168,24 +176,13 @@ fn node_status(
         },
         membership: membership_status(input.membership, member.node),
         replaces: replaces.map(|node| node.to_string()),
-        last_heard_ms: member.last_heard.map(as_ms),
+        last_heard_ms: member.last_seen.map(as_ms),
         version: report.map(|report| report.version.clone()),
         leads: leads.count() as u32,
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
     }
-}
-
-/// The name that the member reports, or else the stored one.
-fn name(input: &StatusInput<'_>, member: &ObservedMember) -> Option<String> {
-    let reported = member.report.as_ref().map(|report| &report.name);
-    let stored = input
-        .membership
-        .member(member.node)
-        .map(|stored| &stored.name);
-    let mut names = reported.into_iter().chain(stored);
-    names.find(|name| !name.is_empty()).cloned()
 }
 
 fn membership_status(membership: &ClusterMembership, node: NodeId) -> MembershipStatus {
@@ -203,7 +200,7 @@ fn waiting(candidate: &JoiningNode) -> WaitingNode {
     }
 }
 
-fn group_status(group: &GroupSituation<'_>) -> GroupStatus {
+fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
     let voters = group.voters();
     let replicas = group.replicas.iter().map(|(member, report)| {
         let digest = report.and_then(|report| report.latest_digest);
@@ -224,8 +221,9 @@ fn group_status(group: &GroupSituation<'_>) -> GroupStatus {
     }
 }
 
-impl GroupSituation<'_> {
-    /// As the leader says, or else whoever has applied most.
+impl ObservedGroup<'_> {
+    /// Returns the voters according to the leader or, without a leader, the replica with the
+    /// highest applied index.
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {
         let reports = self.replicas.iter();
         let reports = reports.filter_map(|(member, report)| Some((member.node, (*report)?)));

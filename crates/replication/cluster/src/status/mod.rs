@@ -1,9 +1,15 @@
-//! How the cluster is, as one node sees it: for people, scripts and the `status` command.
+//! The cluster status that `GET /status` returns and `squorum status` displays.
 //!
-//! Made by pure functions of what the members last said of themselves; [`findings`] judges.
+//! The status is a pure function of the members' latest reports, as seen by one node. The
+//! [`findings`] module detects problems, and [`FindingKind`] lists and documents them.
 
 mod build;
 mod findings;
+mod json;
+mod kind;
+mod names;
+#[cfg(test)]
+mod reference;
 #[cfg(test)]
 mod tests;
 mod topology;
@@ -13,65 +19,75 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
+pub use self::kind::FindingKind;
+pub use self::names::NodeNames;
 pub use self::upgrade::FeatureLevels;
 
-/// Node ids and digests are 16 hexadecimal digits, cluster ids 32.
+/// The status of a cluster as seen by one node. Node IDs and digests are formatted as 16
+/// hexadecimal digits, and cluster IDs as 32.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterStatus {
-    /// `None`: the node that answers is in no cluster yet.
+    /// The cluster ID, or `None` if the responding node is not in a cluster yet.
     pub cluster_id: Option<String>,
-    /// The node that answers.
+    /// The ID of the responding node.
     pub this_node: Option<String>,
-    /// Of its program.
+    /// The version of the responding node's binary.
     pub version: String,
-    /// Feature level that meta and all shards use, as the answering node knows. Rises after an update.
+    /// The lowest feature level among the metadata group and all shards, as known to the responding
+    /// node. It increases when an upgrade is finished.
     #[serde(default)]
     pub feature_level: Option<u32>,
-    #[serde(rename = "verdict")]
+    #[serde(flatten, with = "json::health")]
     pub health: ClusterHealth,
-    /// The members, in the order of their ids.
+    /// The members, ordered by ID.
     pub nodes: Vec<NodeStatus>,
-    /// Nodes that would like to be members, in the order of their ids.
+    /// The nodes that are waiting to be added to the cluster, ordered by ID.
     #[serde(default)]
     pub waiting: Vec<WaitingNode>,
-    /// Meta, then the shards.
+    /// The metadata group, followed by the shards.
     pub groups: Vec<GroupStatus>,
-    /// The worst first.
+    /// The findings, ordered from most to least severe.
     pub findings: Vec<Finding>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterHealth {
-    #[serde(rename = "well")]
+    /// The cluster is available, and there are no warnings or critical findings.
     Healthy,
-    /// All is served, but there is something to do.
+    /// The cluster is available, but at least one warning or critical finding needs attention.
     Degraded,
-    /// The node that answers reaches no majority, or no group has a leader: nothing is served.
+    /// The responding node cannot serve requests, because it cannot reach a majority or no group
+    /// has a leader.
+    #[serde(rename = "unavailable")]
     NoQuorum,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
     pub id: String,
-    /// What people call it, as it said itself.
+    /// The node's human-readable name, if known.
     #[serde(default)]
     pub name: Option<String>,
     pub address: String,
     pub state: NodeState,
     #[serde(default)]
     pub membership: MembershipStatus,
-    /// The member whose place it takes.
+    /// The ID of the member that this node is replacing, if any.
     #[serde(default)]
     pub replaces: Option<String>,
-    /// `None`: not heard since the node that answers started.
+    /// Time since the node last responded, or `None` if it has not responded since the reporting
+    /// node started.
+    #[serde(flatten, with = "json::last_seen_ms")]
     pub last_heard_ms: Option<u64>,
     pub version: Option<String>,
-    /// Number of groups that it leads.
+    /// Number of Raft groups that the node leads.
+    #[serde(flatten, with = "json::leader_count")]
     pub leads: u32,
     pub disk_free_bytes: Option<u64>,
     pub disk_total_bytes: Option<u64>,
-    /// How far its wall clock is ahead of that of the node that answers.
+    /// The offset of the node's wall clock from the responding node's clock. A positive value means
+    /// that the node is ahead.
     pub clock_offset_ms: Option<i64>,
 }
 
@@ -82,18 +98,18 @@ pub enum NodeState {
     Unreachable,
 }
 
-/// How a node takes part.
+/// The stage of a node's membership in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum MembershipStatus {
-    /// A voter of every group.
+    /// The node is a voter in every group.
     #[default]
     Active,
     Joining,
     Leaving,
 }
 
-/// A node that is in no cluster.
+/// A node that is waiting to be added to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingNode {
     pub id: String,
@@ -102,7 +118,7 @@ pub struct WaitingNode {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupStatus {
-    /// `meta`, `shard-0`, ...
+    /// The name of the group, such as `meta` or `shard-0`.
     pub name: String,
     pub leader: Option<String>,
     pub term: u64,
@@ -112,27 +128,69 @@ pub struct GroupStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaStatus {
     pub node: String,
-    /// As the group's leader has it.
-    #[serde(default)]
+    /// Whether the replica is a voter according to the group's leader.
+    #[serde(flatten, with = "json::is_voter")]
     pub votes: bool,
-    /// Index of the last entry that it has applied, when it was last heard.
+    /// The index of the last applied entry in the node's latest report.
+    #[serde(flatten, with = "json::applied_index")]
     pub applied: Option<u64>,
-    /// Entries between `applied` and the end of the group's log.
+    /// Number of entries in the group's log that the replica has not applied.
     pub lag_entries: Option<u64>,
-    /// Digest of the replica's state after the entry `digest_index`.
+    /// A digest of the replica's state after the entry at `digest_index` was applied.
     pub digest: Option<String>,
     pub digest_index: Option<u64>,
 }
 
+/// A problem or an ongoing change that an operator should be aware of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
+    /// The [code](FindingKind::code) of the finding's kind. This is a string so that codes from newer
+    /// nodes are preserved. Older nodes do not send a code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
     pub severity: Severity,
+    /// A one-line summary of the problem, written like an error message with no final period.
     pub what: String,
+    /// The cause or the consequences of the problem, in complete sentences.
     pub why: String,
+    /// The recommended action, in complete sentences.
     pub next_step: String,
 }
 
-/// In rising order.
+impl Finding {
+    /// Creates a finding with the lowest severity that its kind can have.
+    pub fn new(
+        kind: FindingKind,
+        what: impl Into<String>,
+        why: impl Into<String>,
+        next_step: impl Into<String>,
+    ) -> Finding {
+        Finding {
+            code: Some(kind.code().to_owned()),
+            severity: kind.severities()[0],
+            what: what.into(),
+            why: why.into(),
+            next_step: next_step.into(),
+        }
+    }
+
+    /// Raises the severity to the highest that the finding's kind can have if `condition` is `true`.
+    #[must_use]
+    pub fn escalate_if(mut self, condition: bool) -> Finding {
+        let highest = self.kind().and_then(|kind| kind.severities().last());
+        if condition && let Some(highest) = highest {
+            self.severity = *highest;
+        }
+        self
+    }
+
+    /// Returns the kind of the finding, or `None` if its code is missing or unknown to this version.
+    pub fn kind(&self) -> Option<FindingKind> {
+        FindingKind::from_code(self.code.as_deref()?)
+    }
+}
+
+/// The severity of a finding. The variants are ordered from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
@@ -142,17 +200,20 @@ pub enum Severity {
 }
 
 impl ClusterStatus {
-    /// The status of a node that is in no cluster yet. `reason`: what it waits for, if it has said so.
+    /// Returns the status of a node that is not in a cluster yet. `reason` describes what the node
+    /// is waiting for, if known.
     pub fn waiting(reason: Option<String>) -> ClusterStatus {
-        let finding = Finding {
-            severity: Severity::Critical,
-            what: "this node does not serve yet".to_owned(),
-            why: reason.unwrap_or_else(|| "it is starting".to_owned()),
-            next_step:
-                "resolve the cause above. A new cluster needs all of its seeds to run and agree, \
-                        and an existing cluster has to add this node"
-                    .to_owned(),
-        };
+        let finding = Finding::new(
+            FindingKind::NodeStarting,
+            "this node is not serving requests yet",
+            match reason {
+                Some(reason) => format!("Startup has not completed: {reason}."),
+                None => "The node is still starting.".to_owned(),
+            },
+            "Resolve the cause of the delay. To bootstrap a new cluster, all seeds must \
+             be running with the same settings. To join an existing cluster, this node \
+             must be added on one of its members.",
+        );
         ClusterStatus {
             cluster_id: None,
             this_node: None,
@@ -166,7 +227,7 @@ impl ClusterStatus {
         }
     }
 
-    /// Adds what only a node's own parts know, with its effect on the verdict.
+    /// Adds a finding and updates the overall health accordingly.
     pub fn add(&mut self, finding: Finding) {
         if self.health == ClusterHealth::Healthy && finding.severity > Severity::Info {
             self.health = ClusterHealth::Degraded;

@@ -1,4 +1,4 @@
-//! A service that answers what it was asked, and the nodes that serve it.
+//! An echo service and test nodes that serve it.
 
 use std::convert::Infallible;
 use std::io;
@@ -28,7 +28,7 @@ use tower::Service;
 
 pub(crate) const CONNECTIONS_MAX: usize = 16;
 pub(crate) const CLUSTER: [u8; 16] = [7; 16];
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy, Default)]
 struct Raw;
@@ -67,7 +67,7 @@ impl Decoder for Raw {
     }
 }
 
-/// Answers `<caller>:<body>`; a body of `sleep` never.
+/// A service that responds with `<caller>:<body>`. It never responds if the body is `sleep`.
 #[derive(Clone, Default)]
 pub(crate) struct Echo {
     pub(crate) calls: Arc<AtomicU64>,
@@ -84,10 +84,10 @@ impl UnaryService<Bytes> for Echo {
         async move {
             match body.as_ref() {
                 b"sleep" => std::future::pending().await,
-                b"refuse" => Err(Status::resource_exhausted("as asked for")),
+                b"refuse" => Err(Status::resource_exhausted("rejected on request")),
                 body => {
-                    let answer = [format!("{from}:").as_bytes(), body].concat();
-                    Ok(tonic::Response::new(answer.into()))
+                    let response = [format!("{from}:").as_bytes(), body].concat();
+                    Ok(tonic::Response::new(response.into()))
                 }
             }
         }
@@ -114,7 +114,7 @@ impl NamedService for Echo {
     const NAME: &'static str = "test.Echo";
 }
 
-/// The same for anyone.
+/// A variant of the echo service that is open to non-members.
 #[derive(Clone, Default)]
 struct OpenEcho(Echo);
 
@@ -136,7 +136,7 @@ impl NamedService for OpenEcho {
     const NAME: &'static str = "test.OpenEcho";
 }
 
-/// A node that serves.
+/// A running test server.
 pub(crate) struct Node {
     pub(crate) address: SocketAddr,
     pub(crate) echo: Echo,
@@ -190,20 +190,20 @@ pub(crate) fn peers_over(id: u64, cluster: Option<[u8; 16]>, dialer: Arc<dyn Dia
     peers
 }
 
-/// Calls the service for members.
-pub(crate) async fn ask(connection: &Connection, body: &str) -> Result<String, CallError> {
-    ask_within(connection, "/test.Echo/Ask", body, PATIENCE).await
+/// Calls the members-only echo service.
+pub(crate) async fn echo_call(connection: &Connection, body: &str) -> Result<String, CallError> {
+    echo_with_timeout(connection, "/test.Echo/Ask", body, TIMEOUT).await
 }
 
-/// Calls the service for anyone.
-pub(crate) async fn ask_as_anyone(
+/// Calls the echo service that is open to non-members.
+pub(crate) async fn echo_as_non_member(
     connection: &Connection,
     body: &str,
 ) -> Result<String, CallError> {
-    ask_within(connection, "/test.OpenEcho/Ask", body, PATIENCE).await
+    echo_with_timeout(connection, "/test.OpenEcho/Ask", body, TIMEOUT).await
 }
 
-pub(crate) async fn ask_within(
+pub(crate) async fn echo_with_timeout(
     connection: &Connection,
     path: &'static str,
     body: &str,
@@ -212,26 +212,27 @@ pub(crate) async fn ask_within(
     let mut client = tonic::client::Grpc::new(connection.clone());
     let request = tonic::Request::new(Bytes::copy_from_slice(body.as_bytes()));
     let path = PathAndQuery::from_static(path);
-    let answer = call(connection, timeout, client.unary(request, path, Raw)).await?;
-    Ok(String::from_utf8(answer.to_vec()).unwrap())
+    let response = call(connection, timeout, client.unary(request, path, Raw)).await?;
+    Ok(String::from_utf8(response.to_vec()).unwrap())
 }
 
-/// Dials over TCP. While it is deaf, connections are made and nothing is ever heard on them.
+/// A TCP dialer that counts its connections. While `is_unresponsive` is set, new connections
+/// succeed but never receive any data.
 #[derive(Clone, Default)]
-pub(crate) struct Switch {
-    pub(crate) is_deaf: Arc<AtomicBool>,
+pub(crate) struct TestDialer {
+    pub(crate) is_unresponsive: Arc<AtomicBool>,
     pub(crate) dials: Arc<AtomicU64>,
 }
 
-impl Dialer for Switch {
+impl Dialer for TestDialer {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
         self.dials.fetch_add(1, Ordering::SeqCst);
-        if !self.is_deaf.load(Ordering::SeqCst) {
+        if !self.is_unresponsive.load(Ordering::SeqCst) {
             return TcpDialer.dial(address);
         }
         async {
             let (near, far) = tokio::io::duplex(1 << 16);
-            // Held for ever, so that the stream neither ends nor says anything.
+            // Leak the other end so that the stream stays open without producing data.
             std::mem::forget(far);
             Ok(Box::new(near) as BoxedIo)
         }

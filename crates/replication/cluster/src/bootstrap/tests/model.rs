@@ -1,9 +1,11 @@
-//! Machines that start, crash, are wiped and lose messages in any order, each running the real
-//! decisions:
+//! Randomized model test of the bootstrap protocol.
 //!
-//! 1. No two disks ever hold the records of two founded clusters.
-//! 2. A node that ran and lost its disk never runs again under its old id in its old cluster.
-//! 3. Once all are up and hear each other, and no disk was lost, all are in one cluster.
+//! Simulated machines run the real decision logic while they start, crash, lose their disks and
+//! drop messages in random order. The test checks three properties:
+//!
+//! 1. The disks never contain records of two different bootstrapped clusters.
+//! 2. A node that ran and then lost its disk never runs again in its old cluster under its old ID.
+//! 3. If no disk was lost, all nodes end up in one cluster once they are running and connected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,29 +13,30 @@ use squorum_meta::ClusterId;
 use squorum_types::{NodeId, Random};
 
 use super::super::Introduction;
-use super::super::decide::{BootstrapStep, SeedReply, decide, places};
+use super::super::decide::{BootstrapStep, SeedReply, addresses_to_poll, decide};
 use super::{ADDRESSES, empty};
 use crate::{BootstrapError, Stage};
 
 struct Machine {
-    /// What is on its disk.
+    /// The machine's persistent state.
     disk: Introduction,
     process: Option<Process>,
 }
 
-/// What a process has heard in this round.
+/// A running process and the responses that it has received in the current round.
 #[derive(Default)]
 struct Process {
-    heard: BTreeMap<String, Result<Introduction, String>>,
+    responses: BTreeMap<String, Result<Introduction, String>>,
 }
 
 struct World {
     random: Random,
     machines: Vec<Machine>,
-    /// Who ran groups of which cluster, with the disk that it has now.
+    /// The nodes that have run Raft groups on their current disk, each paired with its cluster.
     ran: BTreeSet<(NodeId, ClusterId)>,
-    /// Who did so with a disk that is lost.
-    forgot: BTreeSet<(NodeId, ClusterId)>,
+    /// The nodes that ran Raft groups on a disk that has since been lost, each paired with its
+    /// cluster.
+    lost_disk: BTreeSet<(NodeId, ClusterId)>,
 }
 
 impl World {
@@ -48,7 +51,7 @@ impl World {
             machines: machines.collect(),
             random,
             ran: BTreeSet::new(),
-            forgot: BTreeSet::new(),
+            lost_disk: BTreeSet::new(),
         }
     }
 
@@ -56,22 +59,24 @@ impl World {
         self.random.below(self.machines.len() as u64) as usize
     }
 
-    /// One process asks one address. Answers of one round may be far apart.
-    fn ask(&mut self, machine: usize, fails: bool) {
+    /// Polls one random address from `machine`. The responses within a round may be arbitrarily far
+    /// apart in time.
+    fn poll(&mut self, machine: usize, fails: bool) {
         if self.machines[machine].process.is_none() {
             return;
         }
-        let places = places(&self.machines[machine].disk);
-        let place = places[self.random.below(places.len() as u64) as usize].clone();
-        self.ask_at(machine, place, fails);
+        let addresses_to_poll = addresses_to_poll(&self.machines[machine].disk);
+        let polled_address =
+            addresses_to_poll[self.random.below(addresses_to_poll.len() as u64) as usize].clone();
+        self.poll_at(machine, polled_address, fails);
     }
 
-    fn ask_at(&mut self, machine: usize, place: String, fails: bool) {
-        let asked = ADDRESSES
+    fn poll_at(&mut self, machine: usize, polled_address: String, fails: bool) {
+        let target = ADDRESSES
             .iter()
-            .position(|address| *address == place)
+            .position(|address| *address == polled_address)
             .unwrap();
-        let answer = match &self.machines[asked] {
+        let reply = match &self.machines[target] {
             Machine {
                 disk,
                 process: Some(_),
@@ -79,25 +84,28 @@ impl World {
             _ => Err("connection refused".to_owned()),
         };
         let process = self.machines[machine].process.as_mut().unwrap();
-        process.heard.insert(place, answer);
+        process.responses.insert(polled_address, reply);
     }
 
-    /// A process decides by what it has heard. `dies`: before what it wrote is on disk.
+    /// Runs one decision on `machine` with the responses received so far. If `dies` is set, the
+    /// process crashes before its write reaches the disk.
     fn decide(&mut self, machine: usize, dies: bool) -> Option<BootstrapError> {
         let new_id = ClusterId(u128::from(self.random.next_u64()).to_be_bytes());
         let Machine { disk, process } = &mut self.machines[machine];
-        let heard = std::mem::take(&mut process.as_mut()?.heard);
-        let answers = places(disk).into_iter().map(|address| SeedReply {
-            introduction: heard
-                .get(&address)
-                .cloned()
-                .unwrap_or_else(|| Err("no answer".to_owned())),
-            address,
-        });
-        let answers: Vec<_> = answers.collect();
-        match decide(disk, &answers, new_id) {
+        let responses = std::mem::take(&mut process.as_mut()?.responses);
+        let replies = addresses_to_poll(disk)
+            .into_iter()
+            .map(|address| SeedReply {
+                introduction: responses
+                    .get(&address)
+                    .cloned()
+                    .unwrap_or_else(|| Err("no response".to_owned())),
+                address,
+            });
+        let replies: Vec<_> = replies.collect();
+        match decide(disk, &replies, new_id) {
             Ok(BootstrapStep::Wait(reason)) => assert!(!reason.is_empty()),
-            // Nobody admits it here.
+            // The model never admits joining nodes.
             Ok(BootstrapStep::Apply { .. }) => {}
             Ok(BootstrapStep::Done(record)) => {
                 self.ran.insert((disk.node, record.cluster_id));
@@ -134,7 +142,7 @@ impl World {
             .collect();
         for pair in lost {
             self.ran.remove(&pair);
-            self.forgot.insert(pair);
+            self.lost_disk.insert(pair);
         }
         disk.record = None;
         if !keeps_id {
@@ -156,8 +164,11 @@ impl World {
             bootstrapped.len() <= 1,
             "several clusters: {bootstrapped:?}"
         );
-        let again = self.ran.intersection(&self.forgot).next();
-        assert_eq!(again, None, "ran again without its memory");
+        let again = self.ran.intersection(&self.lost_disk).next();
+        assert_eq!(
+            again, None,
+            "a node rejoined under its old ID after losing its disk"
+        );
     }
 
     fn step(&mut self, wipes: bool) {
@@ -169,7 +180,7 @@ impl World {
             3 => self.machines[machine].process = None,
             4..=15 => {
                 let fails = self.random.once_in(10);
-                self.ask(machine, fails);
+                self.poll(machine, fails);
             }
             16..=20 => {
                 let dies = self.random.once_in(6);
@@ -182,13 +193,13 @@ impl World {
         }
     }
 
-    /// All are up and hear each other: rounds until nobody has anything to do.
-    fn settle(&mut self) {
+    /// Starts all machines and runs fault-free rounds until bootstrap is complete.
+    fn run_to_completion(&mut self) {
         for _ in 0..6 {
             for machine in 0..self.machines.len() {
                 self.machines[machine].process.get_or_insert_default();
-                for place in places(&self.machines[machine].disk) {
-                    self.ask_at(machine, place, false);
+                for polled_address in addresses_to_poll(&self.machines[machine].disk) {
+                    self.poll_at(machine, polled_address, false);
                 }
                 let error = self.decide(machine, false);
                 assert_eq!(error, None);
@@ -215,7 +226,7 @@ fn crashes_and_lost_messages_lead_to_one_cluster() {
         for _ in 0..world.random.below(400) {
             world.step(false);
         }
-        world.settle();
+        world.run_to_completion();
         let all: BTreeSet<_> = world
             .machines
             .iter()
@@ -243,14 +254,14 @@ fn lost_disks_never_lead_to_two_clusters() {
             world.machines[machine].process.get_or_insert_default();
         }
         for machine in 0..world.machines.len() {
-            for place in places(&world.machines[machine].disk) {
-                world.ask_at(machine, place, false);
+            for polled_address in addresses_to_poll(&world.machines[machine].disk) {
+                world.poll_at(machine, polled_address, false);
             }
             rejected += u64::from(world.decide(machine, false).is_some());
         }
     }
     assert!(
         rejected > 0,
-        "no run was one in which a wiped node had to be refused"
+        "no run rejected a node that had lost its disk"
     );
 }

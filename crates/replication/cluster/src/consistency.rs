@@ -1,4 +1,5 @@
-//! Whether a node remembers what it promised: record, log and state must belong together.
+//! Startup check that the cluster record, the write-ahead log and the state store belong together
+//! and that none of them has been lost.
 
 use squorum_meta::{Member, read};
 use squorum_store::Store;
@@ -7,10 +8,11 @@ use squorum_types::{GroupId, NodeId, ShardId};
 use super::error::BootstrapError;
 use super::{ClusterRecord, Stage, read_record, write_record};
 
-/// The record of the node's cluster, if it is in one, as far as the log bears it out.
-/// `known_groups`: what the log knows.
+/// Loads the node's cluster record and verifies it against `known_groups`, the groups in the
+/// write-ahead log. Returns `None` if the node is not in a cluster.
 ///
-/// Nodes were alone before there was a record: such a one is given its record here.
+/// Single nodes that were created before cluster records existed do not have one. For such a node,
+/// this function creates the record.
 pub fn remembered_record<S: Store>(
     store: &S,
     node: NodeId,
@@ -18,13 +20,13 @@ pub fn remembered_record<S: Store>(
 ) -> Result<Option<ClusterRecord>, BootstrapError> {
     let record = match read_record(store)? {
         Some(record) => Some(record),
-        None => record_of_lone_node(store, node)?,
+        None => create_single_node_record(store, node)?,
     };
     check(record.as_ref(), node, known_groups)?;
     Ok(record)
 }
 
-fn record_of_lone_node<S: Store>(
+fn create_single_node_record<S: Store>(
     store: &S,
     node: NodeId,
 ) -> Result<Option<ClusterRecord>, BootstrapError> {
@@ -74,7 +76,7 @@ fn check(
 }
 
 impl ClusterRecord {
-    /// All groups of the cluster, meta first.
+    /// Returns all groups of the cluster, starting with the metadata group.
     pub fn groups(&self) -> impl Iterator<Item = GroupId> + use<> {
         let shards = (0..self.shard_count).map(|shard| GroupId::of_shard(ShardId(shard)));
         std::iter::once(GroupId::META).chain(shards)
@@ -110,32 +112,32 @@ mod tests {
 
     #[test]
     fn record_and_log_must_belong_together() {
-        let remembered = |store: &MemoryStore, groups: &[GroupId]| {
+        let load = |store: &MemoryStore, groups: &[GroupId]| {
             remembered_record(store, NodeId(1), groups).map(|record| record.is_some())
         };
-        assert_eq!(remembered(&MemoryStore::new(), &[]), Ok(false));
+        assert_eq!(load(&MemoryStore::new(), &[]), Ok(false));
         assert_eq!(
-            remembered(&MemoryStore::new(), &GROUPS[1..]),
+            load(&MemoryStore::new(), &GROUPS[1..]),
             Err(BootstrapError::RecordLost { group: GroupId(1) })
         );
         let started = store_with(Stage::Started);
-        assert_eq!(remembered(&started, &GROUPS), Ok(true));
+        assert_eq!(load(&started, &GROUPS), Ok(true));
         for (groups, lost) in [(&GROUPS[..0], 0), (&GROUPS[..2], 2)] {
             let error = BootstrapError::LogLost {
                 cluster: ClusterId([1; 16]),
                 group: GroupId(lost),
             };
-            assert_eq!(remembered(&started, groups), Err(error));
+            assert_eq!(load(&started, groups), Err(error));
         }
-        // It died before its groups were initialised, or half-way through.
+        // The node crashed before or while it initialized its groups.
         for stage in [Stage::Bootstrapping, Stage::Bootstrapped] {
-            assert_eq!(remembered(&store_with(stage), &[]), Ok(true));
-            assert_eq!(remembered(&store_with(stage), &GROUPS[..1]), Ok(true));
+            assert_eq!(load(&store_with(stage), &[]), Ok(true));
+            assert_eq!(load(&store_with(stage), &GROUPS[..1]), Ok(true));
         }
     }
 
     #[test]
-    fn a_record_of_another_node_is_refused() {
+    fn a_record_of_another_node_is_rejected() {
         let error = BootstrapError::OtherNode {
             cluster: ClusterId([1; 16]),
             node: NodeId(3),

@@ -1,4 +1,4 @@
-//! Keeps connections that no member has used from filling the peer port.
+//! Evicts connections that no member has used, so that they cannot exhaust the peer port.
 
 use std::collections::VecDeque;
 use std::future::pending;
@@ -9,50 +9,51 @@ use std::time::Duration;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep_until};
 
-/// The time in which a new connection cannot be evicted.
+/// Minimum age of a connection before it can be evicted.
 const GRACE: Duration = Duration::from_millis(250);
 
 /// The tasks of connections that may be evicted, oldest first.
 #[derive(Debug)]
-pub(crate) struct Strangers {
-    tasks: VecDeque<Stranger>,
+pub(crate) struct EvictionQueue {
+    tasks: VecDeque<Candidate>,
     tasks_max: usize,
 }
 
 #[derive(Debug)]
-struct Stranger {
+struct Candidate {
     task: AbortHandle,
     accepted_at: Instant,
     is_member: Arc<AtomicBool>,
 }
 
-impl Stranger {
+impl Candidate {
     fn is_evictable(&self) -> bool {
         !self.task.is_finished() && !self.is_member.load(Ordering::Relaxed)
     }
 }
 
-impl Strangers {
-    /// At most `tasks_max` tasks run at a time.
-    pub(crate) fn new(tasks_max: usize) -> Strangers {
+impl EvictionQueue {
+    /// Creates an empty queue for a server that runs at most `tasks_max` connection tasks
+    /// concurrently.
+    pub(crate) fn new(tasks_max: usize) -> EvictionQueue {
         let tasks = VecDeque::new();
-        Strangers { tasks, tasks_max }
+        EvictionQueue { tasks, tasks_max }
     }
 
     /// Adds a task, which can be evicted until `is_member` is set.
     pub(crate) fn push(&mut self, task: AbortHandle, is_member: Arc<AtomicBool>) {
         if self.tasks.len() >= self.tasks_max.saturating_mul(2) {
-            self.tasks.retain(Stranger::is_evictable);
+            self.tasks.retain(Candidate::is_evictable);
         }
-        self.tasks.push_back(Stranger {
+        self.tasks.push_back(Candidate {
             task,
             accepted_at: Instant::now(),
             is_member,
         });
     }
 
-    /// Aborts the oldest task after its grace period. This never returns: the caller waits for any
-    /// task to end, and then drops this future.
+    /// Aborts the oldest evictable task once its grace period has expired. The future never
+    /// completes. The caller is expected to drop it as soon as any task exits.
     pub(crate) async fn evict_oldest(&mut self) {
         while let Some(oldest) = self.tasks.front() {
             let due = oldest.accepted_at + GRACE;

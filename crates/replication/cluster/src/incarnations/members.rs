@@ -11,20 +11,21 @@ use tokio::sync::watch;
 use super::notes::{Note, Notes, encode_entries};
 use crate::report::{GroupReport, NodeReport};
 
-/// What is known of the other members. Which start of each counts, [`Peers`] know. A cheap handle.
+/// The incarnations and acknowledged entries of the other members. The admitted incarnations
+/// themselves are stored in [`Peers`]. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct PeerIncarnations {
     peers: Peers,
-    /// The last committed entries that each has acknowledged.
+    /// The last committed entry that each member has acknowledged in each group.
     acknowledged: Arc<Mutex<BTreeMap<NodeId, BTreeMap<GroupId, LogId>>>>,
     admissions: watch::Sender<u64>,
 }
 
 impl PeerIncarnations {
-    /// `notes`: what was known before this node started.
+    /// Restores the state from `notes`, which were persisted before this node started.
     pub(super) fn new(peers: Peers, notes: Notes) -> PeerIncarnations {
         let acknowledged = notes.into_iter().map(|(node, note)| {
-            peers.admit(node, note.start);
+            peers.admit(node, note.incarnation);
             (node, note.acknowledged)
         });
         let acknowledged = Arc::new(Mutex::new(acknowledged.collect()));
@@ -35,8 +36,9 @@ impl PeerIncarnations {
         }
     }
 
-    /// From now on the member is this start of it. `is_restored`: what it acknowledged before is forgotten.
-    pub(super) fn admit(&self, node: NodeId, start: Incarnation, is_restored: bool) {
+    /// Admits `incarnation` as the member's current process. If `is_restored` is set, the member's
+    /// previous acknowledgements are discarded.
+    pub(super) fn admit(&self, node: NodeId, incarnation: Incarnation, is_restored: bool) {
         {
             let mut acknowledged = self.acknowledged.lock();
             let acknowledged = acknowledged.entry(node).or_default();
@@ -44,28 +46,30 @@ impl PeerIncarnations {
                 acknowledged.clear();
             }
         }
-        self.peers.admit(node, start);
+        self.peers.admit(node, incarnation);
         self.admissions.send_modify(|count| *count += 1);
     }
 
-    /// Sees every admission, the last one at least.
+    /// Returns a receiver that is notified when an incarnation is admitted. Consecutive
+    /// notifications may be coalesced.
     pub(super) fn watch_admissions(&self) -> watch::Receiver<u64> {
         self.admissions.subscribe()
     }
 
-    /// A member has said how it is: what it has applied it will have for ever.
-    pub(super) fn note(&self, report: &NodeReport) {
-        // The first release does not say the term.
+    /// Records the applied entries in a member's report. Applied entries are committed, so the
+    /// member must never lose them.
+    pub(super) fn record_report(&self, report: &NodeReport) {
+        // Skip groups without a term, which version 0.1.0 does not report.
         let groups = report.groups.iter().filter(|group| group.applied_term > 0);
         let applied = |group: &GroupReport| LogId::new(group.applied_term, group.applied_index);
-        self.note_entries(
+        self.record_entries(
             report.node,
             groups.map(|group| (group.group, applied(group))),
         );
     }
 
-    /// The member will have these entries for ever, and all before them.
-    pub(super) fn note_entries(
+    /// Records that the member has durably stored `entries` and all entries that precede them.
+    pub(super) fn record_entries(
         &self,
         node: NodeId,
         entries: impl IntoIterator<Item = (GroupId, LogId)>,
@@ -84,15 +88,15 @@ impl PeerIncarnations {
         acknowledged.map(encode_entries).unwrap_or_default()
     }
 
-    /// What is to be on disk.
+    /// Returns the state to persist.
     pub(super) fn notes(&self) -> Notes {
         let mut acknowledged = self.acknowledged.lock();
         acknowledged.retain(|node, _| self.peers.admitted(*node).is_some());
         let notes = acknowledged.iter().filter_map(|(node, acknowledged)| {
-            let start = self.peers.admitted(*node)?;
+            let incarnation = self.peers.admitted(*node)?;
             let acknowledged = acknowledged.clone();
             let note = Note {
-                start,
+                incarnation,
                 acknowledged,
             };
             Some((*node, note))

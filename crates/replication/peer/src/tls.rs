@@ -1,7 +1,8 @@
-//! TLS between nodes, beside plain connections for as long as some node needs those.
+//! TLS for connections between nodes, with a plaintext fallback while TLS is being rolled out.
 //!
-//! Who dials tries TLS first, so that nodes can get their certificates one by one. Once the cluster has noted that every
-//! member reaches every other by TLS, no plain connection is made or taken any more.
+//! A node with a certificate tries TLS first and falls back to plaintext, so certificates can be
+//! installed one node at a time. Once the cluster has recorded that all members reach each other
+//! over TLS, nodes no longer open or accept plaintext connections.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,27 +25,29 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::dialer::{BoxedIo, Dialer};
+use crate::eviction::EvictionQueue;
 use crate::plain_stream::PlainStream;
-use crate::strangers::Strangers;
 
-/// TLS begins with a record of this type, which begins no connection of HTTP/2.
-const HANDSHAKE: u8 = 22;
+/// The first byte of a TLS handshake. An HTTP/2 connection never starts with this byte.
+const TLS_HANDSHAKE_BYTE: u8 = 22;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Default maximum number of concurrent handshakes of incoming connections.
+/// Default maximum number of concurrent TLS handshakes on incoming connections.
 pub const HANDSHAKES_MAX: usize = 256;
-/// Verified is what a certificate says of its node, not the host that was dialled.
+/// Placeholder server name. Peers are verified by the node identity in their certificate, not by
+/// the host name that was dialed.
 const ANY_HOST: &str = "node.squorum";
 
-/// How this node encrypts what it says to others. Cheap to clone.
+/// This node's TLS configuration and state for connections to its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct Encryption(Arc<Shared>);
 
 struct Shared {
     identity: NodeIdentity,
     is_required: AtomicBool,
-    /// What became of the last dial to each address: nothing, or why it is not encrypted.
-    // Held for a lookup or an insertion.
-    dialled: Mutex<BTreeMap<String, Option<String>>>,
+    /// The result of the last TLS handshake with each address: `None` on success, or the error
+    /// message.
+    // This lock is held only for a single lookup or insertion.
+    handshake_results: Mutex<BTreeMap<String, Option<String>>>,
 }
 
 impl Encryption {
@@ -52,7 +55,7 @@ impl Encryption {
         Encryption(Arc::new(Shared {
             identity,
             is_required: AtomicBool::new(false),
-            dialled: Mutex::default(),
+            handshake_results: Mutex::default(),
         }))
     }
 
@@ -60,69 +63,79 @@ impl Encryption {
         &self.0.identity
     }
 
-    /// Ends all plain connections, and from now on makes and takes none.
+    /// Makes TLS mandatory. Existing plaintext connections are closed, and new ones are neither
+    /// opened nor accepted.
     pub fn require(&self) {
         self.0.is_required.store(true, Ordering::Relaxed);
-        self.0.dialled.lock().retain(|_, reason| reason.is_none());
+        self.0
+            .handshake_results
+            .lock()
+            .retain(|_, reason| reason.is_none());
     }
 
     pub fn is_required(&self) -> bool {
         self.0.is_required.load(Ordering::Relaxed)
     }
 
-    /// Whether the last connection to an address was encrypted.
+    /// Returns `true` if the last connection to `address` used TLS.
     pub fn has_reached(&self, address: &str) -> bool {
         self.0
-            .dialled
+            .handshake_results
             .lock()
             .get(address)
             .is_some_and(Option::is_none)
     }
 
-    /// Addresses whose last handshake failed, and why.
+    /// Returns each address whose last TLS handshake failed, together with the error message.
     pub fn failed_handshakes(&self) -> Vec<(String, String)> {
-        let dialled = self.0.dialled.lock();
-        let all = dialled.iter();
+        let handshake_results = self.0.handshake_results.lock();
+        let all = handshake_results.iter();
         all.filter_map(|(address, reason)| Some((address.clone(), reason.clone()?)))
             .collect()
     }
 
     async fn connect(&self, address: &str) -> io::Result<BoxedIo> {
-        match self.encrypt(address).await {
+        match self.connect_tls(address).await {
             Ok(stream) => {
-                self.0.dialled.lock().insert(address.to_owned(), None);
+                self.0
+                    .handshake_results
+                    .lock()
+                    .insert(address.to_owned(), None);
                 Ok(stream)
             }
-            Err(Failure::Unreached(error)) => {
-                self.0.dialled.lock().remove(address);
+            Err(Failure::Connect(error)) => {
+                self.0.handshake_results.lock().remove(address);
                 Err(error)
             }
             Err(Failure::Handshake(error)) if self.is_required() => {
-                // Other errors are those of a node that has just ended.
-                if error.kind() == io::ErrorKind::InvalidData && self.note(address, &error) {
-                    tracing::warn!(address, %error, "cannot speak TLS to a node");
+                // Other kinds of error only mean that the peer has just stopped.
+                if error.kind() == io::ErrorKind::InvalidData
+                    && self.record_failure(address, &error)
+                {
+                    tracing::warn!(address, %error, "could not establish a TLS connection to a peer");
                 }
                 Err(error)
             }
             Err(Failure::Handshake(error)) => {
                 let stream = PlainStream::new(dial(address).await?, self.clone())?;
-                if self.note(address, &error) {
-                    tracing::info!(address, %error, "speaks to a node without TLS");
+                if self.record_failure(address, &error) {
+                    tracing::info!(address, %error, "connected to a peer without TLS");
                 }
                 Ok(Box::new(stream))
             }
         }
     }
 
-    /// Notes a failed handshake. Returns whether it is the first one in a row.
-    fn note(&self, address: &str, error: &io::Error) -> bool {
-        let mut dialled = self.0.dialled.lock();
-        let last = dialled.insert(address.to_owned(), Some(error.to_string()));
+    /// Records a failed handshake. Returns `true` unless the previous handshake with `address` also
+    /// failed.
+    fn record_failure(&self, address: &str, error: &io::Error) -> bool {
+        let mut handshake_results = self.0.handshake_results.lock();
+        let last = handshake_results.insert(address.to_owned(), Some(error.to_string()));
         last.flatten().is_none()
     }
 
-    async fn encrypt(&self, address: &str) -> Result<BoxedIo, Failure> {
-        let stream = dial(address).await.map_err(Failure::Unreached)?;
+    async fn connect_tls(&self, address: &str) -> Result<BoxedIo, Failure> {
+        let stream = dial(address).await.map_err(Failure::Connect)?;
         let connector = TlsConnector::from(self.0.identity.client());
         let name = ServerName::try_from(ANY_HOST).map_err(io::Error::other);
         let connected = connector
@@ -136,7 +149,7 @@ impl Encryption {
             stream.set_nodelay(true)?;
             let mut first = [0];
             stream.peek(&mut first).await?;
-            if first != [HANDSHAKE] {
+            if first != [TLS_HANDSHAKE_BYTE] {
                 return Ok(Box::new(PlainStream::new(stream, self.clone())?) as BoxedIo);
             }
             let acceptor = TlsAcceptor::from(self.0.identity.server());
@@ -147,9 +160,9 @@ impl Encryption {
 }
 
 enum Failure {
-    /// Nobody is there.
-    Unreached(io::Error),
-    /// Somebody is, and speaks no TLS that counts here.
+    /// The TCP connection could not be established.
+    Connect(io::Error),
+    /// The TCP connection was established, but the TLS handshake failed.
     Handshake(io::Error),
 }
 
@@ -161,24 +174,27 @@ async fn dial(address: &str) -> io::Result<TcpStream> {
 
 impl Dialer for Encryption {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
-        let (encryption, address) = (self.clone(), address.to_owned());
-        async move { encryption.connect(&address).await }.boxed()
+        let (tls, address) = (self.clone(), address.to_owned());
+        async move { tls.connect(&address).await }.boxed()
     }
 }
 
-/// The connections that a listener accepts, after their handshakes, of which at most `handshakes_max`
-/// run at a time. At that limit, the oldest handshake is abandoned in favour of the next connection.
+/// Returns a stream of the connections that `listener` accepts, after their TLS handshakes have
+/// completed.
+///
+/// At most `handshakes_max` handshakes run concurrently. When the limit is reached, the oldest
+/// handshake is aborted so that a new connection can be accepted.
 pub fn accept_encrypted(
     listener: TcpListener,
-    encryption: Encryption,
+    tls: Encryption,
     handshakes_max: usize,
 ) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     let acceptor = Acceptor {
         listener,
-        encryption,
+        tls,
         handshakes: JoinSet::new(),
         handshakes_max,
-        strangers: Strangers::new(handshakes_max),
+        eviction: EvictionQueue::new(handshakes_max),
     };
     stream::unfold(acceptor, async |mut acceptor| {
         Some((acceptor.next().await, acceptor))
@@ -187,10 +203,10 @@ pub fn accept_encrypted(
 
 struct Acceptor {
     listener: TcpListener,
-    encryption: Encryption,
+    tls: Encryption,
     handshakes: JoinSet<Option<BoxedIo>>,
     handshakes_max: usize,
-    strangers: Strangers,
+    eviction: EvictionQueue,
 }
 
 impl Acceptor {
@@ -204,9 +220,9 @@ impl Acceptor {
                         return Ok(stream);
                     }
                 }
-                () = self.strangers.evict_oldest(), if is_full => {}
+                () = self.eviction.evict_oldest(), if is_full => {}
                 accepted = self.listener.accept(), if !is_full => match accepted {
-                    Ok((stream, address)) => self.begin(stream, address),
+                    Ok((stream, address)) => self.start_handshake(stream, address),
                     Err(error) if is_of_one_connection(&error) => {}
                     Err(error) => return Err(error),
                 },
@@ -214,21 +230,21 @@ impl Acceptor {
         }
     }
 
-    fn begin(&mut self, stream: TcpStream, address: SocketAddr) {
-        let handshake = self.encryption.clone().accept(stream).map(move |opened| {
+    fn start_handshake(&mut self, stream: TcpStream, address: SocketAddr) {
+        let handshake = self.tls.clone().accept(stream).map(move |opened| {
             let log = |error: &io::Error| {
                 tracing::debug!(%address, %error, "rejected a connection to the peer port");
             };
             opened.inspect_err(log).ok()
         });
         let task = self.handshakes.spawn(handshake);
-        self.strangers.push(task, Arc::default());
+        self.eviction.push(task, Arc::default());
     }
 }
 
 impl fmt::Debug for Encryption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Encryption")
+        f.debug_struct("PeerTls")
             .field("is_required", &self.is_required())
             .finish_non_exhaustive()
     }

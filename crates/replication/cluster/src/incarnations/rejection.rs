@@ -1,0 +1,68 @@
+//! The rules that decide whether a process is the member that it claims to be.
+
+use squorum_peer::Incarnation;
+use squorum_types::GroupId;
+use thiserror::Error;
+
+/// The reason that a process was rejected as a copy or an old backup of a member.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum IdentityConflict {
+    #[error(
+        "its data directory is an old backup or a copy, and the member has been restarted \
+         since it was made"
+    )]
+    Outdated,
+    #[error(
+        "its data directory is an old backup or a copy, and is missing entry {index} of \
+         {group}, which the member had acknowledged"
+    )]
+    MissingEntry { group: GroupId, index: u64 },
+    #[error("its data directory is a copy, and the original is running at {address}")]
+    OriginalRunning { address: String },
+}
+
+/// Checks the `claimed` incarnation against `known`, the member's last admitted incarnation.
+/// `missing_entry` is the first entry that the member acknowledged and the claimant does not have.
+pub(super) fn verify(
+    known: Incarnation,
+    claimed: Incarnation,
+    missing_entry: Option<(GroupId, u64)>,
+) -> Result<(), IdentityConflict> {
+    if claimed == known {
+        return Ok(());
+    }
+    if claimed.count <= known.count {
+        return Err(IdentityConflict::Outdated);
+    }
+    // A copy's first incarnation has the same boot counter as the member's next one, so only the
+    // log can distinguish them.
+    match missing_entry {
+        Some((group, index)) => Err(IdentityConflict::MissingEntry { group, index }),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_later_incarnation_with_a_complete_log_is_accepted() {
+        let incarnation = |count, number| Incarnation { count, number };
+        let known = incarnation(8, 1);
+        let missing_entry = Some((GroupId(1), 7));
+        assert_eq!(verify(known, known, missing_entry), Ok(()));
+        assert_eq!(verify(known, incarnation(9, 2), None), Ok(()));
+        assert_eq!(
+            verify(known, incarnation(8, 2), None),
+            Err(IdentityConflict::Outdated)
+        );
+        assert_eq!(
+            verify(known, incarnation(7, 2), None),
+            Err(IdentityConflict::Outdated)
+        );
+        let less = verify(known, incarnation(9, 2), missing_entry)
+            .map_err(|rejection| rejection.to_string());
+        assert!(less.is_err_and(|rejection| rejection.contains("missing entry 7 of shard-0")));
+    }
+}
