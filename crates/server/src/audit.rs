@@ -4,7 +4,9 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::configuration::Configuration;
 
-/// Opens the audit log, if there is to be one; after a SIGHUP anew, which otherwise ends the process.
+/// Opens the audit log, if one is configured, and reopens the file on every SIGHUP.
+///
+/// Handling SIGHUP also stops that signal from terminating the process.
 pub(crate) fn open(configuration: &Configuration, node: NodeId) -> anyhow::Result<AuditLog> {
     let Some(file) = &configuration.audit_log else {
         return Ok(AuditLog::off());

@@ -1,4 +1,4 @@
-//! Says that the node serves, where, and what a shell needs to use it; systemd hears of it, too.
+//! Prints the startup banner and notifies systemd when the node is ready.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -14,15 +14,17 @@ use crate::configuration::Configuration;
 use crate::output;
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(50);
-/// A node that waits for others for so long has started, as far as systemd is concerned: whoever starts the
-/// others may wait for this one.
+/// Time after which systemd is notified even if the node is still waiting for other nodes.
+///
+/// A deployment tool may start the next node only after this service has started, which would
+/// otherwise deadlock.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Banner {
     admin_address: SocketAddr,
     data_directory: PathBuf,
-    /// Of the URLs that clients are given.
+    /// The URL scheme to print, `http` or `https`.
     scheme: &'static str,
 }
 
@@ -38,7 +40,7 @@ impl Banner {
         }
     }
 
-    /// Returns when the node serves.
+    /// Waits until the node is ready, then prints the banner and notifies systemd.
     pub(crate) async fn when_ready<S: Store>(self, state: AdminState<S>) {
         let mut waited = Duration::ZERO;
         loop {
@@ -51,7 +53,7 @@ impl Banner {
             }
             if waited == PATIENCE {
                 let reason = health.reason.unwrap_or_default();
-                tracing::info!(reason, "the node does not serve yet");
+                tracing::info!(reason, "the node is not ready yet");
                 let status = format!("waiting: {reason}");
                 tell_systemd(&[NotifyState::Ready, NotifyState::Status(&status)]);
             }
@@ -62,20 +64,22 @@ impl Banner {
         }
     }
 
-    /// Its last lines can be pasted.
+    /// Returns the banner. Its last two lines are commands that the user can paste into a shell.
     fn text(&self, address: SocketAddr, access: AccessState) -> String {
         let (clients, credentials) = match access {
             AccessState::Closed => (
-                "For this shell, with the access key that you have:",
+                "Authentication is enabled. To connect from this shell, fill in your \
+                 access key and run:",
                 "AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…",
             ),
             AccessState::Open | AccessState::Prepared => (
-                "For this shell, where any credentials will do:",
+                "Authentication is disabled, so any credentials work. To connect from this \
+                 shell, run:",
                 "AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything",
             ),
         };
         format!(
-            "Squorum serves SQS on {address}, health on {admin}\n\
+            "Squorum is ready: SQS and SNS API at {address}, admin API at {admin}\n\
              Data directory: {}\n\
              {clients}\n\
              export AWS_ENDPOINT_URL={address} AWS_DEFAULT_REGION={region}\n\
@@ -88,14 +92,14 @@ impl Banner {
     }
 }
 
-/// Does nothing where nobody listens.
+/// Sends a status notification to systemd. Does nothing if the process is not a systemd service.
 pub(crate) fn tell_systemd(states: &[NotifyState<'_>]) {
     if let Err(error) = sd_notify::notify(states) {
-        tracing::warn!(%error, "systemd cannot be told how the node is");
+        tracing::warn!(%error, "could not send a status notification to systemd");
     }
 }
 
-/// As clients on this machine reach it.
+/// Returns the URL at which a client on this machine can reach `address`.
 fn url(scheme: &str, address: SocketAddr) -> String {
     let ip = address.ip();
     let is_of_localhost = SocketAddr::from(([127, 0, 0, 1], 0)).ip() == ip;

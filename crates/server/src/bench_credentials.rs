@@ -22,8 +22,9 @@ pub(crate) fn complete(mut arguments: Arguments) -> Arguments {
             arguments.session_token = credentials.token;
         }
         Ok(None) => {}
-        // A cluster without authentication accepts any key.
-        Err(error) => complain(format!("squorum: signing with a placeholder key: {error}")),
+        // Continue anyway, because a cluster with authentication disabled accepts any key.
+        Err(error) => complain(format!("squorum: warning: could not load credentials, so a placeholder key will be used: \
+             {error}")),
     }
     arguments
 }

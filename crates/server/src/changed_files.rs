@@ -9,8 +9,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{MissedTickBehavior, interval};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// Related files are not replaced atomically, so a reload waits until they stop changing, but for
-/// no more than this number of polls.
+/// Maximum number of polls for which a reload is delayed while the files are still changing.
+///
+/// The delay is needed because related files, such as a certificate and its key, are not replaced
+/// atomically.
 const UNSETTLED_POLLS_MAX: u32 = 2;
 
 /// Number of retries after which an error that may be transient is reported.
@@ -58,12 +60,12 @@ pub(crate) fn follow<E: Display + 'static>(
 
 /// Decides when to reload and which failures to report.
 struct Tracker {
-    /// The files at the previous poll.
+    /// The versions of the files at the previous poll.
     seen: Vec<Stamp>,
-    /// The files at the last reload.
+    /// The versions of the files at the last reload attempt.
     attempted: Vec<Stamp>,
     unsettled_polls: u32,
-    /// The error of the last reload.
+    /// The error message of the last reload, if it failed.
     failure: Option<String>,
     quiet_retries: u32,
 }
@@ -95,7 +97,7 @@ impl Tracker {
         self.failure.is_some()
     }
 
-    /// Schedules a retry without recording the error, unless that has happened too often.
+    /// Schedules a retry without reporting the error. Returns `false` if no quiet retries are left.
     fn retries_quietly(&mut self) -> bool {
         if self.quiet_retries == QUIET_RETRIES_MAX {
             return false;
@@ -110,8 +112,11 @@ impl Tracker {
     }
 }
 
-/// Follows symbolic links, because Kubernetes updates a secret by replacing one. Unlike the
-/// modification time, the change time cannot be preserved by `cp -p`, and `chmod` updates it.
+/// Returns the current version of a file.
+///
+/// Symbolic links are followed, because Kubernetes updates a secret by replacing a link. The change
+/// time is used instead of the modification time because `cp -p` cannot preserve it and `chmod`
+/// updates it.
 fn stamp(path: &Path) -> Stamp {
     let file = std::fs::metadata(path).ok()?;
     let (seconds, nanoseconds) = (file.ctime(), file.ctime_nsec());

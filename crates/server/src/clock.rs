@@ -3,7 +3,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use rustix::time::{ClockId, clock_gettime};
 use squorum_types::{Clock, Timestamp};
 
-/// The machine's clocks.
+/// A [`Clock`] that reads the operating system's wall clock and boot-time clock.
 #[derive(Debug)]
 pub(crate) struct SystemClock;
 
@@ -15,7 +15,7 @@ impl SystemClock {
 
 impl Clock for SystemClock {
     fn now(&self) -> Timestamp {
-        // A clock before 1970 counts as 1970.
+        // Times before the Unix epoch are clamped to the epoch.
         let since_epoch = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
@@ -23,7 +23,7 @@ impl Clock for SystemClock {
     }
 
     fn monotonic_ms(&self) -> u64 {
-        // Rust's `Instant` stands still while the machine sleeps.
+        // `Instant` is unsuitable because it does not advance while the machine is suspended.
         let since_boot = clock_gettime(ClockId::Boottime);
         since_boot.tv_sec as u64 * 1000 + since_boot.tv_nsec as u64 / 1_000_000
     }

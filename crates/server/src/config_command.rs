@@ -1,4 +1,4 @@
-//! `squorum config`: what settings come to, without a node.
+//! The `squorum config` command, which validates and prints settings without starting a node.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -16,13 +16,21 @@ pub(crate) struct ConfigArguments {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Check a configuration file and the keys and certificates that it names: exit code 0 if usable, else 1.
+    /// Validate a configuration file
+    ///
+    /// Also loads the keys, certificates and credentials that the file refers to. Run the command
+    /// as the node's user to check file permissions too.
+    ///
+    /// Exits with 0 if the configuration is valid, and with 1 otherwise.
     Check {
-        /// The file
+        /// Path to the TOML configuration file
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
-    /// Show all settings that `squorum serve` would have with these arguments, and where each is from.
+    /// Print the effective value and the source of every setting
+    ///
+    /// Accepts the same flags and environment variables as `squorum serve`, and prints the settings
+    /// that a node would start with.
     Show(Box<ServeArguments>),
 }
 
@@ -30,7 +38,7 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
     let text = match arguments.action {
         Action::Check { file } => check(file),
         Action::Show(arguments) => {
-            // The matches of `show`, which is three commands deep.
+            // The flags belong to `squorum config show`, the innermost subcommand.
             let inner = std::iter::successors(Some(matches), |matches| {
                 matches.subcommand().map(|(_, inner)| inner)
             });
@@ -49,13 +57,13 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
 }
 
 fn check(file: PathBuf) -> anyhow::Result<String> {
-    let text = format!("{} can be used.", file.display());
+    let text = format!("{} is valid.", file.display());
     crate::named_files::check(&ServeArguments::of_file(file).resolve()?)?;
     Ok(text)
 }
 
 fn rendered(settings: &[Setting]) -> String {
-    let mut table = table::plain(&["SETTING", "VALUE", "FROM"]);
+    let mut table = table::plain(&["SETTING", "VALUE", "SOURCE"]);
     for setting in settings {
         let value = match setting.value.is_empty() {
             true => "-",

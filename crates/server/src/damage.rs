@@ -1,8 +1,9 @@
-//! Damage of the state that shows itself only when a row is read, while the node runs.
+//! Handles corruption in the state store that is detected while the node is running.
 //!
-//! The process ends, and leaves a note for the next one, which reads all of the state before it uses
-//! any of it, and treats the damage that it finds like other damage: see [`opening`](crate::opening).
-//! This is for a node that others can do without; one that is alone goes on with what it can read.
+//! When a read finds corrupt data, the process writes a marker file and exits. On the next start,
+//! the marker causes the whole store to be verified before it is used, and
+//! [`storage`](crate::storage) handles any corruption that this finds. A single-node cluster has no
+//! other replica to recover from, so it keeps running and serves the data that is still readable.
 
 use std::fs::{self, File};
 use std::io;
@@ -16,7 +17,7 @@ use crate::failure::fatal;
 const NOTE: &str = "check-state";
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Looks after the state of the node in one data directory.
+/// Monitors the state store for corruption.
 #[derive(Clone, Debug)]
 pub(crate) struct DamageWatch {
     damage: Damage,
@@ -31,7 +32,7 @@ impl DamageWatch {
         }
     }
 
-    /// Ends the process once the state is damaged.
+    /// Polls the state store and aborts the process once corruption has been detected.
     pub(crate) async fn run(self) {
         loop {
             tokio::time::sleep(INTERVAL).await;
@@ -42,25 +43,27 @@ impl DamageWatch {
         }
     }
 
-    /// Leaves the note if there is damage. To be called before the process ends for any other reason
-    /// than a signal.
+    /// Writes the marker file if corruption has been detected.
+    ///
+    /// Call this before the process exits for any reason other than a signal.
     pub(crate) fn leave_note(&self) {
         let Some(damage) = self.damage.first() else {
             return;
         };
         if let Err(error) = fs::write(&self.note, format!("{damage}\n")) {
-            tracing::warn!(%error, "the next start will not check the state");
+            tracing::warn!(%error, "could not record that the state store is corrupt, so the next start will not \
+                 verify it");
         }
     }
 }
 
-/// Reads all of the state if the process before has found damage in it.
+/// Verifies the whole state store if the previous run left a corruption marker.
 pub(crate) fn check_if_noted(store: &RocksStore, data_directory: &Path) -> anyhow::Result<()> {
     let note = data_directory.join(NOTE);
     if !note.exists() {
         return Ok(());
     }
-    tracing::warn!("the state is read as a whole, because the process before found damage in it");
+    tracing::warn!("verifying the whole state store because the previous run found corrupt data");
     store.check()?;
     match fs::remove_file(&note) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),

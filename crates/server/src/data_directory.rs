@@ -1,17 +1,17 @@
-//! The data directory: the node's identity and where its parts lie.
+//! The layout of the data directory and the node identity that is stored in it.
 //!
-//! | name | what |
+//! | Name | Contents |
 //! |---|---|
-//! | `node-id` | the node's id, minted once |
-//! | `starts` | how often the node was started, see [`start_count`](crate::start_count) |
-//! | `log/` | the write-ahead log of all groups; its lock is the directory's |
-//! | `state/` | the applied state |
-//! | `ballast/` | space that is held back for a full disk, see [`Ballast`](squorum_node::Ballast) |
-//! | `check-state` | damage was found in the state, see [`damage`](crate::damage) |
-//! | `scratch/` | files under construction, emptied at every start |
-//! | `replaces` | the id that the node had before it lost what it had promised to keep |
-//! | `owner-token` | proves to the admin port that its bearer can read this directory; another one at each start |
-//! | `lost/` | what that node left; removed once the cluster is whole without it |
+//! | `node-id` | The node ID, generated on the first start |
+//! | `starts` | The node's current [incarnation](crate::incarnation) |
+//! | `log/` | The write-ahead log of all Raft groups. Its lock protects the whole directory |
+//! | `state/` | The state store |
+//! | `ballast/` | Space reserved for when the disk is full. See [`Ballast`](squorum_node::Ballast) |
+//! | `check-state` | A marker for [corruption](crate::corruption) in the state store |
+//! | `scratch/` | Temporary files, deleted on every start |
+//! | `replaces` | The ID that the node had before it lost acknowledged data |
+//! | `owner-token` | Proves to the admin API that a client can read this directory. Regenerated on every start |
+//! | `lost/` | Quarantined data of the previous ID, deleted once the node has rejoined |
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -49,7 +49,7 @@ impl DataDirectory {
         self.path.join("state")
     }
 
-    /// Empties the scratch directory. Only for whoever holds the log's lock.
+    /// Empties the scratch directory and returns its path. The caller must hold the log's lock.
     pub(crate) fn clean_scratch(&self) -> anyhow::Result<PathBuf> {
         let scratch = self.path.join("scratch");
         match fs::remove_dir_all(&scratch) {
@@ -60,12 +60,14 @@ impl DataDirectory {
         Ok(scratch)
     }
 
-    /// Puts away everything of a node that has lost what it had promised to keep, so that it comes back
-    /// as a new one. Only for whoever has found out that the log cannot be used.
+    /// Moves the log and the state store to `lost/` and discards the node ID, so that the node
+    /// rejoins the cluster as a new member.
+    ///
+    /// Call this only after the log or the state store has been found to be unusable.
     pub(crate) fn set_aside(&self, lost: NodeId) -> anyhow::Result<()> {
         let aside = self.path.join("lost").join(lost.to_string());
         let put_away = || -> io::Result<()> {
-            // First of all: whatever happens next, this id is not used again.
+            // Record the old ID first, so that it is never reused even if a later step fails.
             self.write_node_id("replaces", lost)?;
             fs::create_dir_all(&aside)?;
             for part in [self.log(), self.state()] {
@@ -73,8 +75,8 @@ impl DataDirectory {
                     fs::rename(&part, aside.join(name))?;
                 }
             }
-            // The moves must be durable before `node-id` goes: while it is there, the next start
-            // repeats them.
+            // The renames must be durable before `node-id` is deleted. As long as that file exists,
+            // the next start repeats the quarantine.
             for directory in [&aside, &self.path.join("lost"), &self.path] {
                 File::open(directory)?.sync_all()?;
             }
@@ -83,11 +85,12 @@ impl DataDirectory {
             }
             File::open(&self.path)?.sync_all()
         };
-        put_away().with_context(|| format!("cannot put away {}", self.path.display()))
+        put_away().with_context(|| format!("cannot quarantine the data in {}", self.path.display()))
     }
 
-    /// The id that the node had before, if its data was put away. Finishes putting it away if a crash
-    /// came in between.
+    /// Returns the node's previous ID if its data was quarantined.
+    ///
+    /// If a crash interrupted the quarantine, this method completes it first.
     pub(crate) fn replaced(&self) -> anyhow::Result<Option<NodeId>> {
         let Some(lost) = self.read_node_id("replaces")? else {
             return Ok(None);
@@ -98,7 +101,7 @@ impl DataDirectory {
         Ok(Some(lost))
     }
 
-    /// The cluster is whole again: what was put away is of no use any more.
+    /// Deletes the quarantined data. Called once the node has rejoined the cluster.
     pub(crate) fn forget_replaced(&self) -> io::Result<()> {
         for remove in [
             fs::remove_dir_all(self.path.join("lost")),
@@ -112,18 +115,19 @@ impl DataDirectory {
         Ok(())
     }
 
-    /// The node's id; minted when the directory has none. Only for whoever holds the log's lock.
+    /// Returns the node ID, generating and storing one if necessary. The caller must hold the log's
+    /// lock.
     pub(crate) fn node_id(&self, entropy: &dyn Entropy) -> anyhow::Result<NodeId> {
         if let Some(id) = self.known_node_id()? {
             return Ok(id);
         }
         let id = NodeId(entropy.next_u64());
         let written = self.write_node_id("node-id", id);
-        written.with_context(|| format!("cannot write the id in {}", self.path.display()))?;
+        written.with_context(|| format!("cannot write the node ID to {}", self.path.display()))?;
         Ok(id)
     }
 
-    /// `None` if the directory has none yet.
+    /// Returns the stored node ID, or `None` if the directory does not have one yet.
     pub(crate) fn known_node_id(&self) -> anyhow::Result<Option<NodeId>> {
         self.read_node_id("node-id")
     }
@@ -133,15 +137,15 @@ impl DataDirectory {
         match fs::read_to_string(&file) {
             Ok(text) => match u64::from_str_radix(text.trim(), 16) {
                 Ok(id) => Ok(Some(NodeId(id))),
-                Err(_) => bail!("{} does not hold a node id", file.display()),
+                Err(_) => bail!("{} does not contain a valid node ID", file.display()),
             },
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error).with_context(|| format!("cannot read {}", file.display())),
         }
     }
 
-    /// Makes a token that only whoever may read the directory can read. Only for whoever holds the log's
-    /// lock.
+    /// Generates a new owner token and stores it in a file that only the node's user can read. The
+    /// caller must hold the log's lock.
     pub(crate) fn new_owner_token(&self, entropy: &dyn Entropy) -> anyhow::Result<String> {
         let mut random = [0; 32];
         entropy.fill(&mut random);
@@ -174,7 +178,7 @@ impl DataDirectory {
         Ok(token)
     }
 
-    /// Writes a file that is durable and whole, or none.
+    /// Writes a node ID to the file `name` atomically and durably.
     fn write_node_id(&self, name: &str, id: NodeId) -> io::Result<()> {
         let new = self.path.join(format!("{name}.new"));
         let mut writer = File::create(&new)?;
@@ -199,7 +203,7 @@ mod tests {
         }
     }
 
-    /// Whatever was done of it before a crash, the next start finishes.
+    /// The next start completes the quarantine, regardless of the step at which the node crashed.
     #[test]
     fn what_a_lost_node_left_is_put_away_and_its_id_is_not_used_again() {
         let lost = NodeId(0x0707_0707_0707_0707);

@@ -1,4 +1,4 @@
-//! Keeps other users of the machine out of the data directory.
+//! Restricts the permissions of the data directory so that other users cannot read it.
 
 use std::fs::{self, DirBuilder, Permissions};
 use std::io;
@@ -8,11 +8,11 @@ use std::path::Path;
 const PRIVATE: u32 = 0o700;
 const OTHERS: u32 = 0o007;
 
-/// Creates the directory with mode 700, or gives that mode to an existing empty one.
+/// Creates the directory with mode 700, or sets that mode on an existing empty directory.
 ///
-/// A directory that has content keeps its mode, because a backup job may depend on it.
+/// The mode of a non-empty directory is left unchanged, because a backup job may depend on it.
 pub(crate) fn create_private(path: &Path) -> io::Result<()> {
-    // Missing parents get the default mode.
+    // Missing parent directories are created with the default mode.
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }
@@ -28,7 +28,7 @@ pub(crate) fn create_private(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Access for the directory's group is taken to be deliberate.
+/// Logs a warning if all users can access the directory. Group access is assumed to be intentional.
 pub(crate) fn warn_if_public(path: &Path) {
     let mode = fs::metadata(path).map_or(PRIVATE, |it| it.permissions().mode() & 0o777);
     if mode & OTHERS != 0 {

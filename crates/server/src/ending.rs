@@ -1,4 +1,5 @@
-//! How `squorum serve` comes to its end: a signal, or the node is no member any more.
+//! Graceful shutdown of `squorum serve`, triggered by a signal or by the node's removal from the
+//! cluster.
 
 use std::path::Path;
 
@@ -12,12 +13,13 @@ use crate::banner::tell_systemd;
 use crate::opening::StateStore;
 use crate::output;
 
-/// True from the first SIGTERM or SIGINT on.
+/// Installs the signal handlers. The returned value becomes `true` on the first SIGTERM or SIGINT.
 pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     if std::env::var_os("NOTIFY_SOCKET").is_some() {
-        // systemd reloads by SIGHUP, which ends whoever has never listened for it.
+        // `systemctl reload` sends SIGHUP, which terminates a process that has never installed a
+        // handler for it.
         drop(signal(SignalKind::hangup())?);
     }
     let (stop, stopped) = watch::channel(false);
@@ -28,18 +30,21 @@ pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
         }
         tell_systemd(&[NotifyState::Stopping]);
         stop.send_replace(true);
-        // The receivers outlive this task; they keep the value.
+        // The receivers still see the value after this task drops the sender.
     });
     Ok(stopped)
 }
 
 pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
-    // An error means that the sender is gone, which is after the signal.
+    // An error means that the sender was dropped, which only happens after the signal.
     let _ = stop.wait_for(|stop| *stop).await;
 }
 
-/// Waits for a signal or an expulsion. After a signal, gives what this node leads to others while it
-/// still serves, so that nobody notices. The receiver is told whether the node was expelled.
+/// Returns a future that completes when the node should stop serving requests.
+///
+/// The future waits for a signal or for the node's removal from the cluster. After a signal, it
+/// first transfers leadership of all Raft groups to other nodes, so that clients see no
+/// interruption. The returned receiver reports whether the node was removed.
 pub(crate) fn hand_over(
     node: Node<StateStore>,
     stop: watch::Receiver<bool>,
@@ -54,7 +59,12 @@ pub(crate) fn hand_over(
             () = stopped(stop) => None,
             expulsion = node.expelled() => Some(expulsion),
         };
-        tracing::info!(?expulsion, "stopping");
+        let reason = match expulsion {
+            None => "received a shutdown signal",
+            Some(Expulsion::Left) => "this node has left the cluster",
+            Some(Expulsion::Ghost) => "this node was removed from the cluster",
+        };
+        tracing::info!("stopping: {reason}");
         if expulsion.is_none() {
             node.hand_over().await;
         }
@@ -66,7 +76,7 @@ pub(crate) fn hand_over(
     (handed_over, expulsion)
 }
 
-/// An error if whoever runs the node has to do something.
+/// Reports why the node stopped. Returns an error if the operator needs to take action.
 pub(crate) fn take_leave(
     expulsion: Option<Expulsion>,
     data_directory: &Path,
@@ -75,13 +85,13 @@ pub(crate) fn take_leave(
         None => Ok(()),
         Some(Expulsion::Left) => {
             output::greet(
-                "This node has left the cluster; its data directory is of no use any more.\n",
+                "This node has left the cluster. You can now delete its data directory.\n",
             );
             Ok(())
         }
         Some(Expulsion::Ghost) => anyhow::bail!(
-            "this node was taken out of its cluster while it was away, and is never a member again: \
-             empty {} and start it to come back as a new node",
+            "this node was removed from the cluster while it was unreachable and cannot \
+             rejoin with its old ID; to rejoin as a new node, empty {} and restart",
             data_directory.display()
         ),
     }

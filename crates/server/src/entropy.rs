@@ -1,7 +1,7 @@
 use rand::Rng;
 use squorum_types::Entropy;
 
-/// The process's generator, seeded by the operating system.
+/// A cryptographically secure random number generator, seeded by the operating system.
 #[derive(Debug)]
 pub(crate) struct SystemEntropy;
 

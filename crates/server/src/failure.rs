@@ -1,29 +1,34 @@
-//! How the process ends when it must not go on.
+//! Aborts the process after a fatal error or a panic.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::panic::{self, PanicHookInfo};
 
 use crate::output;
 
-/// Threads whose panics end a request, not the process; see [`crate::serve`].
+/// Name of the threads that handle requests. A panic on one of these threads fails the request but
+/// does not abort the process. See [`crate::serve`].
 pub(crate) const REQUEST_THREADS: &str = "http";
 
-/// Ends the process at once. Nothing is flushed: what was acknowledged is on disk, and what memory
-/// holds may be wrong.
+/// Logs `reason` and aborts the process.
+///
+/// No data is flushed, because all acknowledged writes are already on disk and the in-memory state
+/// may be corrupt.
 pub(crate) fn fatal(reason: &str) -> ! {
-    tracing::error!(reason, "the node cannot go on");
+    tracing::error!(reason, "aborting because of a fatal error");
     output::last_words(&format!("squorum: fatal: {reason}\n"));
     output::finish_at_once();
     std::process::abort()
 }
 
-/// Makes a panic anywhere but in a request's handling end the process: a state machine or a log
-/// that panicked half-way must not serve on.
+/// Installs a panic hook that aborts the process unless the panic is on a request thread.
+///
+/// A state machine or log that panics partway through an update may be inconsistent, so the node
+/// must not continue to serve requests.
 pub(crate) fn abort_on_panic() {
     panic::set_hook(Box::new(move |info| {
         let thread = std::thread::current();
         let name = thread.name().unwrap_or("<unnamed>");
-        // Rust's own report would wait for whoever reads it.
+        // The default hook writes to standard error directly, which can block on a full pipe.
         output::last_words(&report(name, info));
         if !name.starts_with(REQUEST_THREADS) {
             output::finish_at_once();
@@ -32,9 +37,10 @@ pub(crate) fn abort_on_panic() {
     }));
 }
 
-/// As Rust writes it.
+/// Formats a panic in the same way as the default panic hook.
 fn report(thread: &str, info: &PanicHookInfo<'_>) -> String {
-    // The message of a panic may quote a request, so it must not start further lines.
+    // A panic message may contain data from a request. Escape it so that a client cannot forge log
+    // lines.
     let info = info.to_string();
     let (place, message) = info.split_once('\n').unwrap_or((&info, ""));
     let info = format!("{place}\n{}", squorum_types::printable::line(message));

@@ -5,10 +5,11 @@ use std::path::Path;
 use rustix::fs::statfs;
 
 const COPY_ON_WRITE: &str =
-    "it copies on write, so a full disk can stop the node until space is freed";
+    "it is a copy-on-write file system, so a full disk can stop the node until space is freed";
 const NETWORK: &str =
-    "it is a network file system, whose syncs and locks Squorum is not tested with";
-/// The magic numbers are those of statfs(2).
+    "it is a network file system, and Squorum has not been tested with its sync and \
+     locking behavior";
+/// The `statfs(2)` magic number, name and known problem of each unsupported file system.
 const UNSUPPORTED: [(u32, &str, &str); 6] = [
     (0x9123_683e, "btrfs", COPY_ON_WRITE),
     (0x2fc1_2fc1, "ZFS", COPY_ON_WRITE),

@@ -1,4 +1,4 @@
-//! How this node speaks to the others: over TLS, if it has a certificate, else plainly.
+//! Sets up connections to and from other nodes, using TLS if this node has a certificate.
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,8 @@ pub(crate) struct Links {
 }
 
 impl Links {
-    /// Reads the certificate by which this node is known to others, if there is one, and goes on to follow its files.
+    /// Loads the node's cluster certificate, if one is configured, and reloads it whenever its
+    /// files change.
     pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Links> {
         let Some(directory) = &configuration.cluster_tls_directory else {
             return Ok(Links {
@@ -34,7 +35,8 @@ impl Links {
             |_| false,
             move |error| {
                 counted.identity().count_failed_read();
-                tracing::error!(%error, "the node's new certificate is bad; using the previous one and retrying");
+                tracing::error!(%error, "could not reload the cluster certificate; using the previous one and \
+                     retrying");
             },
         )?;
         Ok(Links {
@@ -43,18 +45,21 @@ impl Links {
         })
     }
 
-    /// Makes no plain connection any more, if the cluster has ended them.
+    /// Disables unencrypted connections if the cluster requires TLS between nodes. Fails if TLS is
+    /// required and this node has no certificate.
     pub(crate) fn obey(&self, store: &impl Store) -> anyhow::Result<()> {
         if squorum_node::speaks_only_tls(store)? {
             let encryption = self.encryption.as_ref().context(
-                "--cluster-tls-directory is needed: the nodes of this cluster speak only TLS to each other",
+                "--cluster-tls-directory is required because this cluster uses TLS for all \
+                 connections between nodes",
             )?;
             encryption.require();
         }
         Ok(())
     }
 
-    /// Connections of other nodes; none come to a node without seeds.
+    /// Returns the stream of connections from other nodes. A node without seeds does not open the
+    /// cluster port.
     pub(crate) fn incoming(
         &self,
         configuration: &Configuration,

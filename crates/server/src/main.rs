@@ -1,4 +1,4 @@
-//! The `squorum` binary: what runs a node, and the way to the other commands.
+//! The `squorum` binary. It runs a node and dispatches the administration and benchmark commands.
 
 mod audit;
 mod banner;
@@ -35,7 +35,7 @@ use squorum_allocator as _;
 use crate::config_command::ConfigArguments;
 use crate::configuration::ServeArguments;
 
-/// A highly available message queue that speaks Amazon SQS.
+/// A replicated message queue with the Amazon SQS and SNS APIs
 #[derive(Debug, Parser)]
 #[command(name = "squorum", version)]
 struct Cli {
@@ -45,11 +45,17 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a node.
+    /// Run a node
+    ///
+    /// With no options, this starts a single-node cluster on 127.0.0.1:9324 with authentication
+    /// disabled. Set --seeds to form a cluster of several nodes.
+    ///
+    /// Flags take precedence over environment variables, which take precedence over the
+    /// configuration file. Set SQUORUM_LOG to change the log level.
     Serve(ServeArguments),
     #[command(flatten)]
     Ask(squorum_cli::Command),
-    /// Look at settings without running a node.
+    /// Validate or print settings without starting a node
     Config(ConfigArguments),
     Bench(squorum_bench::Arguments),
 }

@@ -1,4 +1,4 @@
-//! The keys by which everything is sealed that is stored: from a file, or from a service that keeps them.
+//! Loads the master keys for encryption at rest, either from a file or from a KMS.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -12,7 +12,9 @@ use squorum_tls::client_config;
 use crate::changed_files;
 use crate::configuration::Configuration;
 
-/// Reads the file, if there is one, and goes on to follow it. Keys of a service come later.
+/// Loads the master key file, if one is configured, and reloads it whenever it changes.
+///
+/// If only a KMS is configured, the returned key ring starts empty and is filled later.
 pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<MasterKeyRing>>> {
     let Some(path) = &configuration.master_key_file else {
         return Ok(configuration.kms.as_ref().map(|_| Arc::default()));
@@ -24,17 +26,18 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
         move || {
             let reloaded = followed.read_again();
             reloaded.inspect(
-                |()| tracing::info!(keys = ?followed.keys(), "has read the master keys again"),
+                |()| tracing::info!(keys = ?followed.keys(), "reloaded the master keys"),
             )
         },
-        // This node may learn a moment later than `squorum keys` that a key is no longer used.
+        // `squorum keys` can report a key as unused shortly before this node has applied that
+        // change, so this error may resolve itself.
         |error| matches!(error, MasterKeyError::LacksNeededKey { .. }),
         |error| tracing::error!(%error, "cannot reload the master keys; using the previous keys and retrying"),
     )?;
     Ok(Some(ring))
 }
 
-/// Returns the KMS, which is called with the standard AWS credential chain.
+/// Returns the KMS client, if one is configured. It uses the standard AWS credential chain.
 pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<KmsOptions>> {
     let Some((address, key_id)) = &configuration.kms else {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! Checks the files and directories that a configuration names, without starting a node.
+//! Checks the files and directories that a configuration refers to, without starting a node.
 
 use std::path::Path;
 
@@ -10,7 +10,8 @@ use squorum_tls::{NodeIdentity, ServedCertificate};
 use crate::configuration::Configuration;
 use crate::root_keys::RootKeys;
 
-/// Loads every file as `squorum serve` would, and returns the first error. Creates nothing.
+/// Loads every file as `squorum serve` would and returns the first error. No files or directories
+/// are created.
 pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
     if let Some(files) = &configuration.tls {
         ServedCertificate::open(files.clone()).context("tls-certificate and tls-key")?;
@@ -48,7 +49,8 @@ fn check_audit_log(file: &Path) -> anyhow::Result<()> {
     let file = std::path::absolute(file)?;
     let directory = file.parent().unwrap_or(&file);
     check_creatable_directory(directory)?;
-    // Not an error, because systemd creates the log directory when the service starts.
+    // A missing directory is only a warning, because systemd creates the log directory when the
+    // service starts.
     if !directory.exists() {
         let directory = directory.display();
         complain(format!(

@@ -1,26 +1,27 @@
 //! Divides the process's file descriptors between storage and the three ports.
 //!
-//! A node that cannot open its next log segment has to stop. Connections are therefore limited to the
-//! descriptors that remain after storage has its share.
+//! A node that cannot open its next log segment has to stop. To prevent that, connections are
+//! limited to the descriptors that remain after enough have been reserved for storage.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use squorum_admin::AdminPort;
 
-use crate::configuration::Configuration;
 
-/// The default of `fs.nr_open`, which also applies when the hard limit is unlimited.
+/// Upper bound on the open-file limit. This is the kernel's default for `fs.nr_open`, which applies
+/// even if the hard limit is unlimited.
 const LIMIT_MAX: u64 = 1 << 20;
-/// For the runtimes, listeners, outgoing connections, name lookups, snapshots, compactions and the files
-/// that are read or written occasionally.
+/// Number of descriptors reserved for the runtimes, listeners, outgoing connections, DNS lookups,
+/// snapshots, compactions and occasional file access.
 const RESERVE: usize = 96;
 const CLIENT_CONNECTIONS_MIN: usize = 16;
-/// Four connections from each other member of the largest cluster, and some from joining nodes.
+/// Minimum number of peer connections. This allows four from each other member of the largest
+/// supported cluster, plus a few from joining nodes.
 const PEER_CONNECTIONS_MIN: usize = 24;
 
-/// The maximum number of descriptors for each use.
+/// The maximum number of file descriptors for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OpenFiles {
-    /// Table files that the state store keeps open.
+    /// Maximum number of table files that the state store keeps open.
     pub(crate) tables: u16,
     pub(crate) client_connections: usize,
     pub(crate) admin_connections: usize,
@@ -29,7 +30,7 @@ pub(crate) struct OpenFiles {
 }
 
 impl Default for OpenFiles {
-    /// The shares under a sufficiently high limit.
+    /// Returns the budget that applies when the open-file limit is not a constraint.
     fn default() -> OpenFiles {
         OpenFiles {
             tables: squorum_store_rocksdb::Options::default().open_files_max,
@@ -42,10 +43,12 @@ impl Default for OpenFiles {
 }
 
 impl OpenFiles {
-    /// Raises the soft limit to the hard limit and divides it.
-    pub(crate) fn claim(configuration: &Configuration) -> anyhow::Result<OpenFiles> {
+    /// Raises the soft open-file limit to the hard limit and divides the descriptors.
+    ///
+    /// The two log sizes determine how many descriptors are reserved for log segments.
+    pub(crate) fn claim(log_retention_bytes: u64, checkpoint_bytes: u64) -> anyhow::Result<OpenFiles> {
         let limit = raise_limit();
-        let segments = log_segments(configuration);
+        let segments = log_segments(log_retention_bytes, checkpoint_bytes);
         let wanted = OpenFiles::default().total(segments);
         let advice = format!(
             "raise it to at least {wanted} with `ulimit -n`, LimitNOFILE= in the systemd unit, or \
@@ -63,7 +66,7 @@ impl OpenFiles {
         Ok(shares)
     }
 
-    /// Returns `None` if `limit` leaves too few descriptors for clients.
+    /// Divides `limit` descriptors. Returns `None` if too few would be left for clients.
     fn within(limit: usize, segments: usize) -> Option<OpenFiles> {
         let full = OpenFiles::default();
         if limit >= full.total(segments) {
@@ -90,15 +93,17 @@ impl OpenFiles {
     }
 }
 
-/// The log keeps every segment open: those retained for other nodes, those written since the last
-/// checkpoint and during the next one, and the spares.
-fn log_segments(configuration: &Configuration) -> usize {
+/// Returns the number of segment files that the log may have open.
+///
+/// The log keeps all of its segments open. These include the segments retained for lagging nodes,
+/// the segments written since the last checkpoint or during the next one, and the spares.
+fn log_segments(log_retention_bytes: u64, checkpoint_bytes: u64) -> usize {
     let log = squorum_log::Options::default();
-    let bytes = configuration.log_retention_bytes + 3 * configuration.checkpoint_bytes;
+    let bytes = log_retention_bytes + 3 * checkpoint_bytes;
     bytes.div_ceil(log.segment_bytes) as usize + log.spare_segments
 }
 
-/// Returns the soft limit that is in effect afterwards.
+/// Tries to raise the soft limit to the hard limit, and returns the resulting soft limit.
 fn raise_limit() -> usize {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let bounded = |limit: Option<u64>| limit.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);

@@ -1,4 +1,4 @@
-//! `--root-credentials-file`: the root access keys with which a cluster bootstraps.
+//! Reads the root access keys for a new cluster from `--root-credentials-file`.
 
 use std::path::{Path, PathBuf};
 
@@ -9,16 +9,17 @@ use squorum_node::{BootstrapKeys, ChangeIdentities, Gateway};
 use squorum_store::Store;
 use squorum_types::{AccountId, Clock, Entropy};
 
-/// The validated contents of the file.
+/// The validated contents of the root credentials file.
 pub(crate) struct RootKeys {
     file: PathBuf,
     keys: Vec<(AccountId, Profile)>,
-    /// The sections that define no access key.
+    /// The names of the sections that do not define an access key.
     pub(crate) skipped: Vec<String>,
 }
 
 impl RootKeys {
-    /// Reads the file at startup. After bootstrap the keys are not needed, so an error is only logged.
+    /// Reads the file at startup. If the cluster has already been bootstrapped, the keys are not
+    /// needed, so an error is logged instead of returned.
     pub(crate) async fn at_startup(
         file: Option<&Path>,
         store: &impl Store,
@@ -29,8 +30,8 @@ impl RootKeys {
         match RootKeys::read(file).await {
             Ok(keys) => {
                 if !keys.skipped.is_empty() {
-                    let sections = &keys.skipped;
-                    tracing::warn!(?sections, file = %file.display(), "skipping sections that define no root access key");
+                    let sections = keys.skipped.join(", ");
+                    tracing::warn!(sections, file = %file.display(), "skipping sections that define no root access key");
                 }
                 Ok(Some(keys))
             }
@@ -43,7 +44,7 @@ impl RootKeys {
     }
 
     pub(crate) async fn read(file: &Path) -> anyhow::Result<RootKeys> {
-        let context = || format!("--root-credentials-file {} is of no use", file.display());
+        let context = || format!("cannot use --root-credentials-file {}", file.display());
         let text = squorum_encryption::secret_file::read_text(file).with_context(context)?;
         let (mut profiles, mut skipped) = (Vec::new(), Vec::new());
         for section in parse_ini(&text).with_context(context)? {
@@ -75,7 +76,8 @@ impl RootKeys {
 
     /// Logs a warning if the cluster has none of these keys.
     pub(crate) fn warn_if_ignored<S: Store>(&self, gateway: &Gateway<S>) {
-        // A key that cannot be decrypted yet, because the master key is missing, still exists.
+        // A key also counts as known if it exists but cannot be decrypted yet because the master
+        // key is missing.
         let is_unknown = |(_, profile): &(AccountId, Profile)| {
             let found = gateway.credential(&profile.access_key_id, None);
             matches!(found, Err(CredentialError::Unknown))
@@ -83,13 +85,14 @@ impl RootKeys {
         if self.keys.iter().all(is_unknown) {
             tracing::warn!(
                 file = %self.file.display(),
-                "the cluster was founded without these root credentials: the file is ignored"
+                "ignoring the root credentials file because the cluster was bootstrapped \
+                 without these keys"
             );
         }
     }
 }
 
-/// Returns the key that a section contains or that its `credential_process` prints.
+/// Returns the access key of a section, running its `credential_process` if it has no static key.
 async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
     let setting = |key| section.get(key).unwrap_or_default().to_owned();
     let mut profile = Profile {
@@ -102,7 +105,8 @@ async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
         return Ok(Some(profile));
     }
     let Some(command) = section.get("credential_process") else {
-        // A role or a region is no root key. Anything else is probably a misspelled one.
+        // Skip sections that only set a role or a region. If a setting looks like a misspelled key,
+        // return the incomplete profile so that validation reports it.
         let mut keys = section.settings.keys();
         let is_misspelled = keys.any(|key| key.contains("access_key") || key.contains("secret"));
         return Ok(is_misspelled.then_some(profile));
@@ -110,7 +114,8 @@ async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
     let printed = process_credentials(&profile.name, command).await?;
     anyhow::ensure!(
         printed.session_token().is_none_or(str::is_empty),
-        "the credential_process of section [{}] returns temporary credentials",
+        "the credential_process of section [{}] returns temporary credentials, which \
+         cannot be used as root access keys",
         section.name
     );
     printed

@@ -1,4 +1,4 @@
-//! Explains paths that the sandbox of the systemd unit makes inaccessible.
+//! Detects paths that the systemd unit's sandbox makes read-only and explains how to allow them.
 
 use std::path::Path;
 
@@ -22,9 +22,10 @@ pub(crate) fn check_writable(configuration: &Configuration) -> anyhow::Result<()
     }
 }
 
-/// `directory` is the one to open up if `path` is not writable.
+/// Checks that `path` is writable. If it is not, the error advises adding `directory` to
+/// `ReadWritePaths`.
 fn check(setting: &str, path: &Path, directory: &Path) -> anyhow::Result<()> {
-    // The node creates a missing path, so the nearest existing ancestor decides.
+    // The node creates missing paths, so check the nearest ancestor that exists.
     let mut results = path.ancestors().map(|path| access(path, Access::WRITE_OK));
     let nearest = results.find(|result| *result != Err(Errno::NOENT));
     let Some(Err(error @ (Errno::ROFS | Errno::ACCESS))) = nearest else {

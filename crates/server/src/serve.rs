@@ -1,7 +1,9 @@
-//! `squorum serve`: starts a node and its front end, and ends them on a signal.
+//! The `squorum serve` command, which starts a node and its HTTP servers and shuts them down on a
+//! signal.
 //!
-//! Two runtimes, so that requests cannot keep Raft from its heartbeats: `raft` runs the groups and
-//! what drives them, `http` the sockets.
+//! The process has two Tokio runtimes so that client load cannot delay Raft heartbeats. The `raft`
+//! runtime runs the Raft groups and their background workers, and the `http` runtime handles client
+//! connections.
 
 use std::num::NonZero;
 use std::sync::Arc;
@@ -31,43 +33,48 @@ use crate::opening::StateStore;
 use crate::root_keys::RootKeys;
 use crate::{audit, file_system, master_keys, opening, output, sandbox, tls};
 
-/// How long to wait for tasks that still run at the end: they are dropped, not finished.
+/// Maximum time to wait for a runtime to shut down. Tasks that are still running are cancelled.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to wait for the last lines of the audit log.
+/// Maximum time to wait for the audit log to be flushed at shutdown.
 const AUDIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long to wait for the state store to write what it has in memory.
+/// Maximum time to wait for the state store to flush and close.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// `unknown_variables`: environment variables that begin as Squorum's do, but that it does not know.
+/// Runs a node until it shuts down.
+///
+/// `unknown_variables` lists the unrecognized `SQUORUM_*` environment variables to warn about.
 pub(crate) fn run(
     mut configuration: Configuration,
     unknown_variables: &[String],
 ) -> anyhow::Result<()> {
-    output::start().context("cannot start to write to standard error")?;
+    output::start().context("cannot set up logging")?;
     failure::abort_on_panic();
     if !unknown_variables.is_empty() {
         let names = unknown_variables.join(", ");
         tracing::warn!(
             names,
-            "variables that Squorum does not know; `squorum serve --help` has those it does"
+            "ignoring unknown environment variables; run `squorum serve --help` for the \
+             supported ones"
         );
     }
     sandbox::check_writable(&configuration)?;
-    configuration.open_files = OpenFiles::claim(&configuration)?;
+    configuration.open_files = OpenFiles::claim(configuration.log_retention_bytes, configuration.checkpoint_bytes)?;
     let raft = runtime("raft")?;
     let http = runtime(REQUEST_THREADS)?;
     let result = http.block_on(serve(&configuration, &raft));
-    // Also after an error: if anything still uses the state store when the process ends, the process
-    // aborts.
+    // Shut down in order even after an error, because the process aborts if the state store is
+    // still in use when it exits.
     http.shutdown_timeout(DROP_TIMEOUT);
     raft.shutdown_timeout(DROP_TIMEOUT);
     if !squorum_store_rocksdb::wait_until_closed(CLOSE_TIMEOUT) {
-        tracing::warn!("the state store is not closed yet");
+        tracing::warn!("timed out waiting for the state store to close");
     }
     result
 }
 
-/// Each runtime has half of the cores: two threads for every core would only wake each other.
+/// Builds a runtime that uses half of the cores.
+///
+/// If both runtimes had one thread per core, the extra threads would only add wakeups.
 fn runtime(name: &'static str) -> anyhow::Result<Runtime> {
     let runtime = Builder::new_multi_thread()
         .worker_threads(cores().div_ceil(2))
@@ -85,7 +92,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let stop = watch_signals()?;
     let (announce, announced) = watch::channel(None);
     let (progress, progressed) = watch::channel(None);
-    // Health is served first: a start that takes long is live, and not ready.
+    // Start the admin port first, so that liveness checks pass during a slow startup.
     let certificate = tls::open(configuration)?;
     let ingress = |ingress| tls::served(ingress, configuration, certificate.as_ref());
     let admin = ingress(configuration.admin_listen.into())?;
@@ -116,7 +123,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         started = &mut start => started??,
         () = stopped(stop.clone()) => {
             start.abort();
-            tracing::info!("stopped before the node was in a cluster");
+            tracing::info!("stopped before the node had joined a cluster");
             return Ok(());
         }
     };
@@ -145,29 +152,30 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let (handed_over, expulsion) = hand_over(node.clone(), stop, raft);
     server.run(handed_over).await;
-    // The greeting may still wait for the node to be ready.
+    // The banner task is still running if the node never became ready.
     greeted.abort();
     raft.spawn(async move { node.shutdown().await }).await?;
     ended.send_replace(true);
     admin.await?;
     raft.spawn_blocking(move || audit.flush(AUDIT_TIMEOUT))
         .await?;
-    // The last handles of log and store write what is left, which blocks.
+    // Dropping the last handles to the log and the store flushes them, which blocks.
     announce.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
     take_leave(expulsion.await.ok().flatten(), &data_directory)
 }
 
-/// Removes what was put away, once the node has taken the place of its former self in the cluster.
+/// Deletes the quarantined data once this node has replaced its previous ID in the cluster.
 async fn forget_replaced(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
+    let path = directory.path().display();
     match directory.forget_replaced() {
-        Ok(()) => tracing::info!("this node is a member again; what was put away is removed"),
-        Err(error) => tracing::warn!(%error, "what was put away cannot be removed"),
+        Ok(()) => tracing::info!("rejoined the cluster and deleted the quarantined data"),
+        Err(error) => tracing::warn!(%error, "cannot delete the quarantined data in {path}"),
     }
 }
 
-/// Starts the node in the runtime that this runs in, on what it has on disk.
+/// Opens the node's storage and starts the node on the current runtime.
 async fn start(
     configuration: Configuration,
     entropy: Arc<dyn Entropy>,

@@ -1,4 +1,5 @@
-//! How often a node was started from its data directory: by this the others tell it from a copy of it.
+//! Stores the node's incarnation, which peers use to distinguish the node from a copy of its data
+//! directory.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -10,10 +11,10 @@ use squorum_types::Entropy;
 
 const NAME: &str = "starts";
 
-/// Counts a start; on disk when this returns. Only for whoever holds the log's lock.
+/// Creates a new incarnation and stores it durably. The caller must hold the log's lock.
 ///
-/// The file is written in its place, because that takes no room on a full disk. If it cannot be written all
-/// the same, the node goes on as the start before: the others know that one, and nothing is refused.
+/// The file is overwritten in place, which works even on a full disk. If the write still fails, the
+/// previous incarnation is returned. Peers already know that incarnation and will accept it.
 pub(crate) fn count_start(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
     let last = read(directory);
     let start = Incarnation {
@@ -23,13 +24,16 @@ pub(crate) fn count_start(directory: &Path, entropy: &dyn Entropy) -> Option<Inc
     match write(directory, start) {
         Ok(()) => Some(start),
         Err(error) => {
-            tracing::warn!(%error, "the start cannot be counted");
+            tracing::warn!(%error, "could not store the node's new incarnation; reusing the previous one");
             last
         }
     }
 }
 
-/// Higher than any that was counted in a file that is lost: a node must not look like an old backup of itself.
+/// Returns the initial boot count, which is the current Unix time.
+///
+/// If the file was lost, the new count must exceed all earlier ones. Otherwise the node would look
+/// like an old backup of itself.
 fn first_count() -> u64 {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
     now.map_or(1, |now| now.as_secs())
@@ -43,7 +47,7 @@ fn read(directory: &Path) -> Option<Incarnation> {
 fn write(directory: &Path, start: Incarnation) -> io::Result<()> {
     let path = directory.join(NAME);
     let is_new = !path.exists();
-    // Within one sector, so that a power cut leaves this start or the last.
+    // The record fits in one sector, so a power failure leaves either the old or the new value.
     let mut options = OpenOptions::new();
     let mut file = options
         .write(true)

@@ -1,4 +1,4 @@
-//! TLS with clients, on the SQS port and the admin port.
+//! TLS for client connections to the SQS port and the admin port.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use squorum_tls::{ServedCertificate, server_config};
 use crate::changed_files;
 use crate::configuration::Configuration;
 
-/// Reads the certificate that clients are shown, if there is one, and goes on to follow its files.
+/// Loads the server certificate, if one is configured, and reloads it whenever its files change.
 pub(crate) fn open(
     configuration: &Configuration,
 ) -> anyhow::Result<Option<Arc<ServedCertificate>>> {
@@ -23,13 +23,13 @@ pub(crate) fn open(
         |_| false,
         move |error| {
             counted.count_failed_read();
-            tracing::error!(%error, "the new certificate is bad; serving the previous one and retrying");
+            tracing::error!(%error, "could not reload the TLS certificate; serving the previous one and retrying");
         },
     )?;
     Ok(Some(certificate))
 }
 
-/// The same port with TLS.
+/// Applies the TLS and trusted proxy settings to `ingress`.
 pub(crate) fn served(
     ingress: Ingress,
     configuration: &Configuration,

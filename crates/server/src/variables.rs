@@ -1,7 +1,8 @@
-//! Environment variables that are not what they seem.
+//! Handles empty and unknown environment variables.
 //!
-//! Compose files and shells pass `NAME=` for what nobody has set, so an empty one counts as not given. One
-//! that nothing reads is most likely mistyped.
+//! Compose files and shell scripts often pass `NAME=` for a variable that is not set, so an empty
+//! variable is treated as unset. An unknown `SQUORUM_*` variable is probably a typo and is
+//! reported.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -11,10 +12,10 @@ use clap::Command;
 use clap::builder::Resettable;
 
 const PREFIX: &str = "SQUORUM_";
-/// The variable of the log's directives, which no argument stands for.
+/// The variable that sets the log filter. It has no corresponding flag.
 const LOG: &str = "SQUORUM_LOG";
 
-/// The command without the variables that are empty.
+/// Makes `command` and its subcommands ignore environment variables that are empty.
 pub(crate) fn without_empty(command: Command) -> Command {
     let command = command.mut_args(|argument| {
         let value = argument.get_env().and_then(env::var_os);
@@ -26,7 +27,7 @@ pub(crate) fn without_empty(command: Command) -> Command {
     command.mut_subcommands(without_empty)
 }
 
-/// Environment variables that begin as the command's do, but that it does not know.
+/// Returns the names of the `SQUORUM_*` variables that are set but that no command reads.
 pub(crate) fn unknown(command: &Command) -> Vec<String> {
     unknown_of(command, env::vars_os().map(|(name, _)| name))
 }
@@ -51,8 +52,10 @@ fn collect(command: &Command, known: &mut BTreeSet<OsString>) {
     }
 }
 
-/// Kubernetes tells every container about the services beside it: about one called `squorum` by
-/// `SQUORUM_SERVICE_HOST`, `SQUORUM_PORT_9324_TCP` and so on.
+/// Returns `true` if `name` looks like a Kubernetes service discovery variable.
+///
+/// For a service called `squorum`, Kubernetes sets `SQUORUM_SERVICE_HOST`, `SQUORUM_PORT_9324_TCP`
+/// and similar variables in every container.
 fn is_of_a_service(name: &str) -> bool {
     name.ends_with("_SERVICE_HOST")
         || name.contains("_SERVICE_PORT")

@@ -1,4 +1,4 @@
-//! Addresses as people write them.
+//! Parsing and validation of the addresses and URLs in settings.
 
 use std::fmt;
 use std::net::{SocketAddr, ToSocketAddrs};
@@ -7,18 +7,18 @@ use std::str::FromStr;
 use serde::Deserialize;
 use squorum_aws_client::http_client::Address;
 
-/// Where a node listens. A name is looked up when the setting is read.
+/// An address to listen on. A host name is resolved once, when the setting is parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) struct ListenAddress(pub(crate) SocketAddr);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AddressError {
-    #[error("it needs a host and a port, for example {0}")]
+    #[error("expected a host and a port, for example {0}")]
     Incomplete(&'static str),
-    #[error("its host is not known: {0}")]
+    #[error("could not resolve the host name: {0}")]
     Unknown(std::io::Error),
-    #[error("its host has no address")]
+    #[error("the host name does not resolve to any address")]
     Nowhere,
 }
 
@@ -33,7 +33,7 @@ impl FromStr for ListenAddress {
             return Err(AddressError::Incomplete("127.0.0.1:9324"));
         }
         let found = text.to_socket_addrs().map_err(AddressError::Unknown)?;
-        // Of localhost's two addresses, the IPv4 one, which every client tries.
+        // Prefer IPv4. `localhost` resolves to both families, and every client tries IPv4.
         let found = found.min_by_key(SocketAddr::is_ipv6);
         found.map(ListenAddress).ok_or(AddressError::Nowhere)
     }
@@ -44,7 +44,7 @@ impl TryFrom<String> for ListenAddress {
 
     fn try_from(text: String) -> Result<ListenAddress, String> {
         let address = text.parse();
-        address.map_err(|error: AddressError| format!("\"{text}\" is no address: {error}"))
+        address.map_err(|error: AddressError| format!("invalid address \"{text}\": {error}"))
     }
 }
 
@@ -54,7 +54,7 @@ impl fmt::Display for ListenAddress {
     }
 }
 
-/// Whether others can be told to reach a node there.
+/// Returns `true` if `text` has the form `HOST:PORT` with a nonzero port.
 pub(super) fn has_host_and_port(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else {
         return false;
@@ -65,7 +65,7 @@ pub(super) fn has_host_and_port(text: &str) -> bool {
     is_host && port.parse::<u16>().is_ok_and(|port| port > 0)
 }
 
-/// Whether queue URLs can begin with it.
+/// Returns `true` if `text` is an HTTP or HTTPS URL that can serve as the base of queue URLs.
 pub(super) fn is_url(text: &str) -> bool {
     let schemes = ["http://", "https://"].iter();
     let rest = schemes
@@ -76,7 +76,7 @@ pub(super) fn is_url(text: &str) -> bool {
     })
 }
 
-/// Of a service that this node calls.
+/// Parses the URL of an external service, such as the KMS. The port defaults to 80 or 443.
 pub(super) fn service_address(url: &str) -> Option<Address> {
     Address::parse(url, |is_encrypted| if is_encrypted { 443 } else { 80 })
 }

@@ -1,4 +1,7 @@
-//! What can be given, and in what form.
+//! Definitions of all settings.
+//!
+//! The doc comments on the fields of [`ServeArguments`] are the text of `squorum serve --help` and
+//! of the settings reference. Run `make reference` after changing them.
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -10,274 +13,364 @@ use serde::{Deserialize, Deserializer};
 use super::address::ListenAddress;
 use super::limits::{CONNECTION_MEMORY_MIB, COUNT};
 
-/// What numbers may be, however they are given.
+/// Valid range of the `shards` setting. This range and the ones below apply to flags, environment
+/// variables and the configuration file alike.
 pub(super) const SHARDS: RangeInclusive<i64> = 1..=256;
 pub(super) const MEMORY_MIB: RangeInclusive<i64> = 8..=65_536;
 pub(super) const CHECKPOINT_MIB: RangeInclusive<i64> = 1..=65_536;
 pub(super) const LOG_RETENTION_MIB: RangeInclusive<i64> = 1..=1_048_576;
 pub(super) const SNAPSHOT_MIB_PER_SECOND: RangeInclusive<i64> = 1..=65_536;
 
-/// What can be given, by any of the three ways.
+// Section headings in the help text.
+const NETWORK: &str = "Network";
+const CLUSTER: &str = "Cluster";
+const TLS: &str = "TLS";
+const ACCESS: &str = "Access control and auditing";
+const ENCRYPTION: &str = "Encryption at rest";
+const STORAGE: &str = "Storage and memory";
+const LIMITS: &str = "Quotas and limits";
+const SPECIAL: &str = "Testing and recovery";
+
+/// The settings as given in flags, environment variables or the configuration file, before defaults
+/// are applied.
 #[derive(Clone, Debug, Default, Args, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) struct ServeArguments {
-    /// A TOML file with any of the other settings, by their long names.
+    /// TOML configuration file
+    ///
+    /// Keys in the file are flag names without the leading dashes. Flags and environment variables
+    /// override the file.
     #[arg(long, env = "SQUORUM_CONFIG", value_name = "FILE")]
     #[serde(skip)]
     pub(super) config: Option<PathBuf>,
 
-    /// Where the node keeps everything [default: ./squorum-data]
+    /// Directory in which the node stores all of its data [default: ./squorum-data]
     #[arg(long, env = "SQUORUM_DATA_DIR", value_name = "DIRECTORY")]
     pub(super) data_dir: Option<PathBuf>,
 
-    /// What people call the node, in status and metrics [default: the name of its host]
+    /// Name of this node in status output and metrics [default: the host name]
     #[arg(long, env = "SQUORUM_NAME", value_name = "NAME")]
     pub(super) name: Option<String>,
 
-    /// Where SQS is served; NAME=ADDRESS gives the address a name, which policies know as the endpoint
-    /// [default: 127.0.0.1:9324]
+    /// Addresses on which to serve the SQS and SNS APIs [default: 127.0.0.1:9324]
+    ///
+    /// Write NAME=ADDRESS to give an address an endpoint name, which policy conditions can refer
+    /// to.
     #[arg(
         long,
         env = "SQUORUM_LISTEN",
         value_name = "ADDRESS,…",
         value_delimiter = ','
     )]
+    #[arg(help_heading = NETWORK)]
     #[serde(default, deserialize_with = "list")]
     pub(super) listen: Vec<String>,
 
-    /// The networks that endpoints belong to: those that --listen names, or load balancers
+    /// Assign endpoints to named networks, for use in policy conditions
+    ///
+    /// NAME is an endpoint name from --listen, or an endpoint ID that a load balancer sends.
     #[arg(
         long,
         env = "SQUORUM_NETWORK",
         value_name = "NAME=NETWORK,…",
         value_delimiter = ','
     )]
+    #[arg(help_heading = NETWORK)]
     #[serde(default, deserialize_with = "list")]
     pub(super) network: Vec<String>,
 
-    /// The named addresses of --listen where every connection begins with a PROXY header
+    /// Endpoints that require a PROXY protocol header on every connection
+    ///
+    /// Each NAME must be an endpoint name from --listen.
     #[arg(
         long,
         env = "SQUORUM_PROXY_PROTOCOL",
         value_name = "NAME,…",
         value_delimiter = ','
     )]
+    #[arg(help_heading = NETWORK)]
     #[serde(default, deserialize_with = "list")]
     pub(super) proxy_protocol: Vec<String>,
 
-    /// Networks of the proxies that are believed about where requests come from
+    /// Addresses or networks of the proxies that are trusted to report client addresses
     #[arg(
         long,
         env = "SQUORUM_TRUSTED_PROXIES",
         value_name = "CIDR,…",
         value_delimiter = ','
     )]
+    #[arg(help_heading = NETWORK)]
     #[serde(default, deserialize_with = "list")]
     pub(super) trusted_proxies: Vec<String>,
 
-    /// Where health, status and metrics are served [default: 127.0.0.1:9325]
+    /// Address on which to serve the admin API, health checks and metrics [default: 127.0.0.1:9325]
     #[arg(long, env = "SQUORUM_ADMIN_LISTEN", value_name = "ADDRESS")]
+    #[arg(help_heading = NETWORK)]
     pub(super) admin_listen: Option<ListenAddress>,
 
-    /// The certificate that clients are shown, in PEM, with those between it and its authority; read again
-    /// when it changes
-    #[arg(long, env = "SQUORUM_TLS_CERTIFICATE", value_name = "FILE")]
-    pub(super) tls_certificate: Option<PathBuf>,
+    /// Base URL (scheme, host and port) of the queue URLs in responses
+    ///
+    /// If this is not set, queue URLs use the address that the client sent its request to.
+    #[arg(long, env = "SQUORUM_PUBLIC_URL", value_name = "URL")]
+    #[arg(help_heading = NETWORK)]
+    pub(super) public_url: Option<String>,
 
-    /// The certificate's private key, in PEM
-    #[arg(long, env = "SQUORUM_TLS_KEY", value_name = "FILE")]
-    pub(super) tls_key: Option<PathBuf>,
-
-    /// Refuse plain HTTP, but for health
-    #[arg(
-        long,
-        env = "SQUORUM_REQUIRE_TLS",
-        default_value_t = false,
-        value_parser = BoolishValueParser::new()
-    )]
-    #[serde(default)]
-    pub(super) require_tls: bool,
-
-    /// Host names that requests without verified credentials may use in their Host and Origin headers;
-    /// IP addresses, localhost and the host of --public-url are always accepted in Host
-    #[arg(
-        long,
-        env = "SQUORUM_ALLOWED_HOSTS",
-        value_name = "NAME,…",
-        value_delimiter = ','
-    )]
-    #[serde(default, deserialize_with = "list")]
-    pub(super) allowed_hosts: Vec<String>,
-
-    /// Accept an unsigned Unsubscribe request without the token of an UnsubscribeURL
-    #[arg(
-        long,
-        env = "SQUORUM_ALLOW_UNSIGNED_UNSUBSCRIBE",
-        default_value_t = false,
-        value_parser = BoolishValueParser::new()
-    )]
-    #[serde(default)]
-    pub(super) allow_unsigned_unsubscribe: bool,
-
-    /// Keys by which everything is sealed that is stored: a line ID:KEY for each, with 32 random bytes in
-    /// base64; the last one seals, once all nodes have it
-    #[arg(long, env = "SQUORUM_MASTER_KEY_FILE", value_name = "FILE")]
-    pub(super) master_key_file: Option<PathBuf>,
-
-    /// A service that keeps keys and speaks the API of AWS KMS: it makes the master key that seals, and serves
-    /// the keys that queues name
-    #[arg(long, env = "SQUORUM_KMS_ENDPOINT", value_name = "URL")]
-    pub(super) kms_endpoint: Option<String>,
-
-    /// The service's key that seals the master key: an id, ARN or alias
-    #[arg(long, env = "SQUORUM_KMS_KEY", value_name = "ID")]
-    pub(super) kms_key: Option<String>,
-
-    /// Where the other nodes of the cluster are served; only with seeds [default: 127.0.0.1:9326]
-    #[arg(long, env = "SQUORUM_CLUSTER_LISTEN", value_name = "ADDRESS")]
-    pub(super) cluster_listen: Option<ListenAddress>,
-
-    /// ca.pem, node.pem and node-key.pem, by which nodes prove to each other who they are; once all have them,
-    /// they speak only TLS
-    #[arg(long, env = "SQUORUM_CLUSTER_TLS_DIRECTORY", value_name = "DIRECTORY")]
-    pub(super) cluster_tls_directory: Option<PathBuf>,
-
-    /// Where the other nodes reach this one [default: the address of --cluster-listen]
-    #[arg(long, env = "SQUORUM_ADVERTISE", value_name = "HOST:PORT")]
-    pub(super) advertise: Option<String>,
-
-    /// The nodes that found the cluster together, this one among them, as they are advertised;
-    /// without any the node is a cluster of its own
+    /// Advertised addresses of the nodes that bootstrap the cluster, including this node
+    ///
+    /// Without seeds, the node runs as a single-node cluster.
     #[arg(
         long,
         env = "SQUORUM_SEEDS",
         value_name = "HOST:PORT,…",
         value_delimiter = ','
     )]
+    #[arg(help_heading = CLUSTER)]
     #[serde(default, deserialize_with = "list")]
     pub(super) seeds: Vec<String>,
 
-    /// Where every management call and every refusal is written, as JSON lines; - is standard output
-    #[arg(long, env = "SQUORUM_AUDIT_LOG", value_name = "FILE")]
-    pub(super) audit_log: Option<PathBuf>,
+    /// Address on which to accept connections from other nodes [default: 127.0.0.1:9326]
+    ///
+    /// The port is opened only if --seeds is set.
+    #[arg(long, env = "SQUORUM_CLUSTER_LISTEN", value_name = "ADDRESS")]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) cluster_listen: Option<ListenAddress>,
 
-    /// Access keys of the accounts' roots; a cluster that is founded with it takes signed requests only
-    #[arg(long, env = "SQUORUM_ROOT_CREDENTIALS_FILE", value_name = "FILE")]
-    pub(super) root_credentials_file: Option<PathBuf>,
+    /// Address that other nodes use to reach this node [default: the value of --cluster-listen]
+    #[arg(long, env = "SQUORUM_ADVERTISE", value_name = "HOST:PORT")]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) advertise: Option<String>,
 
-    /// Scheme, host and port of the queue URLs in answers; without it, as each client came
-    #[arg(long, env = "SQUORUM_PUBLIC_URL", value_name = "URL")]
-    pub(super) public_url: Option<String>,
-
-    /// Shards of a cluster that this node founds, 1 to 256; fixed from then on [default: 8]
+    /// Number of shards in a new cluster, from 1 to 256 [default: 8]
+    ///
+    /// The number cannot be changed after the cluster is bootstrapped.
     #[arg(long, env = "SQUORUM_SHARDS", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u16).range(SHARDS))]
+    #[arg(help_heading = CLUSTER)]
     pub(super) shards: Option<u16>,
 
-    /// Memory for recent writes to the state, in MiB [default: a 32nd of the memory, 128 to 512]
+    /// TLS certificate chain for the SQS port and the admin port, in PEM format
+    ///
+    /// The file holds the node's certificate followed by any intermediate certificates. It is
+    /// reloaded when it changes.
+    #[arg(long, env = "SQUORUM_TLS_CERTIFICATE", value_name = "FILE")]
+    #[arg(help_heading = TLS)]
+    pub(super) tls_certificate: Option<PathBuf>,
+
+    /// Private key for --tls-certificate, in PEM format
+    #[arg(long, env = "SQUORUM_TLS_KEY", value_name = "FILE")]
+    #[arg(help_heading = TLS)]
+    pub(super) tls_key: Option<PathBuf>,
+
+    /// Reject unencrypted HTTP requests, except for health checks
+    #[arg(
+        long,
+        env = "SQUORUM_REQUIRE_TLS",
+        default_value_t = false,
+        value_parser = BoolishValueParser::new()
+    )]
+    #[arg(help_heading = TLS)]
+    #[serde(default)]
+    pub(super) require_tls: bool,
+
+    /// Directory with the certificates for mutual TLS between nodes
+    ///
+    /// The directory must contain ca.pem, node.pem and node-key.pem. Once every node has a
+    /// certificate, the cluster rejects unencrypted connections between nodes.
+    #[arg(long, env = "SQUORUM_CLUSTER_TLS_DIRECTORY", value_name = "DIRECTORY")]
+    #[arg(help_heading = TLS)]
+    pub(super) cluster_tls_directory: Option<PathBuf>,
+
+    /// File of root access keys with which to bootstrap a new cluster
+    ///
+    /// The file has the format of `~/.aws/credentials`. A cluster that is bootstrapped with it has
+    /// authentication enabled and accepts only signed requests.
+    #[arg(long, env = "SQUORUM_ROOT_CREDENTIALS_FILE", value_name = "FILE")]
+    #[arg(help_heading = ACCESS)]
+    pub(super) root_credentials_file: Option<PathBuf>,
+
+    /// File to write the audit log to, or "-" for standard output
+    ///
+    /// Every management request and every denied request is logged as one line of JSON with
+    /// CloudTrail's field names. The file is reopened on SIGHUP.
+    #[arg(long, env = "SQUORUM_AUDIT_LOG", value_name = "FILE")]
+    #[arg(help_heading = ACCESS)]
+    pub(super) audit_log: Option<PathBuf>,
+
+    /// Host names that unauthenticated requests may use in Host and Origin headers
+    ///
+    /// IP addresses, localhost and the host of --public-url are always accepted in the Host header.
+    #[arg(
+        long,
+        env = "SQUORUM_ALLOWED_HOSTS",
+        value_name = "NAME,…",
+        value_delimiter = ','
+    )]
+    #[arg(help_heading = ACCESS)]
+    #[serde(default, deserialize_with = "list")]
+    pub(super) allowed_hosts: Vec<String>,
+
+    /// Accept unsigned Unsubscribe requests that lack the token from an UnsubscribeURL
+    #[arg(
+        long,
+        env = "SQUORUM_ALLOW_UNSIGNED_UNSUBSCRIBE",
+        default_value_t = false,
+        value_parser = BoolishValueParser::new()
+    )]
+    #[arg(help_heading = ACCESS)]
+    #[serde(default)]
+    pub(super) allow_unsigned_unsubscribe: bool,
+
+    /// File of master keys for encryption at rest
+    ///
+    /// Each line has the form ID:KEY, where KEY is 32 random bytes in base64. The last key in the
+    /// file becomes the active key once every node has it.
+    #[arg(long, env = "SQUORUM_MASTER_KEY_FILE", value_name = "FILE")]
+    #[arg(help_heading = ENCRYPTION)]
+    pub(super) master_key_file: Option<PathBuf>,
+
+    /// URL of a key management service (KMS) that implements the AWS KMS API
+    ///
+    /// The KMS generates the master key and provides the keys that queues refer to. Requires
+    /// --kms-key.
+    #[arg(long, env = "SQUORUM_KMS_ENDPOINT", value_name = "URL")]
+    #[arg(help_heading = ENCRYPTION)]
+    pub(super) kms_endpoint: Option<String>,
+
+    /// ID, ARN or alias of the KMS key that encrypts the master key
+    #[arg(long, env = "SQUORUM_KMS_KEY", value_name = "ID")]
+    #[arg(help_heading = ENCRYPTION)]
+    pub(super) kms_key: Option<String>,
+
+    /// Memory for buffering writes to the state store, in MiB [default: 1/32 of memory, from 128 to
+    /// 512]
     #[arg(long, env = "SQUORUM_MEMTABLE_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(MEMORY_MIB))]
+    #[arg(help_heading = STORAGE)]
     pub(super) memtable_mib: Option<u32>,
 
-    /// Memory for state read from disk, in MiB [default: 64]
+    /// Memory for caching reads from the state store, in MiB [default: 64]
     #[arg(long, env = "SQUORUM_BLOCK_CACHE_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(MEMORY_MIB))]
+    #[arg(help_heading = STORAGE)]
     pub(super) block_cache_mib: Option<u32>,
 
-    /// Memory for recent log entries, in MiB [default: 64]
+    /// Memory for caching recent write-ahead log entries, in MiB [default: 64]
     #[arg(long, env = "SQUORUM_LOG_TAIL_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(MEMORY_MIB))]
+    #[arg(help_heading = STORAGE)]
     pub(super) log_tail_mib: Option<u32>,
 
-    /// Log after which the state is flushed, in MiB [default: a 32nd of the memory, 128 to 512]
+    /// Amount of log to write between checkpoints, in MiB [default: 1/32 of memory, from 128 to
+    /// 512]
+    ///
+    /// A checkpoint flushes the state store to disk.
     #[arg(long, env = "SQUORUM_CHECKPOINT_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(CHECKPOINT_MIB))]
+    #[arg(help_heading = STORAGE)]
     pub(super) checkpoint_mib: Option<u32>,
 
-    /// Log kept for nodes that were away for a while, in MiB; one that was away for longer is sent a
-    /// snapshot [default: 256]
+    /// Amount of log to retain so that lagging nodes can catch up, in MiB [default: 256]
+    ///
+    /// A node that falls further behind receives a snapshot instead.
     #[arg(long, env = "SQUORUM_LOG_RETENTION_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(LOG_RETENTION_MIB))]
+    #[arg(help_heading = STORAGE)]
     pub(super) log_retention_mib: Option<u32>,
 
-    /// How fast this node sends snapshots to others, in MiB per second [default: 16]
+    /// Maximum rate at which this node sends snapshots, in MiB per second [default: 16]
     #[arg(long, env = "SQUORUM_SNAPSHOT_MIB_PER_SECOND", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(SNAPSHOT_MIB_PER_SECOND))]
+    #[arg(help_heading = STORAGE)]
     pub(super) snapshot_mib_per_second: Option<u32>,
 
-    /// The regions in which queues and topics can be created; without this setting, all are allowed
+    /// Regions in which clients can create queues and topics [default: all regions]
     #[arg(
         long,
         env = "SQUORUM_ALLOWED_REGIONS",
         value_name = "REGION,…",
         value_delimiter = ','
     )]
+    #[arg(help_heading = LIMITS)]
     #[serde(default, deserialize_with = "list")]
     pub(super) allowed_regions: Vec<String>,
 
-    /// Maximum number of queues of one account, in all regions together
+    /// Maximum number of queues per account, across all regions [default: unlimited]
     #[arg(long, env = "SQUORUM_MAX_QUEUES_PER_ACCOUNT", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    #[arg(help_heading = LIMITS)]
     pub(super) max_queues_per_account: Option<u32>,
 
-    /// Maximum number of topics of one account, in all regions together
+    /// Maximum number of topics per account, across all regions [default: unlimited]
     #[arg(long, env = "SQUORUM_MAX_TOPICS_PER_ACCOUNT", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    #[arg(help_heading = LIMITS)]
     pub(super) max_topics_per_account: Option<u32>,
 
-    /// Maximum size of the messages in one account's queues, in MiB
+    /// Maximum total size of the messages in an account's queues, in MiB [default: unlimited]
     #[arg(long, env = "SQUORUM_MAX_STORED_MIB_PER_ACCOUNT", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    #[arg(help_heading = LIMITS)]
     pub(super) max_stored_mib_per_account: Option<u32>,
 
-    /// Maximum rate of requests to this node for each access key
+    /// Maximum request rate per access key on this node [default: unlimited]
     #[arg(long, env = "SQUORUM_MAX_REQUESTS_PER_SECOND", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    #[arg(help_heading = LIMITS)]
     pub(super) max_requests_per_second: Option<u32>,
 
-    /// Maximum number of connections to this node's SQS port from one client address
+    /// Maximum number of connections per client address to this node's SQS port [default:
+    /// unlimited]
     #[arg(
         long,
         env = "SQUORUM_MAX_CONNECTIONS_PER_ADDRESS",
         value_name = "NUMBER"
     )]
     #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    #[arg(help_heading = LIMITS)]
     pub(super) max_connections_per_address: Option<u32>,
 
-    /// Memory for the requests and responses of all connections to the SQS port, in MiB [default: 512]
+    /// Memory for all requests and responses on the SQS port, in MiB [default: 512]
+    ///
+    /// The minimum is 16.
     #[arg(long, env = "SQUORUM_CONNECTION_MEMORY_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(CONNECTION_MEMORY_MIB))]
+    #[arg(help_heading = LIMITS)]
     pub(super) connection_memory_mib: Option<u32>,
 
-    /// For tests: clients of this node can use a deleted queue's name again, and purge a queue
-    /// again, at once instead of after 60 seconds
+    /// Skip the 60-second wait before a queue can be re-created or purged again
+    ///
+    /// This setting is intended for tests and applies only to clients of this node.
     #[arg(
         long,
         env = "SQUORUM_IMMEDIATE_RECREATE_AND_PURGE",
         default_value_t = false,
         value_parser = BoolishValueParser::new()
     )]
+    #[arg(help_heading = SPECIAL)]
     #[serde(default)]
     pub(super) immediate_recreate_and_purge: bool,
 
-    /// Start although the log has provably lost acknowledged data: serve what is left of it; only
-    /// without seeds
+    /// Start even if the write-ahead log has lost acknowledged data
+    ///
+    /// The node serves the data that remains. This flag cannot be combined with --seeds.
     #[arg(
         long,
         env = "SQUORUM_ACCEPT_LOSS",
         default_value_t = false,
         value_parser = BoolishValueParser::new()
     )]
+    #[arg(help_heading = SPECIAL)]
     #[serde(skip)]
     pub(super) accept_loss: bool,
 }
 
-/// Several texts, or one in which commas separate them.
+/// Deserializes either a list of strings or a single comma-separated string.
 fn list<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
     #[serde(
         untagged,
-        expecting = "expected a text or several, for example [\"10.0.0.1:9326\", \"10.0.0.2:9326\"]"
+        expecting = "expected a string or a list of strings, for example [\"10.0.0.1:9326\", \
+             \"10.0.0.2:9326\"]"
     )]
     enum Written {
         One(String),
@@ -290,7 +383,7 @@ fn list<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Er
 }
 
 impl ServeArguments {
-    /// Lists that are put together by scripts have gaps.
+    /// Trims the items of every list and removes empty items, which scripts often generate.
     pub(super) fn close_gaps(&mut self) {
         let lists = [
             &mut self.listen,
@@ -310,7 +403,7 @@ impl ServeArguments {
         }
     }
 
-    /// Nothing but what a file says.
+    /// Returns arguments that take every setting from the configuration file at `path`.
     pub(crate) fn of_file(path: PathBuf) -> ServeArguments {
         ServeArguments {
             config: Some(path),
@@ -318,7 +411,7 @@ impl ServeArguments {
         }
     }
 
-    /// These arguments, with the file's values for those that are not given.
+    /// Merges in the settings from the configuration file. Values in `self` take precedence.
     pub(super) fn or(self, file: ServeArguments) -> ServeArguments {
         let either = |given: Vec<String>, other| match given.is_empty() {
             true => other,

@@ -1,4 +1,4 @@
-//! Which values are refused.
+//! Validation of setting values and of their combinations.
 
 use squorum_pipeline::AllowedHosts;
 
@@ -8,13 +8,15 @@ use super::arguments::{
     CHECKPOINT_MIB, LOG_RETENTION_MIB, MEMORY_MIB, SHARDS, SNAPSHOT_MIB_PER_SECOND,
 };
 
-/// Whether a name has only the characters of names of hosts and containers.
+/// Returns `true` if `name` is a valid node name. The rules match those for host and container
+/// names.
 fn is_name(name: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     (1..=63).contains(&name.len()) && name.chars().all(is_allowed)
 }
 
-/// The name of the host, where the kernel says it and it can be a node's.
+/// Returns the first label of the host name, or an empty string if it is unavailable or is not a
+/// valid node name.
 pub(super) fn host_name() -> String {
     let name = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let first = name.trim().split('.').next().unwrap_or_default();
@@ -25,7 +27,10 @@ pub(super) fn host_name() -> String {
 }
 
 impl ServeArguments {
-    /// Checks the values: clap has checked flags and variables, but not the file.
+    /// Validates the merged settings.
+    ///
+    /// Numeric ranges are checked again because clap does not see values from the configuration
+    /// file.
     pub(super) fn check(&self) -> anyhow::Result<()> {
         let numbers = [
             ("shards", self.shards.map(u32::from), SHARDS),
@@ -48,7 +53,7 @@ impl ServeArguments {
             let Some(value) = value else { continue };
             anyhow::ensure!(
                 range.contains(&value.into()),
-                "{key} is {value} and must be from {} to {}",
+                "invalid value {value} for {key}: must be from {} to {}",
                 range.start(),
                 range.end()
             );
@@ -57,31 +62,32 @@ impl ServeArguments {
         for (key, address) in told.chain(self.advertise.iter().map(|one| ("advertise", one))) {
             anyhow::ensure!(
                 has_host_and_port(address),
-                "{key} has \"{address}\", which needs a host and a port, for example 10.0.0.1:9326"
+                "invalid value \"{address}\" for {key}: expected a host and a port, for \
+                 example 10.0.0.1:9326"
             );
         }
         if let Some(name) = &self.name {
             anyhow::ensure!(
                 is_name(name),
-                "name is \"{name}\" and must be 1 to 63 letters, digits, hyphens, underscores and dots, \
-                 for example node1"
+                "invalid value \"{name}\" for name: expected 1 to 63 letters, digits, \
+                 hyphens, underscores or dots, for example node1"
             );
         }
         if let Some(url) = &self.public_url {
             anyhow::ensure!(
                 is_url(url),
-                "public-url is \"{url}\" and must begin with a scheme and a host, for example \
-                 http://queues.example.test:9324"
+                "invalid value \"{url}\" for public-url: expected a URL with a scheme and \
+                 a host, for example http://queues.example.test:9324"
             );
         }
         if let Err(error) = AllowedHosts::new(&self.allowed_hosts, None) {
-            anyhow::bail!("allowed-hosts: {error}");
+            anyhow::bail!("invalid value for allowed-hosts: {error}");
         }
         self.check_encryption()?;
         anyhow::ensure!(
             self.seeds.is_empty() || !self.accept_loss,
-            "--accept-loss is only for a node without seeds: others have what one with seeds has \
-             lost, and it comes back by itself, as a new member"
+            "--accept-loss cannot be used with seeds: a cluster node recovers lost data \
+             automatically by rejoining as a new member"
         );
         Ok(())
     }
@@ -89,20 +95,22 @@ impl ServeArguments {
     fn check_encryption(&self) -> anyhow::Result<()> {
         anyhow::ensure!(
             self.tls_certificate.is_some() == self.tls_key.is_some(),
-            "tls-certificate and tls-key are needed both, or neither"
+            "tls-certificate and tls-key must be set together"
         );
         anyhow::ensure!(
             self.tls_certificate.is_some() || !self.require_tls || !self.trusted_proxies.is_empty(),
-            "require-tls needs tls-certificate and tls-key, or trusted-proxies that speak TLS with clients"
+            "require-tls needs either tls-certificate and tls-key, or trusted-proxies that \
+             terminate TLS"
         );
         anyhow::ensure!(
             self.kms_endpoint.is_some() == self.kms_key.is_some(),
-            "kms-endpoint and kms-key are needed both, or neither"
+            "kms-endpoint and kms-key must be set together"
         );
         if let Some(url) = &self.kms_endpoint {
             anyhow::ensure!(
                 service_address(url).is_some(),
-                "kms-endpoint is \"{url}\" and must be a URL, for example https://kms.example.test"
+                "invalid value \"{url}\" for kms-endpoint: expected a URL, for example \
+                 https://kms.example.test"
             );
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! Reads the TOML file that `--config` names.
+//! Reads the TOML configuration file.
 
 use std::path::Path;
 
@@ -7,12 +7,13 @@ use serde::de::DeserializeOwned;
 
 pub(super) fn read_file<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
     let text = squorum_encryption::secret_file::read_text(path)
-        .with_context(|| format!("cannot read the configuration {}", path.display()))?;
-    parse(&text).with_context(|| format!("cannot use the configuration {}", path.display()))
+        .with_context(|| format!("cannot read the configuration file {}", path.display()))?;
+    parse(&text).with_context(|| format!("invalid configuration file {}", path.display()))
 }
 
 fn parse<T: DeserializeOwned>(text: &str) -> anyhow::Result<T> {
-    // Comments may be in a legacy encoding, but a path that was decoded wrongly names another file.
+    // Invalid UTF-8 is harmless in comments, but in a value it could turn a path into the path of a
+    // different file.
     for (key, value) in text.parse::<toml::Table>()? {
         anyhow::ensure!(
             !value.to_string().contains(char::REPLACEMENT_CHARACTER),

@@ -1,4 +1,4 @@
-//! Where SQS is served, and whom the node believes about where requests come from.
+//! Settings for the SQS port: listen addresses, endpoint names, networks and trusted proxies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -28,14 +28,16 @@ impl ServeArguments {
             }
             anyhow::ensure!(
                 is_known,
-                "proxy-protocol has \"{name}\", which must be the name of an address in listen, for \
-                 example balanced of balanced=0.0.0.0:9327"
+                "invalid value \"{name}\" for proxy-protocol: expected an endpoint name \
+                 from listen, for example \"balanced\" if listen contains \
+                 balanced=0.0.0.0:9327"
             );
         }
         let trusted_proxies = self.trusted_proxies.iter().map(|text| {
             proxies(text).with_context(|| {
                 format!(
-                    "trusted-proxies has \"{text}\", which is no network, for example 10.0.0.0/8"
+                    "invalid value \"{text}\" for trusted-proxies: expected an IP address \
+                     or a CIDR block, for example 10.0.0.0/8"
                 )
             })
         });
@@ -58,21 +60,23 @@ impl ServeArguments {
             });
             let (name, network) = parts.with_context(|| {
                 format!(
-                    "network has \"{text}\", which needs the name of an endpoint and that of its network, \
-                     each of 1 to 63 letters, digits and hyphens, for example inside=office"
+                    "invalid value \"{text}\" for network: expected an endpoint name and a \
+                     network name, each of 1 to 63 letters, digits or hyphens, for example \
+                     inside=office"
                 )
             })?;
             let other = networks.insert(name.into(), network.into());
             anyhow::ensure!(
                 other.is_none_or(|other| *other == *network),
-                "network has more than one for \"{name}\""
+                "invalid value for network: endpoint \"{name}\" is assigned to more than \
+                 one network"
             );
         }
         Ok(networks)
     }
 }
 
-/// An address with a name or without.
+/// Parses one item of the `listen` setting, either `ADDRESS` or `NAME=ADDRESS`.
 fn listener(text: &str, networks: &BTreeMap<Arc<str>, Arc<str>>) -> anyhow::Result<Listener> {
     let (name, address) = match text.split_once('=') {
         Some((name, address)) => (Some(name), address),
@@ -80,12 +84,12 @@ fn listener(text: &str, networks: &BTreeMap<Arc<str>, Arc<str>>) -> anyhow::Resu
     };
     anyhow::ensure!(
         name.is_none_or(is_endpoint_name),
-        "listen has \"{text}\", whose name must be 1 to 63 letters, digits and hyphens, for example \
-         inside={address}"
+        "invalid value \"{text}\" for listen: an endpoint name must be 1 to 63 letters, \
+         digits or hyphens, for example inside={address}"
     );
     let address = address.parse();
     let ListenAddress(address) = address.map_err(|error: AddressError| {
-        anyhow::anyhow!("listen has \"{text}\", which is no address: {error}")
+        anyhow::anyhow!("invalid value \"{text}\" for listen: {error}")
     })?;
     Ok(Listener {
         name: name.map(Arc::from),
@@ -94,11 +98,12 @@ fn listener(text: &str, networks: &BTreeMap<Arc<str>, Arc<str>>) -> anyhow::Resu
     })
 }
 
-/// A network, or a single address.
+/// Parses a CIDR block or a single IP address.
 fn proxies(text: &str) -> Option<IpNet> {
     let one = text.parse().map(|address: IpAddr| address.into());
     let network = one.or_else(|_| text.parse::<IpNet>()).ok()?.trunc();
-    // Callers' IPv4 addresses never have the form of IPv6 ones.
+    // Client addresses are never in IPv4-mapped IPv6 form, so a mapped network would match nothing
+    // unless it is converted to IPv4.
     let mapped = match network.addr() {
         IpAddr::V6(address) => address.to_ipv4_mapped(),
         IpAddr::V4(_) => None,
@@ -109,7 +114,8 @@ fn proxies(text: &str) -> Option<IpNet> {
     }
 }
 
-/// The values of `listen`, `network`, `proxy-protocol` and `trusted-proxies`, as they can be given.
+/// Formats the `listen`, `network`, `proxy-protocol` and `trusted-proxies` settings in the syntax
+/// that their flags accept.
 pub(super) fn shown(ingress: &Ingress) -> [String; 4] {
     let listeners = ingress.listeners.iter();
     let listen = listeners.clone().map(|listener| match &listener.name {
@@ -119,7 +125,7 @@ pub(super) fn shown(ingress: &Ingress) -> [String; 4] {
     let networks = ingress.networks.iter();
     let networks = networks.map(|(name, network)| format!("{name}={network}"));
     let behind = listeners.filter(|listener| listener.demands_proxy_header);
-    // Several addresses can have the same name.
+    // Deduplicate the names, because several addresses can share an endpoint name.
     let behind: BTreeSet<_> = behind
         .filter_map(|listener| listener.name.as_ref().map(ToString::to_string))
         .collect();

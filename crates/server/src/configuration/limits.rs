@@ -1,4 +1,4 @@
-//! The settings that limit what clients may use.
+//! Settings for account quotas and client limits.
 
 use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
@@ -9,7 +9,8 @@ use squorum_types::Region;
 
 use super::{Configuration, MIB, ServeArguments};
 
-/// Zero is not accepted, because it could mean either "none" or "unlimited".
+/// Valid range of a quota or limit. Zero is excluded because it could mean either "none" or
+/// "unlimited".
 pub(super) const COUNT: RangeInclusive<i64> = 1..=1_000_000_000;
 pub(super) const CONNECTION_MEMORY_MIB: RangeInclusive<i64> = 16..=65_536;
 const CONNECTION_MEMORY_MIB_DEFAULT: u32 = 512;
@@ -27,7 +28,7 @@ impl ServeArguments {
         let checked = |key: &str, value: Option<u32>, range: RangeInclusive<i64>| match value {
             Some(value) if !range.contains(&value.into()) => {
                 let (min, max) = range.into_inner();
-                anyhow::bail!("{key} is {value} and must be from {min} to {max}")
+                anyhow::bail!("invalid value {value} for {key}: must be from {min} to {max}")
             }
             value => Ok(value),
         };
@@ -49,8 +50,8 @@ impl ServeArguments {
         let regions = self.allowed_regions.iter().map(|text| {
             Region::parse(text).with_context(|| {
                 format!(
-                    "allowed-regions has {text:?}, but a region is 1 to 32 lower-case letters, \
-                     digits and hyphens, for example us-east-1"
+                    "invalid value {text:?} for allowed-regions: a region is 1 to 32 \
+                     lower-case letters, digits or hyphens, for example us-east-1"
                 )
             })
         });

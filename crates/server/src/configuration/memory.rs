@@ -1,16 +1,19 @@
-//! Where there is much memory, more of the state is kept there before it is written to its files: what is
-//! consumed meanwhile never is.
+//! Derives default buffer sizes from the available memory.
+//!
+//! A larger write buffer saves disk I/O, because messages that are consumed while they are still
+//! buffered are never written to the state store's files.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::MIB;
 
-/// The part of the memory that recent writes may take by default, within these limits.
+/// The default write buffer is the available memory divided by this number, clamped to
+/// [`RECENT_WRITES_MIB`].
 const PART: u64 = 32;
 const RECENT_WRITES_MIB: std::ops::RangeInclusive<u64> = 128..=512;
 
-/// The default of what memtables take, and of the log after which they are flushed.
+/// Returns the default value of both `memtable-mib` and `checkpoint-mib`.
 pub(super) fn recent_writes_mib() -> u32 {
     recent_writes_mib_of(memory_bytes())
 }
@@ -21,7 +24,8 @@ fn recent_writes_mib_of(memory_bytes: Option<u64>) -> u32 {
     part.clamp(min, max) as u32
 }
 
-/// What this process may use: the machine's memory, or what a container or a unit of systemd is given.
+/// Returns the memory available to this process: the machine's total memory, or the limit of its
+/// container or systemd unit if that is lower.
 fn memory_bytes() -> Option<u64> {
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
     let limits = groups.lines().flat_map(limit_files);
@@ -32,8 +36,10 @@ fn memory_bytes() -> Option<u64> {
         .min()
 }
 
-/// The files that may limit a process in the control group that `line` of `/proc/self/cgroup` names: its
-/// own and those of the groups around it. One without a limit says `max`.
+/// Returns the paths of the memory limit files for one line of `/proc/self/cgroup`.
+///
+/// The limits of all ancestor cgroups apply too, so their files are included. The file of a cgroup
+/// without a limit contains `max`.
 fn limit_files(line: &str) -> Vec<PathBuf> {
     let mut parts = line.splitn(3, ':').skip(1);
     let (root, name) = match parts.next() {

@@ -1,5 +1,7 @@
-//! Settings of `squorum serve`: flags, each also an environment variable and a key of a TOML file.
-//! A flag wins over a variable, a variable over the file, the file over the default.
+//! Settings of `squorum serve`.
+//!
+//! A setting can come from a flag, an environment variable or a TOML file, in that order of
+//! precedence. If none of them provides it, the default applies.
 
 mod address;
 mod arguments;
@@ -30,13 +32,13 @@ use self::memory::recent_writes_mib;
 pub(crate) use self::origin::{Setting, settings};
 use crate::open_files::OpenFiles;
 
-/// All settings, with defaults in place.
+/// The validated settings of a node, with defaults applied.
 #[derive(Clone, Debug)]
 pub(crate) struct Configuration {
     pub(crate) data_dir: PathBuf,
-    /// Empty: none.
+    /// The name of the node, or an empty string if it has none.
     pub(crate) name: String,
-    /// Where SQS is served; the first address is the one to show.
+    /// The listeners of the SQS port. The startup banner shows the first address.
     pub(crate) ingress: Ingress,
     pub(crate) admin_listen: SocketAddr,
     pub(crate) tls: Option<PairFiles>,
@@ -44,13 +46,13 @@ pub(crate) struct Configuration {
     pub(crate) allowed_hosts: Vec<String>,
     pub(crate) allow_unsigned_unsubscribe: bool,
     pub(crate) master_key_file: Option<PathBuf>,
-    /// A service that keeps keys, and the one that seals the master key.
+    /// The address of the KMS and the ID of the KMS key that encrypts the master key.
     pub(crate) kms: Option<(Address, String)>,
     pub(crate) cluster_listen: SocketAddr,
     pub(crate) cluster_tls_directory: Option<PathBuf>,
     pub(crate) advertise: String,
     pub(crate) seeds: Vec<String>,
-    /// `-` is standard output.
+    /// The path of the audit log, or `-` for standard output.
     pub(crate) audit_log: Option<PathBuf>,
     pub(crate) root_credentials_file: Option<PathBuf>,
     pub(crate) public_url: Option<String>,
@@ -64,7 +66,7 @@ pub(crate) struct Configuration {
     pub(crate) limits: ClientLimits,
     pub(crate) immediate_recreate_and_purge: bool,
     pub(crate) accept_loss: bool,
-    /// Derived from the open-file limit when the node starts.
+    /// The file descriptor budget, derived from the open-file limit at startup.
     pub(crate) open_files: OpenFiles,
 }
 
@@ -78,7 +80,7 @@ impl Configuration {
         })
     }
 
-    /// Whether the node may be one of several.
+    /// Returns `true` if the seeds include another node, which means that this node may have peers.
     pub(crate) fn names_others(&self) -> bool {
         self.seeds.iter().any(|seed| *seed != self.advertise)
     }
@@ -91,7 +93,8 @@ const CLUSTER_PORT_DEFAULT: u16 = 9326;
 const MIB: u64 = 1 << 20;
 
 impl ServeArguments {
-    /// Reads the file, if one is named, and fills in defaults that suit the disk.
+    /// Merges in the configuration file, validates the settings and applies defaults. Buffer and
+    /// log sizes are reduced if the disk is small.
     pub(crate) fn resolve(self) -> anyhow::Result<Configuration> {
         Ok(self.with_defaults()?.on_its_disk())
     }
@@ -114,7 +117,8 @@ impl ServeArguments {
             given.seeds.is_empty()
                 || given.advertise.is_some()
                 || !cluster_listen.ip().is_unspecified(),
-            "--advertise is needed: peers cannot reach {cluster_listen}"
+            "--advertise is required because other nodes cannot connect to the wildcard \
+             address {cluster_listen}"
         );
         let ingress = given.ingress()?;
         Ok(Configuration {

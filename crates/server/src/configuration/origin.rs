@@ -1,4 +1,4 @@
-//! Each setting as people see it, and where it came from.
+//! Lists the effective value and the source of each setting for `squorum config show`.
 
 use std::path::PathBuf;
 
@@ -12,11 +12,13 @@ use super::{Configuration, MIB, ServeArguments, ingress};
 pub(crate) struct Setting {
     pub(crate) key: &'static str,
     pub(crate) value: String,
-    /// The flag, variable or file that gave the value, or another reason in words.
+    /// The source of the value: a flag, an environment variable, a file, the default or the disk
+    /// size.
     pub(crate) from: String,
 }
 
-/// The settings that a node would have with these arguments, which were made from `matches`.
+/// Returns the settings that a node would start with. `arguments` must have been parsed from
+/// `matches`.
 pub(crate) fn settings(
     arguments: ServeArguments,
     matches: &ArgMatches,
@@ -31,7 +33,7 @@ pub(crate) fn settings(
         key,
         from: match value == given {
             true => origin(key, matches, file.as_ref().zip(in_file.as_ref())),
-            false => "the size of the disk".to_owned(),
+            false => "limited by disk size".to_owned(),
         },
         value,
     });
@@ -52,14 +54,14 @@ fn origin(key: &str, matches: &ArgMatches, file: Option<(&PathBuf, &toml::Table)
 }
 
 impl Configuration {
-    /// Under the names that flags and keys have.
+    /// Returns the key and the formatted value of each setting, except for the client limits.
     fn shown(&self) -> Vec<(&'static str, String)> {
         let mib = |bytes: u64| (bytes / MIB).to_string();
         let file = |path: &Option<PathBuf>| {
             let path = path.as_ref();
             path.map_or_else(String::new, |path| path.display().to_string())
         };
-        // As a value, a hyphen stands for none.
+        // `squorum config show` prints a hyphen for unset values, so spell this one out.
         let audit_log = match file(&self.audit_log) {
             path if path == "-" => "standard output".to_owned(),
             path => path,

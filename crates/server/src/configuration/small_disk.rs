@@ -1,4 +1,4 @@
-//! On a small disk less may be under way: defaults that suit a large one would fill it by themselves.
+//! Reduces memtable and log sizes on small disks, which the default sizes alone could fill.
 
 use std::fs;
 use std::path::Path;
@@ -7,11 +7,11 @@ use squorum_node::{Disk, FileSystemDisk};
 
 use super::{Configuration, MIB};
 
-/// Below this size, RocksDB's files would be too small to be worth their number.
+/// Minimum memtable size. Smaller memtables would make RocksDB write too many tiny files.
 const MEMTABLE_BYTES_MIN: u64 = 8 * MIB;
 
 impl Configuration {
-    /// The same with memtables and log that suit the disk with the data directory.
+    /// Caps the memtable and log sizes to fit the disk that holds the data directory.
     pub(super) fn on_its_disk(self) -> Configuration {
         match disk_bytes(&self.data_dir) {
             Some(bytes) => self.on_disk_of(bytes),
@@ -33,16 +33,16 @@ impl Configuration {
     }
 }
 
-/// The most bytes that the node can have: those that are free, and those in its data directory already.
-/// `None` if the file system does not say.
+/// Returns the disk space available to the node, which is the free space plus the size of the
+/// node's existing data. Returns `None` if the file system does not report its size.
 fn disk_bytes(data_dir: &Path) -> Option<u64> {
-    // A new node makes the directory later.
+    // On the first start the data directory does not exist yet, so use its nearest ancestor.
     let mut existing = data_dir.ancestors().filter(|path| path.exists());
     let path = existing.next().unwrap_or(Path::new(".")).to_owned();
     let space = FileSystemDisk { path }.space()?;
     let parts = ["log", "state"].map(|part| data_dir.join(part));
     let files = parts.iter().filter_map(|part| fs::read_dir(part).ok());
-    // Files that cannot be looked at are left out: only default sizes depend on the sum.
+    // Unreadable files can be skipped, because the sum is only used to choose buffer sizes.
     let sizes = files
         .flatten()
         .filter_map(|file| Some(file.ok()?.metadata().ok()?.len()));
@@ -83,7 +83,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         fs::create_dir(directory.path().join("log")).unwrap();
         let file = fs::File::create(directory.path().join("log/file")).unwrap();
-        // A hole takes nothing, so the sum shows the file, whatever others write meanwhile.
+        // A sparse file uses no space. It is large enough to dominate the sum even if other
+        // processes write to the disk during the test.
         file.set_len(1 << 43).unwrap();
         assert!(disk_bytes(directory.path()).unwrap() >= 1 << 43);
         assert!(disk_bytes(&directory.path().join("not/there")).is_some());

@@ -78,7 +78,7 @@ fn numbers_have_the_same_ranges_in_the_file_as_on_the_command_line() {
                 ..ServeArguments::default()
             };
             let error = arguments.resolve().err().map(|error| error.to_string());
-            let expected = format!("{key} is {value} and must be from {least} to {most}");
+            let expected = format!("invalid value {value} for {key}: must be from {least} to {most}");
             let is_within = (least..=most).contains(&value);
             assert_eq!(error, (!is_within).then_some(expected));
             let flag = format!("--{key}={value}");
@@ -151,11 +151,11 @@ fn what_is_wrong_with_endpoints_is_said_with_an_example() {
         ("--network=inside", "for example inside=office"),
         (
             "--network=inside=a,inside=b",
-            "more than one for \"inside\"",
+            "\"inside\" is assigned to more than one network",
         ),
         (
             "--proxy-protocol=inside",
-            "for example balanced of balanced=",
+            "for example \"balanced\" if listen contains balanced=",
         ),
         ("--trusted-proxies=10.0.0.0/33", "for example 10.0.0.0/8"),
     ] {

@@ -1,4 +1,5 @@
-//! What to do when the disk does not give back what was written to it. Pure.
+//! Classifies errors from opening the log or the state store and decides how to respond. This
+//! module performs no I/O.
 
 use std::io;
 use std::time::Duration;
@@ -7,32 +8,35 @@ use rustix::io::Errno;
 use squorum_log::OpenError;
 use squorum_store::StoreError;
 
-/// Attempts to read before the others are asked to do without what cannot be read: 15 s in all.
+/// Number of attempts to read the data before it is treated as lost. The delays between these
+/// attempts add up to 15 seconds.
 const READS_MIN: u32 = 5;
 const PAUSE_MAX: Duration = Duration::from_secs(15);
-/// What file systems say of sectors that cannot be read, and of metadata that is damaged.
+/// The error codes that file systems return for unreadable sectors and corrupt metadata.
 const UNREADABLE: [Errno; 3] = [Errno::IO, Errno::UCLEAN, Errno::BADMSG];
 
-/// What is wrong with data that others may have.
+/// A storage fault that the node can recover from if other members have the data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
-    /// It may pass: a path to the disk that is down, for example.
+    /// The data could not be read. This may be temporary, for example if the connection to the disk
+    /// is down.
     Unreadable,
-    /// What is there is not what was written, or less.
+    /// The data is corrupt or truncated.
     Damaged,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// End the process with the error.
+    /// Exit with the error.
     End,
     TryAgain,
-    /// Ask the other members whether they serve without this node.
+    /// Check whether the other members can serve requests without this node.
     AskOthers,
 }
 
 impl Fault {
-    /// `None` for every other error: its text says what can be done.
+    /// Classifies an error. Returns `None` if it is not a storage fault, in which case the error
+    /// message is reported to the operator as is.
     pub(super) fn of(error: &anyhow::Error) -> Option<Fault> {
         let log = error.downcast_ref::<OpenError>();
         let store = error.downcast_ref::<StoreError>();
@@ -62,7 +66,7 @@ pub(super) fn is_no_space(error: &anyhow::Error) -> bool {
     })
 }
 
-/// What to do after so many attempts that failed.
+/// Returns the action to take after `attempts` failed attempts.
 pub(super) fn next(fault: Option<Fault>, attempts: u32) -> Next {
     match fault {
         None => Next::End,
@@ -71,7 +75,7 @@ pub(super) fn next(fault: Option<Fault>, attempts: u32) -> Next {
     }
 }
 
-/// How long to wait before the next attempt.
+/// Returns the delay before the next attempt, which grows exponentially up to a limit.
 pub(super) fn pause(attempts: u32) -> Duration {
     let seconds = 1 << attempts.saturating_sub(1).min(8);
     Duration::from_secs(seconds).min(PAUSE_MAX)

@@ -1,8 +1,9 @@
-//! Opens what the node keeps on disk, for as long as that takes.
+//! Opens the write-ahead log and the state store, retrying for as long as necessary.
 //!
-//! What cannot be read now may be readable a moment later, and what this node has lost the other members
-//! may have. So it tries again, and asks them. It puts its data away only once they say that they serve
-//! without it: if all nodes were damaged at once, what they have is all that there is.
+//! A read error may be temporary, so the node retries first. If the data is corrupt or stays
+//! unreadable, the node quarantines it and rejoins the cluster as a new member. It does so only
+//! after the other members confirm that they can serve requests without it. If every node were
+//! damaged at the same time, the damaged data would be the only copy.
 
 mod fault;
 mod parts;
@@ -23,7 +24,10 @@ use crate::data_directory::DataDirectory;
 
 const SPACE_RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-/// Must run in the runtime that shall carry connections. Dropping it half-way is as good as a crash.
+/// Opens the node's storage and reports the reason for any delay through `progress`.
+///
+/// This must be called on the runtime that will drive the peer connections. Dropping the future
+/// before it completes is equivalent to a crash.
 pub(crate) async fn open(
     configuration: &Configuration,
     entropy: &Arc<dyn Entropy>,
@@ -48,12 +52,13 @@ pub(crate) async fn open(
             others(configuration, dialer),
         ) {
             (Next::End, _) | (Next::AskOthers, None) => return Err(error),
-            (Next::TryAgain, _) => Err("this node tries again, because that may pass".to_owned()),
+            (Next::TryAgain, _) => Err("retrying because the error may be temporary".to_owned()),
             (Next::AskOthers, Some(others)) => others.serve_without_it().await.map_err(waiting),
         };
         let was_allowed = std::mem::replace(&mut may_start_anew, answer.is_ok());
         if may_start_anew && !was_allowed {
-            // Without a pause: the next attempt puts away what still cannot be opened.
+            // Retry immediately. The next attempt quarantines the data if it still cannot be
+            // opened.
             continue;
         }
         let error = error.chain().take(2).map(ToString::to_string);
@@ -75,14 +80,15 @@ async fn make_space(
         return;
     }
     let reason =
-        format!("the disk is full, and the node starts as soon as there is space: {error:#}");
+        format!("the disk is full; the node will start as soon as space is freed: {error:#}");
     if progress.send_replace(Some(reason.clone())).is_none() {
         tracing::warn!("{reason}");
     }
     tokio::time::sleep(SPACE_RETRY_PAUSE).await;
 }
 
-/// `None`: there are none, or this node cannot say who it is.
+/// Returns a client for the other members, or `None` if there are no other seeds or the node ID
+/// cannot be read.
 fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<OtherMembers> {
     if !configuration.names_others() {
         return None;
@@ -93,10 +99,10 @@ fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<Oth
     Some(OtherMembers::new(node, address, seeds, Arc::clone(dialer)))
 }
 
-/// Says what the node waits for, and what an operator can do.
+/// Returns a message that explains why the node is waiting and what the operator can do.
 fn waiting(reason: String) -> String {
     format!(
-        "this node tries again, and keeps its data until a majority of the other members serves without \
-         it: start them, or repair its disk; {reason}"
+        "this node will keep its data and retry until a majority of the other members is \
+         available; start those members or repair this node's disk ({reason})"
     )
 }

@@ -18,18 +18,21 @@ use crate::start_count::count_start;
 
 pub(crate) type StateStore = Buffered<RocksStore>;
 
-/// What the node keeps on disk, and who it is.
+/// The open storage of a node, together with the node's identity.
 pub(crate) struct Opened {
     pub(crate) log: Log,
     pub(crate) store: StateStore,
     pub(crate) scratch: PathBuf,
     pub(crate) node: NodeId,
-    /// Who the node was before it lost what it had promised to keep.
+    /// The node's previous ID, if it lost acknowledged data and is rejoining as a new member.
     pub(crate) replaces: Option<NodeId>,
     pub(crate) start: Option<Incarnation>,
 }
 
-/// Blocks. `may_start_anew`: others serve without what cannot be opened.
+/// Makes one attempt to open the node's storage. This function blocks.
+///
+/// If `may_quarantine` is `true`, data that cannot be opened is quarantined and the node starts
+/// empty. Set it only if the other members can serve requests without this node.
 pub(super) fn open(
     configuration: &Configuration,
     entropy: &dyn Entropy,
@@ -44,8 +47,9 @@ pub(super) fn open(
         (Err(error), Some(node)) if may_start_anew && Fault::of(&error).is_some() => {
             tracing::error!(
                 error = format!("{error:#}"), %node,
-                "this node has lost what it had promised to keep, and the other members serve without \
-                 it: its data is put away under `lost`, and it asks them to take it in under a new id"
+                "this node has lost acknowledged data, but the other members are \
+                 available; quarantining its data in the `lost` directory and rejoining \
+                 the cluster with a new ID"
             );
             directory.set_aside(node)?;
             replaces = Some(node);
@@ -58,7 +62,7 @@ pub(super) fn open(
     let (scratch, node) = match files {
         Ok(files) => files,
         Err(error) => {
-            // The next attempt needs the log's lock.
+            // Release the log's lock so that the next attempt can acquire it.
             log.close()?;
             return Err(error);
         }
@@ -74,13 +78,15 @@ pub(super) fn open(
     })
 }
 
-/// The log comes first, because its lock is the directory's.
+/// Opens the log and then the state store. The log must be opened first because its lock protects
+/// the whole data directory.
 fn log_and_store(
     configuration: &Configuration,
     directory: &DataDirectory,
 ) -> anyhow::Result<(Log, RocksStore)> {
     let defaults = squorum_log::Options::default();
-    // What one checkpoint frees is needed again before the next.
+    // Keep the segments that a checkpoint frees as spares, because the log needs the same number
+    // again before the next checkpoint.
     let freed = configuration
         .checkpoint_bytes
         .div_ceil(defaults.segment_bytes) as usize
@@ -95,7 +101,7 @@ fn log_and_store(
     };
     let log = Log::open(Arc::new(RealFileSystem), directory.log(), options);
     let log =
-        log.with_context(|| format!("cannot open the log of {}", directory.path().display()))?;
+        log.with_context(|| format!("cannot open the write-ahead log in {}", directory.path().display()))?;
     let options = squorum_store_rocksdb::Options {
         memtable_bytes: RecentWrites::within(configuration.memtable_bytes).memtable_bytes,
         block_cache_bytes: configuration.block_cache_bytes,
@@ -112,7 +118,7 @@ fn log_and_store(
     match store {
         Ok(store) => Ok((log, store)),
         Err(error) => {
-            // The next attempt needs its lock.
+            // Release the log's lock so that the next attempt can acquire it.
             log.close()?;
             Err(error).context("cannot open the state store")
         }

@@ -1,11 +1,14 @@
-//! How the store's buffer and RocksDB's memtables share the memory of `--memtable-mib`.
+//! Divides the `--memtable-mib` budget between the store's write buffer and RocksDB's memtables.
 
 const MIB: usize = 1 << 20;
-/// Memtables have all of so much, and the buffer a sixteenth beside it.
+/// Up to this size, the memtables get the whole budget and the write buffer gets an additional
+/// sixteenth.
 const BASE_BYTES: usize = 128 * MIB;
-/// The buffer grows by a quarter of what lies beyond, and by so much at most.
+/// Maximum additional size of the write buffer. The buffer grows by a quarter of the budget in
+/// excess of [`BASE_BYTES`].
 const GROWTH_BYTES_MAX: usize = 88 * MIB;
-/// The buffer holds young rows and those spilled last, and RocksDB a copy of these during a spill.
+/// Number of buffer-sized allocations that can exist at the same time: the new rows, the most
+/// recently spilled rows, and RocksDB's copy of those rows during a spill.
 const COPIES: usize = 3;
 
 pub(super) struct RecentWrites {

@@ -1,19 +1,22 @@
-//! What `SQUORUM_LOG` asks for.
+//! Translates `SQUORUM_LOG` into `tracing` filter directives.
 //!
-//! A level without a name is for Squorum itself. What it is built from says hundreds of things for each
-//! message, which drown the rest: at its debug level it is heard only where it is named.
+//! A bare level such as `debug` applies only to Squorum's own crates. At that level, dependencies
+//! log hundreds of events per message, so they are limited to `info` unless a directive enables
+//! them by name.
 
 use tracing::level_filters::LevelFilter;
 
 use super::former_targets::new_names;
 
-/// Where nothing is asked for, or nothing that can be understood.
+/// The directives to use if `SQUORUM_LOG` is unset or invalid.
 pub(super) const DEFAULT: &str = "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
 
-/// Parts that are quieter than the rest even at `info`: openraft warns of every heartbeat that does not
-/// arrive, where the gossip says once that a member is not heard, and calls it an error when a new leader
-/// interrupts a change of members, which is tried again. The AWS SDK logs every credential lookup and
-/// retry, whose outcome Squorum reports once.
+/// Dependencies that are too noisy even at `info`, and the level to which each is limited.
+///
+/// openraft logs a warning for every missed heartbeat, whereas gossip reports an unreachable member
+/// once. It also logs an error when a leader change interrupts a membership change, even though the
+/// change is retried. The AWS SDK logs every credential lookup and retry, and Squorum already
+/// reports the final outcome.
 const QUIETER: [(&str, LevelFilter); 4] = [
     ("openraft", LevelFilter::ERROR),
     ("openraft::core::heartbeat", LevelFilter::OFF),
@@ -21,14 +24,14 @@ const QUIETER: [(&str, LevelFilter); 4] = [
     ("aws_", LevelFilter::OFF),
 ];
 
-/// The directives for `tracing` that `given` stands for.
+/// Expands the value of `SQUORUM_LOG` into a full list of `tracing` directives.
 pub(super) fn of(given: &str) -> String {
     let given = with_new_names(given);
     let given = given.iter().map(String::as_str);
     let (levels, named): (Vec<_>, Vec<_>) = given
         .filter(|directive| !directive.is_empty())
         .partition(|directive| level(directive).is_some());
-    // Of several, the last one counts, as everywhere.
+    // If several bare levels are given, the last one wins.
     let Some(level) = levels.last().and_then(|directive| level(directive)) else {
         return match named.is_empty() {
             true => DEFAULT.to_owned(),
@@ -51,8 +54,10 @@ pub(super) fn of(given: &str) -> String {
     directives.join(",")
 }
 
-/// The given directives. Those that use a former name are repeated before them with the present name,
-/// the least exact first.
+/// Splits the directives and translates those that use the former name of a module.
+///
+/// The translated directives come first, ordered from least to most specific, followed by the
+/// original directives.
 fn with_new_names(given: &str) -> Vec<String> {
     let given: Vec<&str> = given.split(',').map(str::trim).collect();
     let mut renamed = Vec::new();
@@ -68,12 +73,12 @@ fn with_new_names(given: &str) -> Vec<String> {
         .collect()
 }
 
-/// The level, if the directive is nothing but a level.
+/// Parses a directive that consists of only a level.
 fn level(directive: &str) -> Option<LevelFilter> {
     directive.parse().ok()
 }
 
-/// What a directive names: all that begins with it.
+/// Returns the target of a directive. The directive applies to every module path with that prefix.
 fn target(directive: &str) -> &str {
     let end = directive.find(['=', '[']);
     &directive[..end.unwrap_or(directive.len())]
@@ -112,7 +117,7 @@ mod tests {
                 "info,squorum=info,openraft=error,openraft::raft::api::management=off,aws_=off,openraft::core=info"
                     .to_owned(),
             ),
-            // What the first release did with these, too: nothing else is heard.
+            // Without a bare level, only the named targets are logged, as in the first release.
             (
                 "squorum_node=debug",
                 "squorum_cluster=debug,squorum_node=debug".to_owned(),

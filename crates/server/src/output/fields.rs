@@ -7,7 +7,8 @@ use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 
-/// The default format, in which no value can start a new line or control the terminal.
+/// The default field formatter, with escaping so that a value cannot start a new line or send
+/// control sequences to the terminal.
 pub(super) struct EscapedFields;
 
 impl<'writer> FormatFields<'writer> for EscapedFields {

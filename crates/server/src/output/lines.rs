@@ -1,4 +1,5 @@
-//! Lines that a thread of their own writes, so that nobody waits for whoever reads them.
+//! A non-blocking line writer. A dedicated thread performs the writes, so a slow reader never
+//! blocks the caller.
 
 use std::io::{self, ErrorKind, Write};
 use std::sync::Arc;
@@ -9,13 +10,14 @@ use std::time::{Duration, Instant};
 use parking_lot::{Condvar, Mutex};
 use squorum_admin::LostLines;
 
-/// Bytes of lines that may wait while others are written; lines beyond that are lost.
+/// Maximum number of bytes in the queue. Lines that do not fit are dropped.
 const WAITING_BYTES_MAX: usize = 1 << 20;
-/// A pipe takes so much in one piece, and does not mix it with what others write.
+/// Maximum size of a single write. Writes of up to this size (`PIPE_BUF`) are not interleaved with
+/// output that other processes write to the same pipe.
 const PIECE_BYTES_MAX: usize = 4096;
-/// Before the next try to write to a pipe that is full and says so instead of waiting.
+/// Delay before retrying a write to a non-blocking pipe that is full.
 const FULL_PAUSE: Duration = Duration::from_millis(10);
-/// Between two lines that say how many were lost.
+/// Minimum interval between warnings about dropped lines.
 const LOSS_TOLD_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Lines {
@@ -33,7 +35,7 @@ struct Shared {
 #[derive(Default)]
 struct Queue {
     waiting: Vec<u8>,
-    /// The thread has taken lines that it has not written yet.
+    /// Whether the writer thread has dequeued lines that it has not finished writing.
     is_writing: bool,
 }
 
@@ -53,7 +55,7 @@ impl Lines {
         Ok(Lines { shared })
     }
 
-    /// Takes whole lines. Never waits.
+    /// Queues one or more complete lines, or drops them if the queue is full. Never blocks.
     pub(super) fn push(&self, lines: &[u8]) {
         let mut queue = self.shared.queue.lock();
         if queue.waiting.len() + lines.len() > WAITING_BYTES_MAX {
@@ -65,13 +67,14 @@ impl Lines {
         self.shared.changed.notify_all();
     }
 
-    /// The same for the few lines before an end, which may exceed the limit.
+    /// Queues lines even if the queue is full. This is intended for the last few lines before the
+    /// process exits.
     pub(super) fn push_in_any_case(&self, lines: &[u8]) {
         self.shared.queue.lock().waiting.extend_from_slice(lines);
         self.shared.changed.notify_all();
     }
 
-    /// Waits until all lines are written, but no longer than `patience`.
+    /// Waits until all queued lines have been written or `timeout` has elapsed.
     pub(super) fn finish(&self, patience: Duration) {
         let deadline = Instant::now() + patience;
         let mut queue = self.shared.queue.lock();
@@ -107,9 +110,9 @@ impl Shared {
 struct Writer<W> {
     target: W,
     shared: Arc<Shared>,
-    /// What was written last ends within a line.
+    /// Whether the last write stopped in the middle of a line.
     is_torn: bool,
-    /// The loss that the log has told of, and when.
+    /// The totals of dropped output at the time of the last warning.
     told: LostLines,
     told_at: Option<Instant>,
 }
@@ -140,7 +143,7 @@ impl<W: Write> Writer<W> {
         queue.is_writing = true;
     }
 
-    /// Writes some lines, or loses what is left of them at the first failure.
+    /// Writes `lines`. If a write fails, the rest is dropped and counted as lost.
     fn write(&mut self, lines: &[u8]) {
         if self.is_torn && self.write_some(b"\n").is_ok() {
             self.is_torn = false;
@@ -159,7 +162,7 @@ impl<W: Write> Writer<W> {
         self.tell_loss();
     }
 
-    /// At least one byte.
+    /// Writes at least one byte, retrying if the write is interrupted or would block.
     fn write_some(&mut self, bytes: &[u8]) -> io::Result<usize> {
         loop {
             match self.target.write(bytes) {
@@ -172,7 +175,7 @@ impl<W: Write> Writer<W> {
         }
     }
 
-    /// Whoever reads again is told of the gap.
+    /// Logs a warning about newly dropped lines, so that the reader knows that the log has a gap.
     fn tell_loss(&mut self) {
         let lost = self.shared.lost();
         let is_soon = self
@@ -187,12 +190,13 @@ impl<W: Write> Writer<W> {
         tracing::warn!(
             lines,
             bytes,
-            "lines before this one were lost: nobody took them"
+            "dropped earlier log lines because the output was blocked or could not be written"
         );
     }
 }
 
-/// As many whole lines as go in one piece, or one line that does not.
+/// Returns the number of bytes to write next. This is as many whole lines as fit in one atomic
+/// write, or the whole first line if it is longer than that.
 fn piece_length(text: &[u8]) -> usize {
     let end_of_line = |byte: &u8| *byte == b'\n';
     if text.len() <= PIECE_BYTES_MAX {

@@ -1,11 +1,12 @@
-//! What the process says, and to whom.
+//! Logging and other output of `squorum serve`.
 //!
-//! A node must go on whatever becomes of those who read it: a pipe that nobody reads, one whose reader
-//! has ended, a file on a full disk. So `squorum serve` hands every line to a thread that writes it;
-//! what finds no room, or cannot be written, is lost and counted. Nothing else of it may write to
-//! standard output or error: `println!` panics where the reader is gone, and waits where it sleeps.
+//! A node must keep running even if its output goes to a full pipe, a closed pipe or a file on a
+//! full disk. Every line is therefore passed to a writer thread. Lines that do not fit in the queue
+//! or cannot be written are dropped and counted.
 //!
-//! The other commands have nothing better to do than to be read; see [`squorum_cli::say`].
+//! No other server code may write to standard output or standard error, because `println!` panics
+//! if the pipe is closed and blocks if it is full. The other commands can afford to block and use
+//! [`squorum_cli::say`] instead.
 
 mod directives;
 mod fields;
@@ -26,12 +27,12 @@ use tracing_subscriber::EnvFilter;
 use self::fields::EscapedFields;
 use self::lines::Lines;
 
-/// For a reader that is behind, when the process ends in order ...
+/// Maximum time to wait for queued output during a normal shutdown.
 const ENDING_PATIENCE: Duration = Duration::from_secs(1);
-/// ... and when it must not go on.
+/// Maximum time to wait for queued output after a fatal error.
 const FATAL_PATIENCE: Duration = Duration::from_millis(200);
 
-/// The two streams of a process that serves.
+/// The writers for standard output and standard error. Only `squorum serve` initializes them.
 static STREAMS: OnceLock<Streams> = OnceLock::new();
 
 struct Streams {
@@ -39,15 +40,16 @@ struct Streams {
     errors: Lines,
 }
 
-/// From now on the process never waits for whoever reads its output. To be called once, before anything
-/// is logged.
+/// Starts the writer threads and installs the logger. Output never blocks after this call.
+///
+/// This must be called exactly once, before anything is logged.
 pub(crate) fn start() -> io::Result<()> {
     let streams = Streams {
         output: Lines::new(File::from(io::stdout().as_fd().try_clone_to_owned()?))?,
         errors: Lines::new(File::from(io::stderr().as_fd().try_clone_to_owned()?))?,
     };
     let is_first = STREAMS.set(streams).is_ok();
-    assert!(is_first, "a process starts to serve once");
+    assert!(is_first, "output must be started only once");
     let given = std::env::var("SQUORUM_LOG").unwrap_or_default();
     let filter = EnvFilter::try_new(directives::of(&given));
     tracing_subscriber::fmt()
@@ -55,13 +57,13 @@ pub(crate) fn start() -> io::Result<()> {
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
         .with_writer(|| Log)
         .with_ansi(io::stderr().is_terminal())
-        // They would go to standard error by `eprintln!`.
+        // Internal errors would be printed with `eprintln!`, which can block or panic.
         .log_internal_errors(false)
         .init();
     Ok(())
 }
 
-/// Says something on standard output.
+/// Writes `text` to standard output.
 pub(crate) fn greet(text: &str) {
     match STREAMS.get() {
         Some(streams) => streams.output.push(printable::lines(text).as_bytes()),
@@ -69,8 +71,7 @@ pub(crate) fn greet(text: &str) {
     }
 }
 
-/// Says on standard error what whoever runs the process has to know of its end. There is always room
-/// for it.
+/// Writes a final error message to standard error. The message is queued even if the queue is full.
 pub(crate) fn last_words(text: &str) {
     match STREAMS.get() {
         Some(streams) => streams
@@ -80,12 +81,12 @@ pub(crate) fn last_words(text: &str) {
     }
 }
 
-/// Waits until everything is written, not for long.
+/// Waits briefly for queued output to be written.
 pub(crate) fn finish() {
     finish_within(ENDING_PATIENCE);
 }
 
-/// The same where the process must not go on.
+/// Like [`finish`], but with a shorter timeout for use after a fatal error.
 pub(crate) fn finish_at_once() {
     finish_within(FATAL_PATIENCE);
 }
@@ -97,7 +98,7 @@ fn finish_within(patience: Duration) {
     }
 }
 
-/// What was lost so far, on both streams.
+/// Returns the total amount of output that has been dropped from both streams.
 pub(crate) fn lost() -> LostLines {
     let streams = STREAMS.get();
     streams.map_or(LostLines::default(), |streams| {
@@ -105,7 +106,7 @@ pub(crate) fn lost() -> LostLines {
     })
 }
 
-/// One event of the log is written at once, whole.
+/// The destination of log events. Each call to `write` receives one complete event.
 struct Log;
 
 impl Write for Log {

@@ -4,7 +4,8 @@ use super::*;
 
 const SECRET: &str = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
 
-/// Returns each key as `account/id`, or the error. `%` stands for the secret.
+/// Parses `text` as a credentials file and returns each key as `account/id`. Every `%` in `text` is
+/// replaced with the secret.
 async fn roots(text: &str) -> Result<Vec<String>, String> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, text.replace('%', SECRET)).unwrap();

@@ -1,6 +1,6 @@
 use std::process::Command;
 
-/// The memory budget relies on these settings, however the binary was built.
+/// The memory budget depends on these jemalloc settings, so every build must include them.
 #[test]
 fn the_binary_carries_its_jemalloc_settings() {
     let output = Command::new(env!("CARGO_BIN_EXE_squorum"))

@@ -6,7 +6,7 @@ mod allocator;
 
 use squorum_store_rocksdb::{Options, RocksStore};
 
-/// openraft's own storage suite over the real log and RocksDB.
+/// Runs openraft's storage test suite against the real write-ahead log and RocksDB.
 #[test]
 fn storage_suite_on_rocksdb() {
     let directory = tempfile::tempdir().unwrap();

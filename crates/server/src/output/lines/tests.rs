@@ -4,16 +4,16 @@ use std::sync::mpsc;
 
 use super::*;
 
-/// Only a test that fails waits for so long.
+/// A generous timeout that only a failing test reaches.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What the other end of a pipe does next.
+/// The scripted result of the next write to the pipe.
 enum Reader {
     Takes(usize),
     Fails(ErrorKind),
 }
 
-/// Does as it is told, then takes everything.
+/// A pipe that follows a script of results and accepts every write once the script ends.
 struct Pipe {
     reader: mpsc::Receiver<Reader>,
     read: Arc<Mutex<Vec<u8>>>,
@@ -101,7 +101,7 @@ fn a_reader_that_sleeps_holds_up_nobody_and_last_words_find_room() {
     assert_eq!(text(&read), "");
     let lost = lines.lost();
     assert_eq!(lost.bytes, lost.lines * line.len() as u64);
-    // What the thread has taken comes on top of what waits.
+    // The writer thread can hold one full batch in addition to a full queue.
     let kept = pushed as u64 - lost.lines;
     let room = (WAITING_BYTES_MAX / line.len()) as u64;
     assert!((room..=2 * room).contains(&kept), "{kept}");
