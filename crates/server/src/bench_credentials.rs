@@ -23,8 +23,10 @@ pub(crate) fn complete(mut arguments: Arguments) -> Arguments {
         }
         Ok(None) => {}
         // Continue anyway, because a cluster with authentication disabled accepts any key.
-        Err(error) => complain(format!("squorum: warning: could not load credentials, so a placeholder key will be used: \
-             {error}")),
+        Err(error) => complain(format!(
+            "squorum: warning: could not load credentials, so a placeholder key will be used: \
+             {error}"
+        )),
     }
     arguments
 }

@@ -6,8 +6,7 @@ use rustix::fs::statfs;
 
 const COPY_ON_WRITE: &str =
     "it is a copy-on-write file system, so a full disk can stop the node until space is freed";
-const NETWORK: &str =
-    "it is a network file system, and Squorum has not been tested with its sync and \
+const NETWORK: &str = "it is a network file system, and Squorum has not been tested with its sync and \
      locking behavior";
 /// The `statfs(2)` magic number, name and known problem of each unsupported file system.
 const UNSUPPORTED: [(u32, &str, &str); 6] = [

@@ -25,9 +25,8 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
         vec![path.clone()],
         move || {
             let reloaded = followed.read_again();
-            reloaded.inspect(
-                |()| tracing::info!(keys = ?followed.keys(), "reloaded the master keys"),
-            )
+            reloaded
+                .inspect(|()| tracing::info!(keys = ?followed.keys(), "reloaded the master keys"))
         },
         // `squorum keys` can report a key as unused shortly before this node has applied that
         // change, so this error may resolve itself.

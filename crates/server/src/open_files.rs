@@ -6,7 +6,6 @@
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use squorum_admin::AdminPort;
 
-
 /// Upper bound on the open-file limit. This is the kernel's default for `fs.nr_open`, which applies
 /// even if the hard limit is unlimited.
 const LIMIT_MAX: u64 = 1 << 20;
@@ -46,7 +45,10 @@ impl OpenFiles {
     /// Raises the soft open-file limit to the hard limit and divides the descriptors.
     ///
     /// The two log sizes determine how many descriptors are reserved for log segments.
-    pub(crate) fn claim(log_retention_bytes: u64, checkpoint_bytes: u64) -> anyhow::Result<OpenFiles> {
+    pub(crate) fn claim(
+        log_retention_bytes: u64,
+        checkpoint_bytes: u64,
+    ) -> anyhow::Result<OpenFiles> {
         let limit = raise_limit();
         let segments = log_segments(log_retention_bytes, checkpoint_bytes);
         let wanted = OpenFiles::default().total(segments);

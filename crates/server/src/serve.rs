@@ -58,7 +58,10 @@ pub(crate) fn run(
         );
     }
     sandbox::check_writable(&configuration)?;
-    configuration.open_files = OpenFiles::claim(configuration.log_retention_bytes, configuration.checkpoint_bytes)?;
+    configuration.open_files = OpenFiles::claim(
+        configuration.log_retention_bytes,
+        configuration.checkpoint_bytes,
+    )?;
     let raft = runtime("raft")?;
     let http = runtime(REQUEST_THREADS)?;
     let result = http.block_on(serve(&configuration, &raft));

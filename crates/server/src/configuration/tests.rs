@@ -78,7 +78,8 @@ fn numbers_have_the_same_ranges_in_the_file_as_on_the_command_line() {
                 ..ServeArguments::default()
             };
             let error = arguments.resolve().err().map(|error| error.to_string());
-            let expected = format!("invalid value {value} for {key}: must be from {least} to {most}");
+            let expected =
+                format!("invalid value {value} for {key}: must be from {least} to {most}");
             let is_within = (least..=most).contains(&value);
             assert_eq!(error, (!is_within).then_some(expected));
             let flag = format!("--{key}={value}");

@@ -100,8 +100,12 @@ fn log_and_store(
         ..defaults
     };
     let log = Log::open(Arc::new(RealFileSystem), directory.log(), options);
-    let log =
-        log.with_context(|| format!("cannot open the write-ahead log in {}", directory.path().display()))?;
+    let log = log.with_context(|| {
+        format!(
+            "cannot open the write-ahead log in {}",
+            directory.path().display()
+        )
+    })?;
     let options = squorum_store_rocksdb::Options {
         memtable_bytes: RecentWrites::within(configuration.memtable_bytes).memtable_bytes,
         block_cache_bytes: configuration.block_cache_bytes,

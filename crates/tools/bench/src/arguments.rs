@@ -5,44 +5,61 @@ use clap::{Args, ValueEnum};
 use serde::Serialize;
 use squorum_tls::client_config;
 
+use crate::credentials::Credentials;
 use crate::duration::parse_duration;
+use crate::endpoint::Endpoint;
 use crate::error::Error;
-use crate::sqs::{Credentials, Endpoint};
 use crate::tag::{GROUPS_MAX, TAG_BYTES};
 use crate::workload::Workload;
 
-/// The access key id and secret for a cluster without authentication.
+/// The access key ID and secret to use when no credentials are configured. A cluster with
+/// authentication disabled accepts any key.
 const PLACEHOLDER_KEY: &str = "bench";
 const CONNECTIONS_MAX: u64 = 4_096;
-/// Shorter ones would measure the sampling.
+/// Minimum `--timeline` interval. Shorter intervals would mostly measure sampling noise.
 const TIMELINE_INTERVAL_MIN: Duration = Duration::from_millis(10);
 const MESSAGES_MAX: u64 = 10_000_000_000;
 
-/// What to do with the queue.
+// Section headings in the help text.
+const TARGET: &str = "Target";
+const LOAD: &str = "Load";
+const FIFO: &str = "FIFO queues";
+const TOPICS: &str = "Topics";
+const VERIFICATION: &str = "Verification";
+const CREDENTIALS: &str = "Credentials";
+const OUTPUT: &str = "Output";
+
+/// The type of workload to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
-    /// Send only.
+    /// Send messages without receiving them
     Send,
-    /// Send, receive and delete at the same time, with a bounded backlog.
+    /// Send, receive and delete concurrently, with a bounded backlog
     Pipeline,
-    /// Receive and delete a backlog: that of the named queue, or one sent for the purpose.
+    /// Receive and delete the messages in --queue, or a backlog that is sent first
     Drain,
-    /// A pipeline over a FIFO queue of many groups, whose order is checked.
+    /// Run a pipeline on a FIFO queue with many message groups and verify the order
     Fifo,
 }
 
-/// Measure an SQS endpoint: throughput, latency, CPU, and an account of every message.
+/// Benchmark an SQS endpoint and verify that every message is delivered
 ///
-/// Several modes and batch sizes are run one after the other. The exit code is 1 when a message was
-/// lost, doubled, disordered or damaged, or when a call failed.
+/// Reports throughput, latency and CPU usage. Each combination of mode and batch size is a separate
+/// run. Durations are written as 500ms, 10s, 2m or 1h.
+///
+/// Exits with 1 if a request failed or if a message was lost, duplicated, corrupted or delivered
+/// out of order.
 #[derive(Clone, Debug, Args)]
 pub struct Arguments {
+    /// Workloads to run, in order
     #[arg(value_enum, default_value = "pipeline")]
     pub modes: Vec<Mode>,
 
-    /// Endpoints, separated by commas; connections are spread over them, and change to the next one
-    /// when theirs fails.
+    /// Endpoint URLs, separated by commas
+    ///
+    /// Connections are distributed evenly across the endpoints and fail over to the next endpoint
+    /// after an error.
     #[arg(
         long = "endpoint",
         env = "AWS_ENDPOINT_URL_SQS",
@@ -50,136 +67,183 @@ pub struct Arguments {
         value_delimiter = ',',
         default_value = "http://localhost:9324"
     )]
+    #[arg(help_heading = TARGET)]
     pub endpoints: Vec<String>,
 
-    /// The authority of the endpoints' certificates, in PEM; without, those of this machine.
+    /// CA certificate for verifying the endpoints, in PEM format [default: the system's trusted
+    /// CAs]
     #[arg(long, env = "SQUORUM_CA", value_name = "FILE")]
+    #[arg(help_heading = TARGET)]
     pub ca: Option<PathBuf>,
 
-    /// Queue to use, made if it is not there; without, one is made for each run and deleted after it.
+    /// Queue to use, created if it does not exist [default: a temporary queue for each run]
     #[arg(long, value_name = "NAME")]
+    #[arg(help_heading = TARGET)]
     pub queue: Option<String>,
 
-    /// Connections in all; in a pipeline one half sends and one half receives.
-    #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
-    pub connections: u64,
-
-    /// Connections that send, instead of their part of --connections.
-    #[arg(long, value_name = "CONNECTIONS", value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
-    pub producers: Option<u64>,
-
-    /// Connections that receive and delete, instead of their part of --connections.
-    #[arg(long, value_name = "CONNECTIONS", value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
-    pub consumers: Option<u64>,
-
-    /// Messages in one send, receive and delete; several sizes, separated by commas, are several runs.
-    #[arg(long = "batch", value_name = "MESSAGES", value_delimiter = ',', default_value = "1",
-          value_parser = clap::value_parser!(u64).range(1..=10))]
-    pub batches: Vec<u64>,
-
-    /// Bytes of a message's body.
-    #[arg(long, value_name = "BYTES", default_value_t = 1_024,
-          value_parser = clap::value_parser!(u64).range(TAG_BYTES as u64..=1_048_576))]
-    pub size: u64,
-
-    /// Messages to send in a second, whether the server keeps up or not; without, as many as it takes.
-    /// Latencies then count from the moment a send was due.
-    #[arg(long, value_name = "MESSAGES")]
-    pub rate: Option<f64>,
-
-    /// How long to measure.
+    /// Length of the measurement
     #[arg(long, default_value = "10s", value_parser = parse_duration)]
+    #[arg(help_heading = LOAD)]
     pub duration: Duration,
 
-    /// How long to run before measuring starts.
-    #[arg(long, default_value = "1s", value_parser = parse_duration)]
+    /// Time to run before the measurement starts
+    #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration)]
+    #[arg(help_heading = LOAD)]
     pub warm_up: Duration,
 
-    /// Send so many messages and measure until all are done, instead of --duration; of a drain, the
-    /// size of the backlog.
+    /// Process this many messages instead of running for --duration
+    ///
+    /// In drain mode, this is the size of the backlog.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MESSAGES_MAX))]
+    #[arg(help_heading = LOAD)]
     pub messages: Option<u64>,
 
-    /// Message groups, 1,000 in the mode fifo; any number makes the queue a FIFO queue.
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=GROUPS_MAX))]
-    pub groups: Option<u64>,
+    /// Send at a fixed rate, in messages per second [default: as fast as possible]
+    ///
+    /// The schedule does not slow down if the server falls behind. Latency is measured from the
+    /// time at which each send was scheduled.
+    #[arg(long, value_name = "MESSAGES")]
+    #[arg(help_heading = LOAD)]
+    pub rate: Option<f64>,
 
-    /// Make a FIFO queue with deduplication and throughput per message group.
-    #[arg(long)]
-    pub high_throughput: bool,
+    /// Size of each message body, in bytes
+    #[arg(long, value_name = "BYTES", default_value_t = 1_024,
+          value_parser = clap::value_parser!(u64).range(TAG_BYTES as u64..=1_048_576))]
+    #[arg(help_heading = LOAD)]
+    pub size: u64,
 
-    /// In the mode send, publish to a topic with so many queues. A message of the report is a publish.
-    #[arg(long, value_name = "QUEUES", conflicts_with_all = ["queue", "groups", "batches"],
-          value_parser = clap::value_parser!(u16).range(1..=1_000))]
-    pub fan_out: Option<u16>,
+    /// Messages per request, from 1 to 10
+    ///
+    /// Give several sizes, separated by commas, to run the benchmark once for each.
+    #[arg(long = "batch", value_name = "MESSAGES", value_delimiter = ',', default_value = "1",
+          value_parser = clap::value_parser!(u64).range(1..=10))]
+    #[arg(help_heading = LOAD)]
+    pub batches: Vec<u64>,
 
-    /// Deliver in envelopes with signatures of this version, instead of raw.
-    #[arg(long, value_name = "VERSION", requires = "fan_out", value_parser = clap::value_parser!(u8).range(1..=2))]
-    pub enveloped: Option<u8>,
+    /// Total number of connections
+    ///
+    /// In a pipeline, half of the connections send and half receive.
+    #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
+    #[arg(help_heading = LOAD)]
+    pub connections: u64,
 
-    /// Send to one queue of the fan-out after the other, as a program without a topic has to.
-    #[arg(long, requires = "fan_out", conflicts_with = "enveloped")]
-    pub without_topic: bool,
+    /// Number of connections that send, overriding --connections
+    #[arg(long, value_name = "CONNECTIONS", value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
+    #[arg(help_heading = LOAD)]
+    pub producers: Option<u64>,
 
-    /// Messages sent and not yet deleted, at most, in a pipeline.
-    #[arg(long, value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..))]
+    /// Number of connections that receive and delete, overriding --connections
+    #[arg(long, value_name = "CONNECTIONS", value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
+    #[arg(help_heading = LOAD)]
+    pub consumers: Option<u64>,
+
+    /// Maximum number of messages in a pipeline that have been sent but not yet deleted
+    #[arg(long = "max-backlog", alias = "backlog-max")]
+    #[arg(value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(help_heading = LOAD)]
     pub backlog_max: u64,
 
-    /// Visibility timeout of each receive.
-    #[arg(long, default_value = "30s", value_parser = parse_duration)]
+    /// Visibility timeout for received messages
+    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = parse_duration)]
+    #[arg(help_heading = LOAD)]
     pub visibility_timeout: Duration,
 
-    /// Give up on messages that are missing when nothing came for so long [default: the visibility
-    /// timeout and 5s; 3s when nobody said how many to expect].
-    #[arg(long, value_parser = parse_duration)]
+    /// Use a FIFO queue with this many message groups [default: 1000 in fifo mode]
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=GROUPS_MAX))]
+    #[arg(help_heading = FIFO)]
+    pub groups: Option<u64>,
+
+    /// Create a high-throughput FIFO queue, with deduplication and limits per message group
+    #[arg(long)]
+    #[arg(help_heading = FIFO)]
+    pub high_throughput: bool,
+
+    /// Publish to a topic with this many subscribed queues (send mode only)
+    ///
+    /// The report counts each publish as one message.
+    #[arg(long, value_name = "QUEUES", conflicts_with_all = ["queue", "groups", "batches"],
+          value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    #[arg(help_heading = TOPICS)]
+    pub fan_out: Option<u16>,
+
+    /// Deliver SNS envelopes with this signature version (1 or 2) instead of raw messages
+    #[arg(long = "sns-signature-version", alias = "enveloped")]
+    #[arg(value_name = "VERSION", requires = "fan_out", value_parser = clap::value_parser!(u8).range(1..=2))]
+    #[arg(help_heading = TOPICS)]
+    pub enveloped: Option<u8>,
+
+    /// Send to each queue in turn instead of publishing to a topic, for comparison
+    #[arg(long, requires = "fan_out", conflicts_with = "enveloped")]
+    #[arg(help_heading = TOPICS)]
+    pub without_topic: bool,
+
+    /// Stop waiting for missing messages when none has arrived for this long
+    ///
+    /// The default is the visibility timeout plus 5s, or 3s when draining a queue of unknown size.
+    #[arg(long = "idle-timeout", alias = "idle")]
+    #[arg(value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(help_heading = VERIFICATION)]
     pub idle: Option<Duration>,
 
-    /// Keep receiving for so long after the last message, to see doubles that come late.
-    #[arg(long, default_value = "0s", value_parser = parse_duration)]
+    /// Time to keep receiving after the last message, to detect late duplicates
+    #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = parse_duration)]
+    #[arg(help_heading = VERIFICATION)]
     pub linger: Duration,
 
-    /// Processes of the server, separated by commas, whose CPU time is reported per message.
+    /// Exit with 0 even if requests failed, as long as every message is accounted for
+    #[arg(long)]
+    #[arg(help_heading = VERIFICATION)]
+    pub tolerate_errors: bool,
+
+    /// Access key ID [default: from the AWS profile, or "bench"]
+    #[arg(long, env = "AWS_ACCESS_KEY_ID", hide_env_values = true)]
+    #[arg(help_heading = CREDENTIALS)]
+    pub access_key_id: Option<String>,
+
+    /// Secret access key
+    #[arg(long, env = "AWS_SECRET_ACCESS_KEY", hide_env_values = true)]
+    #[arg(help_heading = CREDENTIALS)]
+    pub secret_access_key: Option<String>,
+
+    /// Session token for temporary credentials
+    #[arg(long, env = "AWS_SESSION_TOKEN", hide_env_values = true)]
+    #[arg(help_heading = CREDENTIALS)]
+    pub session_token: Option<String>,
+
+    /// Region for request signatures [default: from AWS_DEFAULT_REGION or the AWS profile, or
+    /// us-east-1]
+    #[arg(long, env = "AWS_REGION")]
+    #[arg(help_heading = CREDENTIALS)]
+    pub region: Option<String>,
+
+    /// Do not sign requests, in order to measure the cost of signatures
+    #[arg(long)]
+    #[arg(help_heading = CREDENTIALS)]
+    pub unsigned: bool,
+
+    /// Print one JSON object per run and hide the progress bar
+    #[arg(long)]
+    #[arg(help_heading = OUTPUT)]
+    pub json: bool,
+
+    /// Add message counts for each interval of this length to the report (requires --json)
+    #[arg(long, value_name = "INTERVAL", value_parser = parse_duration, conflicts_with = "messages", requires = "json")]
+    #[arg(help_heading = OUTPUT)]
+    pub timeline: Option<Duration>,
+
+    /// Server process IDs, separated by commas, for reporting CPU time per message
     #[arg(
         long,
         env = "SQUORUM_SERVER_PIDS",
         value_name = "PID",
         value_delimiter = ','
     )]
+    #[arg(help_heading = OUTPUT)]
     pub server_pids: Vec<u32>,
-
-    /// Access key to sign with [default: that of the AWS profile, or "bench"].
-    #[arg(long, env = "AWS_ACCESS_KEY_ID", hide_env_values = true)]
-    pub access_key_id: Option<String>,
-
-    #[arg(long, env = "AWS_SECRET_ACCESS_KEY", hide_env_values = true)]
-    pub secret_access_key: Option<String>,
-
-    #[arg(long, env = "AWS_SESSION_TOKEN", hide_env_values = true)]
-    pub session_token: Option<String>,
-
-    /// Region to sign for [default: AWS_DEFAULT_REGION, that of the AWS profile, or us-east-1].
-    #[arg(long, env = "AWS_REGION")]
-    pub region: Option<String>,
-
-    /// Do not sign requests, to see what signatures cost.
-    #[arg(long)]
-    pub unsigned: bool,
-
-    /// Exit with 0 although calls failed, if every message is accounted for.
-    #[arg(long)]
-    pub tolerate_errors: bool,
-
-    /// Also report what was done in each interval of this length, with --json.
-    #[arg(long, value_name = "INTERVAL", value_parser = parse_duration, conflicts_with = "messages", requires = "json")]
-    pub timeline: Option<Duration>,
-
-    /// Print one JSON object for each run, and no progress.
-    #[arg(long)]
-    pub json: bool,
 }
 
 impl Arguments {
-    /// One for each mode and batch size.
+    /// Returns one workload for each combination of mode and batch size.
     pub(crate) fn workloads(&self) -> Result<Vec<Workload>, Error> {
         let mut workloads = Vec::new();
         for mode in &self.modes {
@@ -195,16 +259,18 @@ impl Arguments {
         let groups = match (mode, self.groups) {
             (_, Some(groups)) => groups,
             (Mode::Fifo, None) => 1_000,
-            // The messages to drain name their groups themselves.
+            // Draining only needs to know that the queue is FIFO. Each message carries its own
+            // group.
             (Mode::Drain, None) if named_fifo == Some(true) => 1_000,
             _ => 0,
         };
         if named_fifo.is_some_and(|is_fifo| is_fifo != (groups > 0)) {
-            let reason = "a FIFO queue's name ends with .fifo, and needs --groups or the mode fifo";
+            let reason =
+                "the queue name must end with .fifo if and only if --groups or fifo mode is used";
             return Err(Error::Argument(reason.to_owned()));
         }
         if self.high_throughput && groups == 0 {
-            let reason = "--high-throughput is for FIFO queues";
+            let reason = "--high-throughput requires a FIFO queue; use --groups or fifo mode";
             return Err(Error::Argument(reason.to_owned()));
         }
         self.check(mode)?;
@@ -242,33 +308,36 @@ impl Arguments {
 
     fn check(&self, mode: Mode) -> Result<(), Error> {
         if self.fan_out.is_some() && mode != Mode::Send {
-            return Err(Error::Argument("--fan-out is for the mode send".to_owned()));
+            return Err(Error::Argument(
+                "--fan-out can only be used in send mode".to_owned(),
+            ));
         }
         if self.rate.is_some_and(|rate| !(0.001..=1e7).contains(&rate)) {
-            let reason = "--rate must lie between 0.001 and 10000000";
+            let reason = "--rate must be between 0.001 and 10000000";
             return Err(Error::Argument(reason.to_owned()));
         }
         if self.timeline.is_some() && mode == Mode::Drain {
-            let reason = "--timeline is for runs of a --duration";
+            let reason = "--timeline cannot be used in drain mode";
             return Err(Error::Argument(reason.to_owned()));
         }
         if self
             .timeline
             .is_some_and(|interval| interval < TIMELINE_INTERVAL_MIN)
         {
-            let reason = "--timeline must be 10ms at least";
+            let reason = "--timeline must be at least 10ms";
             return Err(Error::Argument(reason.to_owned()));
         }
         let seconds = self.visibility_timeout.as_secs();
         let is_whole = self.visibility_timeout.subsec_nanos() == 0;
         if !is_whole || !(1..=43_200).contains(&seconds) {
-            let reason = "--visibility-timeout must be whole seconds from 1s to 12h";
+            let reason = "--visibility-timeout must be a whole number of seconds from 1s to 12h";
             return Err(Error::Argument(reason.to_owned()));
         }
         Ok(())
     }
 
-    /// A group has one sender, so that its order is known.
+    /// Returns the number of producers. Each message group has a single producer so that its order
+    /// is well defined, which limits the producers to the number of groups.
     fn producers_of(&self, mode: Mode, groups: u64) -> u64 {
         let producers = match mode {
             Mode::Send | Mode::Drain => self.producers.unwrap_or(self.connections),
@@ -304,7 +373,7 @@ impl Arguments {
         let secret = self.secret_access_key.as_deref().unwrap_or(PLACEHOLDER_KEY);
         let region = self.region.as_deref().unwrap_or("us-east-1");
         if !is_printable(access_key_id) || !is_printable(region) {
-            let reason = "the access key id and the region must be printable ASCII";
+            let reason = "the access key ID and the region must be printable ASCII";
             return Err(Error::Argument(reason.to_owned()));
         }
         let token = match &self.session_token {

@@ -1,40 +1,46 @@
-//! What a run needs of the system that it measures. Pace, backlog, retries and the account of
-//! messages are the run's own, so they are the same for every system.
-#![allow(async_fn_in_trait, reason = "a run has one thread")]
+//! The interface between the benchmark and the system under test.
+//!
+//! Pacing, backlog limits, retries and message accounting are implemented outside the backend, so
+//! they work the same way for every system.
+#![allow(async_fn_in_trait, reason = "the benchmark is single-threaded")]
 
 use crate::error::Error;
 use crate::tag::Tag;
 use crate::workload::Workload;
 
-/// A queue of some system, for the time of one run.
+/// A queue in the system under test, open for the duration of one run.
 pub trait Backend: Sized {
     type Sender: Sender + 'static;
     type Receiver: Receiver + 'static;
 
-    /// Finds the queue or makes it.
+    /// Opens the queue, creating it if necessary.
     async fn open(workload: &Workload, queue: &str) -> Result<Self, Error>;
 
-    /// The connection of a producer. Their numbers spread connections over the servers.
+    /// Opens a connection for a producer. `number` is used to distribute connections across
+    /// servers.
     async fn sender(&self, workload: &Workload, number: u64) -> Result<Self::Sender, Error>;
 
-    /// The connection of a consumer.
+    /// Opens a connection for a consumer.
     async fn receiver(&self, workload: &Workload, number: u64) -> Result<Self::Receiver, Error>;
 
-    /// Deletes a queue that was made for the run.
+    /// Deletes the queue. This is called only for a temporary queue.
     async fn delete_queue(self) -> Result<(), Error>;
 }
 
 pub trait Sender {
-    /// Sends a message for each tag, and waits until the server has answered for all.
+    /// Sends one message per tag and waits for the server to respond to all of them.
     async fn send(&mut self, tags: &[Tag]) -> Outcome;
 }
 
 pub trait Receiver {
-    /// Names a received message to the server.
+    /// The handle used to delete a received message.
     type Handle;
 
-    /// Gives `each` the handle and the body of up to a batch of messages. Waits a second for the
-    /// first one. An error is the reason, for the report.
+    /// Receives up to one batch of messages and calls `each` with the handle and body of every
+    /// message.
+    ///
+    /// Waits up to one second for the first message. On failure, returns a description of the error
+    /// for the report.
     async fn receive(&mut self, each: impl FnMut(Self::Handle, &[u8])) -> Result<(), String>;
 
     async fn delete<'a>(
@@ -45,21 +51,22 @@ pub trait Receiver {
         Self::Handle: 'a;
 }
 
-/// What became of a send or delete of one message or a batch.
+/// The outcome of a send or delete request.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Outcome {
     Done,
-    /// Positions in the batch of the entries that failed; the others are done.
+    /// Some entries of the batch failed. The entries not listed in `failed` succeeded.
     Partial {
         failed: Vec<Failure>,
         reason: String,
     },
-    /// Nothing was done.
+    /// The request had no effect.
     Rejected {
         is_final: bool,
         reason: String,
     },
-    /// There was no answer, or one that says nothing about what was done.
+    /// The request may or may not have taken effect, because the response was missing or
+    /// inconclusive.
     Unknown {
         reason: String,
     },
@@ -68,6 +75,6 @@ pub enum Outcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Failure {
     pub position: usize,
-    /// Trying again is of no use.
+    /// Whether the failure is permanent, so that a retry would fail too.
     pub is_final: bool,
 }

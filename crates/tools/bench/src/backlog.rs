@@ -2,11 +2,11 @@ use std::cell::Cell;
 
 use tokio::sync::Notify;
 
-/// Messages sent or being sent and not yet deleted, and how many there may be.
+/// Counts and limits the messages that have been sent, or are being sent, but are not yet deleted.
 #[derive(Debug)]
 pub(crate) struct Backlog {
     messages: Cell<u64>,
-    /// `None` when nothing is received, so that nothing would make room.
+    /// The backlog limit, or `None` if no consumer is running to reduce the backlog.
     messages_max: Option<u64>,
     shrunk: Notify,
     is_closed: Cell<bool>,
@@ -22,7 +22,8 @@ impl Backlog {
         }
     }
 
-    /// Waits for room; false when the run sends no more.
+    /// Waits until `messages` more messages fit in the backlog and adds them. Returns `false` if
+    /// sending has stopped.
     pub(crate) async fn reserve(&self, messages: u64) -> bool {
         while let Some(max) = self.messages_max
             && self.messages.get() + messages > max.max(messages)
@@ -34,7 +35,7 @@ impl Backlog {
             return false;
         }
         self.messages.set(self.messages.get() + messages);
-        // One wakes at a time and passes it on, or all would wake for every delete.
+        // Each waiter wakes the next one. This avoids waking every producer on every delete.
         if self
             .messages_max
             .is_some_and(|max| self.messages.get() < max)
@@ -84,11 +85,15 @@ mod tests {
                 backlog.release(8);
                 yield_now().await;
                 yield_now().await;
-                assert_eq!(backlog.messages(), 8, "one delete makes room for two");
+                assert_eq!(
+                    backlog.messages(),
+                    8,
+                    "one release should unblock two producers"
+                );
                 backlog.close();
                 let mut granted = 0;
                 for task in tasks {
-                    granted += u32::from(task.await.expect("no panic"));
+                    granted += u32::from(task.await.expect("the task should not panic"));
                 }
                 assert_eq!(granted, 4);
             })

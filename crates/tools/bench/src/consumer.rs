@@ -9,20 +9,20 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 struct Received<H> {
     handle: H,
-    /// `None` for a message of another run or program.
+    /// The message's tag, or `None` if it was sent by another run or another application.
     tag: Option<Tag>,
 }
 
-/// One connection that receives and deletes.
+/// A connection that receives and deletes messages.
 struct Consumer<R: Receiver> {
     shared: Rc<Shared>,
     receiver: R,
-    /// Messages of the last receive; while a delete is tried again, those that are not deleted yet.
+    /// The messages from the last receive that have not been deleted yet.
     messages: Vec<Received<R::Handle>>,
 }
 
-/// Receives and deletes until the run ends and the queue looks empty. A delete that fails is tried
-/// again.
+/// Receives and deletes messages until the run has ended and the queue appears to be empty. Failed
+/// deletes are retried.
 pub(crate) async fn consume(shared: Rc<Shared>, receiver: impl Receiver) {
     let mut consumer = Consumer {
         shared: shared.clone(),
@@ -43,7 +43,7 @@ pub(crate) async fn consume(shared: Rc<Shared>, receiver: impl Receiver) {
 }
 
 impl<R: Receiver> Consumer<R> {
-    /// Whether the call succeeded.
+    /// Receives one batch. Returns `true` if the request succeeded.
     async fn receive(&mut self) -> bool {
         let (shared, messages) = (&self.shared, &mut self.messages);
         messages.clear();
@@ -85,7 +85,8 @@ impl<R: Receiver> Consumer<R> {
         }
     }
 
-    /// Whether everything was done; leaves in `messages` what has to be deleted again.
+    /// Records the outcome of a delete and returns `true` if it fully succeeded. Messages that need
+    /// a retry remain in `self.messages`.
     fn settle(&mut self, outcome: Outcome, began: Instant) -> bool {
         let (shared, messages) = (&self.shared, &mut self.messages);
         let done = |message: &Received<R::Handle>| {
@@ -112,7 +113,8 @@ impl<R: Receiver> Consumer<R> {
                             done(message);
                             false
                         }
-                        // A handle that is refused for good: the message comes again with another.
+                        // Do not retry a permanently rejected handle. The message will be
+                        // redelivered with a new one.
                         Some(failure) => !failure.is_final,
                     }
                 });

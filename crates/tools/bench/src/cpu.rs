@@ -2,22 +2,24 @@ use std::fs;
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// Linux reports process times in hundredths of a second to user space, on every architecture.
+/// Length of a clock tick in `/proc`. Linux uses 100 ticks per second on every architecture.
 const MICROSECONDS_PER_TICK: u64 = 10_000;
 
-/// CPU time that a process has used in user and kernel mode, in µs; `None` when it is gone.
+/// Returns the user and system CPU time of a process in microseconds, or `None` if the process does
+/// not exist.
 pub(crate) fn process_cpu_us(pid: u32) -> Option<u64> {
     parse_stat(&fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
 }
 
-/// CPU time of this process.
+/// Returns the CPU time of the current process in microseconds.
 pub(crate) fn own_cpu_us() -> u64 {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     time.tv_sec as u64 * 1_000_000 + time.tv_nsec as u64 / 1_000
 }
 
 fn parse_stat(stat: &str) -> Option<u64> {
-    // The command name may hold spaces and parentheses: fields are counted behind its last one.
+    // The command name may contain spaces and parentheses, so count fields from the last closing
+    // parenthesis.
     let fields = stat.get(stat.rfind(')')? + 1..)?;
     let mut fields = fields.split_ascii_whitespace().skip(11);
     let user: u64 = fields.next()?.parse().ok()?;

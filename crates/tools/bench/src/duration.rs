@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-/// `500ms`, `10s`, `2m`, `1h`, or a number of seconds.
+/// Parses a duration such as `500ms`, `10s`, `2m` or `1h`. A number without a unit is in seconds.
 pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
     let number_end = text
         .find(|letter: char| !letter.is_ascii_digit() && letter != '.')
@@ -11,11 +11,11 @@ pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
         "" | "s" => 1.0,
         "m" => 60.0,
         "h" => 3_600.0,
-        _ => return Err(format!("unknown unit {unit}: use ms, s, m or h")),
+        _ => return Err(format!("unknown unit \"{unit}\"; use ms, s, m or h")),
     };
     let number: f64 = number
         .parse()
-        .map_err(|_| "expected a number with a unit, as in 10s".to_owned())?;
+        .map_err(|_| "expected a number with a unit, for example 10s".to_owned())?;
     Duration::try_from_secs_f64(number * seconds_per_unit).map_err(|error| error.to_string())
 }
 

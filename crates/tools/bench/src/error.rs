@@ -2,7 +2,8 @@ use std::io;
 
 use squorum_tls::CertificateError;
 
-/// Why nothing was measured. What fails while measuring is counted in the report instead.
+/// An error that prevents the benchmark from producing a report. Requests that fail during a run
+/// are counted in the report instead.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("{0}")]
@@ -11,16 +12,16 @@ pub enum Error {
     Certificate(#[from] CertificateError),
     #[error("cannot start the runtime")]
     Runtime(#[source] io::Error),
-    #[error("cannot start the pacer's thread")]
+    #[error("cannot start the pacing thread")]
     Pacer(#[source] io::Error),
     #[error("{action}: {reason}")]
     Queue {
         action: &'static str,
         reason: String,
     },
-    #[error("a connection's task failed: {0}")]
+    #[error("a connection task failed: {0}")]
     Task(String),
-    #[error("cannot write the report")]
+    #[error("cannot serialize the report")]
     Json(#[source] serde_json::Error),
     #[error("cannot print the report")]
     Output(#[source] io::Error),

@@ -3,7 +3,8 @@ use std::future::Future;
 
 use tokio::sync::Notify;
 
-/// Ctrl-C: the first ends the measurement, the second also the wait for what is outstanding.
+/// Tracks Ctrl-C signals. The first signal ends the measurement, and the second also skips the wait
+/// for outstanding messages.
 #[derive(Debug, Default)]
 pub(crate) struct Interrupt {
     count: Cell<u32>,
@@ -11,7 +12,7 @@ pub(crate) struct Interrupt {
 }
 
 impl Interrupt {
-    /// Counts signals; to be run beside the load.
+    /// Counts signals. Run this as a separate task alongside the workload.
     pub(crate) async fn listen(&self) {
         while tokio::signal::ctrl_c().await.is_ok() {
             self.count.set(self.count.get() + 1);
@@ -23,7 +24,7 @@ impl Interrupt {
         self.count.get()
     }
 
-    /// Waits for the future, or for the first signal.
+    /// Runs `future` to completion, or returns `None` as soon as a signal has been received.
     pub(crate) async fn or<T>(&self, future: impl Future<Output = T>) -> Option<T> {
         if self.count.get() > 0 {
             return None;

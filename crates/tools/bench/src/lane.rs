@@ -1,7 +1,9 @@
 use crate::tag::Tag;
 
-/// The numbers and groups of one producer: numbers ≡ index (mod producers), groups likewise, so
-/// that a group's order is the order of its numbers.
+/// Generates the message tags for one producer.
+///
+/// A producer owns the message numbers and the groups that are congruent to its index modulo the
+/// number of producers. Within a group, messages are therefore sent in the order of their numbers.
 #[derive(Debug)]
 pub(crate) struct Lane {
     run: u32,
@@ -13,8 +15,10 @@ pub(crate) struct Lane {
 }
 
 impl Lane {
-    /// `groups` and `messages` are those of all producers together: no groups in a standard queue,
-    /// no limit when time is the limit.
+    /// Creates the tag generator for the producer `index`.
+    ///
+    /// `groups` and `messages` are totals across all producers. `groups` is 0 for a standard queue,
+    /// and `messages` is `None` for a timed run.
     pub(crate) fn new(
         run: u32,
         index: u64,
@@ -33,7 +37,8 @@ impl Lane {
         }
     }
 
-    /// The next `batch` tags; fewer at the end, none when all are sent.
+    /// Replaces the contents of `tags` with up to `batch` new tags. `tags` is left empty once all
+    /// messages have been sent.
     pub(crate) fn next(&mut self, batch: u64, tags: &mut Vec<Tag>) {
         tags.clear();
         while (tags.len() as u64) < batch && self.sent < self.limit {

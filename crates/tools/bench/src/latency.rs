@@ -5,7 +5,7 @@ use serde::Serialize;
 
 const LATENCY_US_MAX: u64 = 3_600_000_000;
 
-/// Latencies to three digits, from 1 µs to an hour.
+/// A histogram of latencies from one microsecond to one hour, with three significant digits.
 #[derive(Debug)]
 pub(crate) struct Latencies {
     histogram_us: Histogram<u64>,
@@ -24,7 +24,7 @@ impl Latencies {
         self.histogram_us.saturating_record(elapsed_us);
     }
 
-    /// `None` when nothing was recorded.
+    /// Returns the percentiles, or `None` if no latencies were recorded.
     pub(crate) fn summary(&self) -> Option<Latency> {
         let ms = |us: u64| us as f64 / 1000.0;
         let at = |quantile| ms(self.histogram_us.value_at_quantile(quantile));
@@ -40,7 +40,7 @@ impl Latencies {
     }
 }
 
-/// Percentiles in milliseconds.
+/// A summary of a latency distribution, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[allow(missing_docs)]
 pub struct Latency {
@@ -77,7 +77,7 @@ mod tests {
             (summary.p999, 999.0),
             (summary.max, 1_000.0),
         ] {
-            assert!(near(value, wanted), "{value} is not {wanted}");
+            assert!(near(value, wanted), "expected about {wanted}, got {value}");
         }
     }
 

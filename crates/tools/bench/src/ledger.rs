@@ -1,13 +1,16 @@
-//! The account of every message: lost, doubled, out of order, damaged, or of another run.
+//! Tracks every message in order to detect delivery errors.
 //!
-//! Rules:
-//! 1. Lost: acknowledged, never received.
-//! 2. Duplicate: received again after its delete was acknowledged, or before its visibility timeout
-//!    had passed. Received again after that time it is *redelivered*, which is right; and a message of
-//!    a standard queue that had to be sent twice, because the first answer never came, may come twice.
-//! 3. Disordered: received for the first time after a later message of its group.
-//! 4. Damaged: a message of this run whose body is not what was sent.
-//! 5. Memory is bounded: see [`MessageWindow`]; messages in flight are as many as consumers hold.
+//! - A message is *lost* if its send was acknowledged but it was never received.
+//! - A message is a *duplicate* if it is received again after its delete was acknowledged, or
+//!   before its visibility timeout expired. Two cases are legitimate and are counted separately:
+//!   redelivery after the timeout, and a second copy in a standard queue after a send with an
+//!   unknown outcome was retried.
+//! - A message is *out of order* if it is first received after a later message of its group.
+//! - A message is *corrupted* if it belongs to this run but its body differs from the one sent.
+//! - A message is *foreign* if it was sent by another run or another application.
+//!
+//! Memory use is bounded. [`MessageWindow`] has a maximum size, and the ledger tracks only as many
+//! in-flight messages as the consumers hold.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -15,14 +18,15 @@ use std::time::{Duration, Instant};
 use crate::message_window::{Mark, MessageWindow};
 use crate::tag::{GROUPS_MAX, TAG_BYTES, Tag, is_filler};
 
-/// Runs whose backlog one drain accounts for; the messages of more are foreign.
+/// Maximum number of runs whose messages a drain tracks. Messages from additional runs are counted
+/// as foreign.
 const RUNS_MAX: usize = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LedgerOptions {
-    /// `None` when draining what any run has sent.
+    /// The ID of this run, or `None` when draining messages that other runs sent.
     pub(crate) own_run: Option<u32>,
-    /// Nothing will be received, so there is nothing to remember.
+    /// Whether the run only sends, in which case individual messages are not tracked.
     pub(crate) sends_only: bool,
     pub(crate) is_fifo: bool,
     pub(crate) size: usize,
@@ -33,26 +37,27 @@ pub(crate) struct LedgerOptions {
 pub(crate) struct Ledger {
     options: LedgerOptions,
     runs: HashMap<u32, Account>,
-    /// Messages received and not yet deleted: when their receive was called.
+    /// The start time of the receive request for each message that has been received but not yet
+    /// deleted.
     in_flight: HashMap<(u32, u64), Instant>,
     pub(crate) acknowledged_count: u64,
     pub(crate) received_count: u64,
     pub(crate) deleted_count: u64,
-    /// Acknowledged and not yet deleted.
+    /// Number of messages that have been acknowledged but not yet deleted.
     pub(crate) outstanding_count: u64,
     pub(crate) duplicates: u64,
     pub(crate) resent_duplicates: u64,
     pub(crate) redelivered: u64,
     pub(crate) disordered: u64,
     pub(crate) damaged: u64,
-    /// Messages that another run or another program has sent.
+    /// Number of messages that were sent by another run or another application.
     pub(crate) foreign: u64,
 }
 
 #[derive(Debug)]
 struct Account {
     window: MessageWindow,
-    /// Highest number received per group, plus one; empty for a standard queue.
+    /// The highest message number received in each group, plus one. Empty for a standard queue.
     next_of_group: Vec<u64>,
 }
 
@@ -90,7 +95,7 @@ impl Ledger {
         }
     }
 
-    /// A send whose outcome is unknown is about to be sent again.
+    /// Records that a message will be sent again because the outcome of its send is unknown.
     pub(crate) fn resend(&mut self, tag: &Tag) {
         if !self.options.is_fifo
             && !self.options.sends_only
@@ -100,7 +105,9 @@ impl Ledger {
         }
     }
 
-    /// `called_at` is when the receive was called; gives the tag of a message of this tool.
+    /// Records a received message and returns its tag, or `None` if the message is foreign.
+    ///
+    /// `called_at` is the time at which the receive request started.
     pub(crate) fn receive(&mut self, body: &[u8], called_at: Instant, now: Instant) -> Option<Tag> {
         let own_run = self.options.own_run;
         let tag = Tag::parse(body).filter(|tag| own_run.is_none_or(|run| run == tag.run));
@@ -136,7 +143,7 @@ impl Ledger {
         Some(tag)
     }
 
-    /// The delete of a message was answered with 200; `None` for one that is not of this tool.
+    /// Records a successful delete. `tag` is `None` for a foreign message.
     pub(crate) fn delete(&mut self, tag: Option<Tag>) {
         self.deleted_count += 1;
         let Some(tag) = tag else { return };
@@ -150,8 +157,10 @@ impl Ledger {
         }
     }
 
-    /// Messages never received, of those acknowledged or, when another process has sent them, of
-    /// `expected`.
+    /// Returns the number of messages that were never received.
+    ///
+    /// If another process sent the messages, `expected` gives their number. Otherwise the
+    /// acknowledged sends are used.
     pub(crate) fn lost(&self, expected: Option<u64>) -> u64 {
         match expected {
             Some(expected) => expected.saturating_sub(self.received_count),
@@ -176,7 +185,8 @@ impl Ledger {
 }
 
 impl Account {
-    /// Whether no later message of the group was received before.
+    /// Advances the position of the message's group. Returns `false` if a later message of that
+    /// group was already received.
     fn advance(&mut self, tag: &Tag) -> bool {
         let group = tag.group.min(GROUPS_MAX) as usize;
         if self.next_of_group.len() <= group {

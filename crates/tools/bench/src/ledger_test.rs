@@ -31,7 +31,7 @@ fn body(tag: Tag) -> Vec<u8> {
     body
 }
 
-/// Receives and deletes at once.
+/// Receives a message and deletes it immediately.
 fn consume(ledger: &mut Ledger, number: u64) {
     let now = Instant::now();
     let tag = ledger.receive(&body(tag(1, number)), now, now);
@@ -110,12 +110,15 @@ fn order_is_that_within_a_group() {
     [1, 0, 4, 2, 3, 5]
         .into_iter()
         .for_each(|number| consume(&mut ledger, number));
-    assert_eq!(ledger.disordered, 1, "2 came after 4");
+    assert_eq!(ledger.disordered, 1, "message 2 arrived after message 4");
     let mut ledger = sent(false, 6);
     [4, 2]
         .into_iter()
         .for_each(|number| consume(&mut ledger, number));
-    assert_eq!(ledger.disordered, 0, "a standard queue has no order");
+    assert_eq!(
+        ledger.disordered, 0,
+        "a standard queue does not guarantee order"
+    );
 }
 
 #[test]

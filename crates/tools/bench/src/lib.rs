@@ -1,19 +1,25 @@
-//! `squorum bench`: a load test for any SQS endpoint that speaks AWS JSON 1.0.
+//! The `squorum bench` load generator, which works with any SQS endpoint that supports the AWS JSON
+//! 1.0 protocol.
 //!
-//! It is cheap, so that it measures the server: one thread, keep-alive connections with one call
-//! outstanding each, bodies built once and patched in place, answers scanned and not parsed. It is
-//! honest: every request is signed as an SDK does, latencies at a fixed rate count from the moment
-//! a call was due, and every message is accounted for: sent, received, lost, doubled, out of order.
+//! The client is designed to use little CPU so that it does not become the bottleneck. It runs on
+//! one thread and uses keep-alive connections with one request in flight each. Request bodies are
+//! built once and patched in place, and responses are scanned instead of parsed.
 //!
-//! [`run`] is the subcommand; [`measure`] gives the reports alone. One [`Shared`](run::Shared) per
-//! run is what its producers and consumers have in common.
+//! The results are still representative of real clients. Every request is signed as an AWS SDK
+//! would sign it, and at a fixed rate latency is measured from the time at which a request was
+//! scheduled. Every message is tracked to detect loss, duplication and reordering.
+//!
+//! [`run`] implements the command, and [`measure`] returns the reports without printing them. The
+//! producers and consumers of a run communicate through [`Shared`](run::Shared).
 
 mod arguments;
 mod backend;
 mod backlog;
 mod consumer;
 mod cpu;
+mod credentials;
 mod duration;
+mod endpoint;
 mod error;
 mod interrupt;
 mod lane;
@@ -46,8 +52,10 @@ pub use crate::tag::Tag;
 pub use crate::timeline::Timeline;
 pub use crate::workload::Workload;
 
-/// Measures, prints, and says by the exit code whether every message was accounted for: 1 when a
-/// message was lost, doubled, disordered or damaged, or when a call failed.
+/// Runs the benchmark and prints the reports.
+///
+/// The exit code is 1 if a request failed or if a message was lost, duplicated, corrupted or
+/// delivered out of order.
 pub fn run(arguments: Arguments) -> Result<ExitCode, Error> {
     match arguments.fan_out {
         Some(_) if arguments.without_topic => run_on::<WithoutTopic>(arguments),
@@ -56,7 +64,8 @@ pub fn run(arguments: Arguments) -> Result<ExitCode, Error> {
     }
 }
 
-/// [`run`] on a system that does not speak SQS.
+/// Like [`run`], but uses the backend `B`. This allows benchmarking systems that do not implement
+/// the SQS API.
 pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
     let as_json = arguments.json;
     let reports = measure_on::<B>(arguments)?;
@@ -68,7 +77,7 @@ pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
     };
     let text = lines.join("\n");
     match writeln!(io::stdout(), "{}", squorum_types::printable::lines(&text)) {
-        // Whoever read it has seen enough.
+        // A broken pipe is not an error, because a reader such as `head` may exit early.
         Err(error) if error.kind() != ErrorKind::BrokenPipe => return Err(Error::Output(error)),
         _ => {}
     }
@@ -76,7 +85,8 @@ pub fn run_on<B: Backend>(arguments: Arguments) -> Result<ExitCode, Error> {
     Ok(ExitCode::from(u8::from(!passed)))
 }
 
-/// One report for each mode and batch size, in the order given.
+/// Runs the benchmark and returns one report for each combination of mode and batch size, in the
+/// order given.
 pub fn measure(arguments: Arguments) -> Result<Vec<Report>, Error> {
     match arguments.fan_out {
         Some(_) if arguments.without_topic => measure_on::<WithoutTopic>(arguments),

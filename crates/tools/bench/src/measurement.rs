@@ -4,15 +4,15 @@ use crate::cpu::{own_cpu_us, process_cpu_us};
 use crate::latency::Latencies;
 use crate::ledger::Ledger;
 
-/// Latencies of the measured window.
+/// The latencies recorded during the measurement window.
 #[derive(Debug)]
 pub(crate) struct Measurement {
-    /// Of a send until it was answered with 200, from when it was due.
+    /// Time from when a send was scheduled until it was acknowledged.
     pub(crate) send: Latencies,
-    /// Of receives that brought messages.
+    /// Latency of receive requests that returned at least one message.
     pub(crate) receive: Latencies,
     pub(crate) delete: Latencies,
-    /// From when a message's send was due until its receive was answered.
+    /// Time from when a message's send was scheduled until the message was received.
     pub(crate) end_to_end: Latencies,
 }
 
@@ -27,7 +27,7 @@ impl Measurement {
     }
 }
 
-/// Calls that failed, were refused or broke, and batch entries that failed, in the whole run.
+/// The failed requests of a run, including batch requests in which only some entries failed.
 #[derive(Debug, Default)]
 pub(crate) struct Errors {
     pub(crate) count: u64,
@@ -41,13 +41,14 @@ impl Errors {
     }
 }
 
-/// Cumulative figures at one moment; a report is made of the difference of two.
+/// The cumulative counters at one point in time. A report is computed from the difference between
+/// two snapshots.
 #[derive(Clone, Debug)]
 pub(crate) struct Snapshot {
     pub(crate) at: Instant,
     pub(crate) sent: u64,
     pub(crate) deleted: u64,
-    /// One for each server process; `None` for one that is gone.
+    /// The CPU time of each server process, or `None` for a process that has exited.
     pub(crate) server_cpu_us: Vec<Option<u64>>,
     pub(crate) client_cpu_us: u64,
 }

@@ -1,9 +1,12 @@
-//! What became of a run's messages, in four bits each, beginning with the oldest unsettled one.
+//! A sliding window that stores four status bits per message, starting at the oldest message that
+//! is still outstanding.
 //!
 //! Invariants:
-//! 1. A message below the window was acknowledged, received and deleted, or was counted as lost.
-//! 2. The window spans at most `WORDS_MAX` words (32 MiB), however long the run.
-//! 3. A word with a message that was sent twice stays, so that its double is excused.
+//! 1. Every message below the window has either been acknowledged, received and deleted, or been
+//!    counted as lost.
+//! 2. The window spans at most `WORDS_MAX` words (32 MiB), regardless of the length of the run.
+//! 3. A word that contains a resent message stays in the window, so that a second copy of the
+//!    message is not reported as an error.
 
 use std::collections::VecDeque;
 
@@ -12,12 +15,13 @@ const WORDS_MAX: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mark {
-    /// The send was answered with 200.
+    /// The send succeeded.
     Acknowledged,
-    /// A send of unknown outcome was sent again: the queue may rightly hold it twice.
+    /// The send was retried after an unknown outcome, so the queue may legitimately hold two
+    /// copies.
     Resent,
     Received,
-    /// The delete was answered with 200.
+    /// The delete succeeded.
     Deleted,
 }
 
@@ -45,7 +49,7 @@ pub(crate) struct MessageWindow {
     words: VecDeque<Word>,
     first_word: u64,
     words_max: usize,
-    /// False when another process has sent the messages.
+    /// Whether sends are recorded. This is `false` if another process sent the messages.
     knows_acknowledged: bool,
     lost_below: u64,
 }
@@ -61,7 +65,8 @@ impl MessageWindow {
         }
     }
 
-    /// Whether the mark is new; a message below the window has every mark.
+    /// Sets a mark on a message and returns `true` if it was not already set. Always returns
+    /// `false` for a message below the window.
     pub(crate) fn mark(&mut self, number: u64, mark: Mark) -> bool {
         let (word, bit) = (number / WORD_BITS, 1 << (number % WORD_BITS));
         if word < self.first_word {
@@ -89,7 +94,7 @@ impl MessageWindow {
         word.is_some_and(|word| word.bits[mark as usize] & 1 << (number % WORD_BITS) != 0)
     }
 
-    /// Acknowledged and never received.
+    /// Returns the number of messages that were acknowledged but never received.
     pub(crate) fn lost(&self) -> u64 {
         self.lost_below + self.words.iter().map(Word::lost).sum::<u64>()
     }

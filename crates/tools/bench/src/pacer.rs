@@ -10,18 +10,20 @@ use tokio::sync::Semaphore;
 
 use crate::schedule::Schedule;
 
-/// How long the thread outlives its pacer at most.
+/// Maximum sleep time of the pacing thread. This bounds how long the thread keeps running after the
+/// pacer is dropped.
 const NAP_MAX: Duration = Duration::from_millis(50);
 
-/// Hands out the calls of a fixed rate when they are due.
+/// Releases requests at a fixed rate.
 ///
-/// The runtime's timers round up to the next millisecond, which would be most of a fast server's
-/// latency. A thread of its own, told to wake without slack, is exact to some ten microseconds.
+/// Tokio's timers round up to the next millisecond, which would dominate the latency of a fast
+/// server. The pacer uses a dedicated thread with minimal timer slack instead, which is accurate to
+/// tens of microseconds.
 #[derive(Debug)]
 pub(crate) struct Pacer {
     schedule: Schedule,
     taken: Cell<u64>,
-    /// One permit for each call that is due and was not taken.
+    /// Holds one permit for each request that is due but has not been started.
     due: Arc<Semaphore>,
 }
 
@@ -40,7 +42,8 @@ impl Pacer {
         })
     }
 
-    /// When the next call was due, once it is; `None` when the run sends no more.
+    /// Waits until the next request is due and returns its scheduled time. Returns `None` once the
+    /// pacer is closed.
     pub(crate) async fn next(&self) -> Option<Instant> {
         self.due.acquire().await.ok()?.forget();
         let call = self.taken.replace(self.taken.get() + 1);
@@ -59,12 +62,13 @@ impl Drop for Pacer {
 }
 
 fn release(schedule: Schedule, due: &Semaphore) {
-    // Without it a call is 50 µs later; nothing to report.
+    // A failure only delays each request by about 50 microseconds, so it is ignored.
     _ = set_current_timer_slack(NonZeroU64::new(1));
     let mut released = 0;
     while !due.is_closed() {
         let now_due = schedule.due_by(Instant::now(), released);
-        // What nobody took stays due. The bound is that of the semaphore, and hours away.
+        // Unused permits accumulate. Cap them at the semaphore's limit, although reaching it would
+        // take hours.
         let room = Semaphore::MAX_PERMITS.saturating_sub(due.available_permits());
         let calls = usize::try_from(now_due - released)
             .unwrap_or(room)
@@ -91,10 +95,13 @@ mod tests {
         let mut last = first;
         for _ in 0..50 {
             last = pacer.next().await.unwrap();
-            assert!(Instant::now() >= last, "not before it is due");
+            assert!(
+                Instant::now() >= last,
+                "a request must not be released early"
+            );
         }
         assert_eq!(last - first, Duration::from_millis(50));
-        // Nobody takes calls for a while: they are kept, with their own times.
+        // Requests that become due during a pause keep their original scheduled times.
         tokio::time::sleep(Duration::from_millis(30)).await;
         let overdue = pacer.next().await.unwrap();
         assert_eq!(overdue - last, Duration::from_millis(1));

@@ -7,11 +7,11 @@ use crate::run::Shared;
 use crate::tag::Tag;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// A run whose sends were not accepted for so long is over.
+/// Producers stop if no send has succeeded for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
-/// Sends until the lane is at its end or the run sends no more. What fails is sent again, unless it
-/// was refused for good.
+/// Sends messages until all of the producer's tags are used or the run stops sending. Failed sends
+/// are retried unless the failure is permanent.
 pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lane: Lane) {
     let mut tags = Vec::new();
     loop {
@@ -46,7 +46,8 @@ pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lan
     }
 }
 
-/// Whether everything was done; leaves in `tags` what has to be sent again.
+/// Records the outcome of a send and returns `true` if it fully succeeded. Messages that need a
+/// retry remain in `tags`.
 fn settle(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) -> bool {
     let mut ledger = shared.ledger.borrow_mut();
     let reason = match outcome {

@@ -11,7 +11,8 @@ use crate::run::Shared;
 const PERIOD: Duration = Duration::from_millis(250);
 const TEMPLATE: &str = "{prefix} {bar:30} {msg}";
 
-/// A bar on standard error with the live rate, where that is a terminal.
+/// A progress bar that shows the current rate. It is displayed only if standard error is a
+/// terminal.
 #[derive(Debug)]
 pub(crate) struct Progress {
     task: Option<JoinHandle<()>>,
@@ -70,7 +71,8 @@ async fn show(shared: Rc<Shared>, bar: ProgressBar) {
     }
 }
 
-/// In messages where their number is known, else in milliseconds.
+/// Returns the length of the bar, in messages if their number is known and in milliseconds
+/// otherwise.
 fn length(shared: &Shared) -> u64 {
     let workload = &shared.workload;
     let messages = workload.messages_to_send().filter(|messages| *messages > 0);

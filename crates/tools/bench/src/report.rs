@@ -5,8 +5,10 @@ use crate::latency::Latency;
 use crate::run::{Shared, Window};
 use crate::timeline::Timeline;
 
-/// The figures of one run. Rates, latencies and CPU are those of the measured window; the accounts
-/// of messages and errors are those of the whole run.
+/// The results of one run.
+///
+/// Rates, latencies and CPU usage cover the measurement window. The message and error counts cover
+/// the whole run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     pub mode: Mode,
@@ -15,23 +17,24 @@ pub struct Report {
     pub consumers: u64,
     pub batch: u64,
     pub size: u64,
-    /// 0 for a standard queue.
+    /// Number of message groups, or 0 for a standard queue.
     pub groups: u64,
-    /// Messages per second that were to be sent.
+    /// The target rate in messages per second, if one was set.
     pub rate: Option<f64>,
     pub signed: bool,
     pub interrupted: bool,
-    /// Of the window.
+    /// Length of the measurement window.
     pub seconds: f64,
-    /// Acknowledged sends (`send`) or deletes (the others) in the window.
+    /// Number of messages in the window. This counts acknowledged sends in `send` mode and deletes
+    /// in the other modes.
     pub messages: u64,
     pub messages_per_second: f64,
     pub send_ms: Option<Latency>,
     pub receive_ms: Option<Latency>,
     pub delete_ms: Option<Latency>,
-    /// From when a send was due until the message was received.
+    /// Time from when a send was scheduled until the message was received.
     pub end_to_end_ms: Option<Latency>,
-    /// Of all server processes together.
+    /// CPU time per message, summed over all server processes.
     pub server_cpu_us_per_message: Option<f64>,
     pub server_cpu_us_per_message_by_process: Vec<Option<f64>>,
     pub server_cores: Option<f64>,
@@ -39,21 +42,23 @@ pub struct Report {
     pub sent: u64,
     pub received: u64,
     pub deleted: u64,
-    /// `None` when nothing was received on purpose, or nobody said how many to expect.
+    /// Number of lost messages, or `None` if the run only sent, was cut short, or drained a queue
+    /// of unknown size.
     pub lost: Option<u64>,
     pub duplicates: u64,
     pub disordered: u64,
     pub damaged: u64,
-    /// Sent by another run or program; wrong only in a queue that was made for the run.
+    /// Number of messages sent by another run or application. These count as violations only in a
+    /// temporary queue.
     pub foreign: u64,
-    /// Rightly received again, after their visibility timeout.
+    /// Number of legitimate redeliveries after the visibility timeout expired.
     pub redelivered: u64,
-    /// Rightly received twice, because they were sent twice after an unknown outcome.
+    /// Number of legitimate duplicates caused by retrying a send with an unknown outcome.
     pub resent_duplicates: u64,
     pub violations: u64,
     pub errors: u64,
     pub last_error: Option<String>,
-    /// If it was asked for.
+    /// The message counts per interval, if `--timeline` was given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeline: Option<Timeline>,
     #[serde(skip)]
@@ -61,7 +66,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether every message is accounted for and, unless that is tolerated, no call failed.
+    /// Returns `true` if every message is accounted for and no request failed. Failed requests are
+    /// ignored with `--tolerate-errors`.
     pub fn passed(&self) -> bool {
         self.violations == 0 && (self.errors == 0 || self.tolerates_errors)
     }
@@ -132,7 +138,8 @@ impl Report {
     }
 }
 
-/// One for each server process; `None` for one that ended meanwhile.
+/// Returns the CPU time that each server process used during the window, or `None` for a process
+/// that exited.
 fn server_cpu_us(window: &Window) -> Vec<Option<u64>> {
     let (start, end) = (&window.start.server_cpu_us, &window.end.server_cpu_us);
     let used = |(from, to): (&Option<u64>, &Option<u64>)| (*to)?.checked_sub((*from)?);
@@ -141,7 +148,7 @@ fn server_cpu_us(window: &Window) -> Vec<Option<u64>> {
 
 fn lost(shared: &Shared) -> Option<u64> {
     let workload = &shared.workload;
-    // Whoever does not wait for what is outstanding cannot call it lost.
+    // If an interrupt skipped the wait for outstanding messages, they cannot be counted as lost.
     let interrupts_max = if workload.mode == Mode::Drain { 1 } else { 2 };
     if workload.consumers == 0 || shared.interrupt.count() >= interrupts_max {
         return None;

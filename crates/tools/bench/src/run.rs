@@ -1,4 +1,5 @@
-//! One run: queue, producers, consumers, the measured window, and the wait for what is outstanding.
+//! Executes one run: opens the queue, starts the producers and consumers, takes the measurement and
+//! waits for outstanding messages.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -23,10 +24,10 @@ use crate::timeline::Timeline;
 use crate::workload::Workload;
 
 const TICK: Duration = Duration::from_millis(10);
-/// How long consumers go on to receive what should not be there any more.
+/// Maximum time for which consumers keep receiving unexpected messages at the end of a run.
 const LAST_RECEIVES_MAX: Duration = Duration::from_secs(2);
 
-/// What the connections of one run share. All of them run on one thread.
+/// State shared by the producers and consumers of a run, which all execute on the same thread.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) workload: Workload,
@@ -36,15 +37,15 @@ pub(crate) struct Shared {
     pub(crate) measurement: RefCell<Measurement>,
     pub(crate) errors: RefCell<Errors>,
     pub(crate) backlog: Backlog,
-    /// `None` to send as fast as the server takes it.
+    /// The pacer for `--rate`, or `None` to send as fast as possible.
     pub(crate) pacer: Option<Pacer>,
     pub(crate) interrupt: Interrupt,
-    /// The last send that was answered with 200.
+    /// The time of the last successful send.
     pub(crate) last_accepted: Cell<Instant>,
     pub(crate) last_receive: Cell<Instant>,
     pub(crate) last_delete: Cell<Instant>,
     stop_producers: Cell<bool>,
-    /// When consumers began to end.
+    /// The time at which the consumers were asked to stop.
     consumers_end_at: Cell<Option<Instant>>,
 }
 
@@ -62,12 +63,13 @@ impl Shared {
         self.stop_producers.get()
     }
 
-    /// Whether a consumer whose queue looks empty shall end.
+    /// Returns `true` if consumers should stop as soon as the queue appears to be empty.
     pub(crate) fn consumers_stopped(&self) -> bool {
         self.consumers_end_at.get().is_some()
     }
 
-    /// Whether a consumer shall end in any case: a queue may have more than the run's messages.
+    /// Returns `true` if consumers must stop even though the queue is not empty. A named queue may
+    /// contain messages from outside this run.
     pub(crate) fn consumers_overdue(&self) -> bool {
         let end_at = self.consumers_end_at.get();
         end_at.is_some_and(|end_at| end_at.elapsed() > LAST_RECEIVES_MAX)
@@ -85,7 +87,7 @@ impl Shared {
         Snapshot::take(&self.ledger.borrow(), &self.workload.server_pids)
     }
 
-    /// Ends the window now: what is measured later is not part of it.
+    /// Closes the measurement window that began at `start`. Later latencies are not included in it.
     fn window_since(&self, start: Snapshot) -> Window {
         Window {
             start,
@@ -100,7 +102,8 @@ impl Shared {
     }
 }
 
-/// Makes the queue, runs the load, reports, and deletes the queue if it was made.
+/// Opens the queue, runs the workload and returns the report. A temporary queue is deleted
+/// afterwards.
 pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error> {
     let run_id = new_run_id();
     let queue = workload.queue_name(run_id);
@@ -251,7 +254,7 @@ async fn measure(shared: &Shared) -> Window {
     }
 }
 
-/// Measures from the first receive to the last delete.
+/// Drains the queue. The measurement window extends from the first receive to the last delete.
 async fn drain(
     shared: &Rc<Shared>,
     receivers: Vec<impl Receiver + 'static>,
@@ -278,7 +281,7 @@ async fn drain(
     Ok(window)
 }
 
-/// Until everything acknowledged was received and deleted, or nothing comes any more.
+/// Waits until every acknowledged message has been deleted or the idle timeout expires.
 async fn wait_until_consumed(shared: &Shared) {
     if shared.workload.consumers > 0 {
         wait_until(shared, || shared.ledger.borrow().outstanding_count == 0).await;
@@ -287,7 +290,7 @@ async fn wait_until_consumed(shared: &Shared) {
 
 async fn wait_until(shared: &Shared, is_reached: impl Fn() -> bool) {
     let began = Instant::now();
-    // A drain has no window to end: there the first interrupt is the end.
+    // A drain has no separate measurement phase, so the first interrupt stops it.
     let interrupts_max = if shared.workload.mode == Mode::Drain {
         1
     } else {

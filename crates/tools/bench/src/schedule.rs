@@ -1,7 +1,9 @@
 use std::time::{Duration, Instant};
 
-/// When calls are due at a fixed rate: the n-th at `start + n / rate`, however late the ones before
-/// were, so that a server that stalls is charged for every call that it kept waiting.
+/// The schedule of requests at a fixed rate.
+///
+/// Request `n` is due at `start + n / rate`, even if earlier requests were late. This avoids
+/// coordinated omission: a server stall adds to the latency of every request that it delays.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Schedule {
     start: Instant,
@@ -20,11 +22,12 @@ impl Schedule {
         self.start + Duration::from_secs_f64(call as f64 / self.calls_per_second)
     }
 
-    /// How many calls are due, given that so many were before.
+    /// Returns the total number of requests that are due at `now`. `before` is the result of the
+    /// previous call.
     pub(crate) fn due_by(&self, now: Instant, before: u64) -> u64 {
         let passed = now.saturating_duration_since(self.start).as_secs_f64();
         let mut due = before.max((passed * self.calls_per_second) as u64);
-        // Rounding: the definition is that of `due_at`.
+        // Correct for floating-point rounding so that the result agrees with `due_at`.
         while self.due_at(due) <= now {
             due += 1;
         }
@@ -43,7 +46,7 @@ mod tests {
         let schedule = Schedule::new(start, 100.0);
         assert_eq!(schedule.due_by(at(0), 0), 1);
         assert_eq!(schedule.due_by(at(9), 1), 1);
-        // A stall of a second: all of its calls are due, each at its own time.
+        // After a one-second stall, all missed requests are due and keep their scheduled times.
         assert_eq!(schedule.due_by(at(1_005), 1), 101);
         assert_eq!(
             (schedule.due_at(1), schedule.due_at(100)),

@@ -15,9 +15,9 @@ const RATE_HEADINGS: [&str; 6] = [
     "server CPU µs/message",
     "client CPU µs/message",
 ];
-const LATENCY_HEADINGS: [&str; 7] = ["run", "ms", "p50", "p90", "p99", "p99.9", "max"];
+const LATENCY_HEADINGS: [&str; 7] = ["run", "latency (ms)", "p50", "p90", "p99", "p99.9", "max"];
 
-/// Rates and latencies of all runs side by side, then the account of messages of each.
+/// Formats a table of rates, a table of latencies and a summary of the message counts for each run.
 pub(crate) fn render(reports: &[Report]) -> String {
     let rates = reports.iter().map(|report| rate_row(report).to_vec());
     let latencies = reports.iter().flat_map(latency_rows);
@@ -30,7 +30,7 @@ pub(crate) fn render(reports: &[Report]) -> String {
     text.trim_end().to_owned()
 }
 
-/// The columns from `numbers_from` on hold numbers.
+/// Builds a table. The columns starting at `numbers_from` are numeric and are right-aligned.
 fn table(headings: &[&str], rows: impl Iterator<Item = Vec<String>>, numbers_from: usize) -> Table {
     let mut table = Table::new();
     table.load_style(UTF8_FULL_CONDENSED);
@@ -116,20 +116,17 @@ fn write_account(text: &mut String, report: &Report) {
     let (duplicates, disordered) = (report.duplicates, report.disordered);
     let (damaged, errors) = (report.damaged, report.errors);
     let mut line = format!(
-        "{}: {sent} sent, {received} received, {deleted} deleted; lost {lost}, \
-         duplicates {duplicates}, disordered {disordered}, damaged {damaged}, errors {errors}",
+        "{}: {sent} sent, {received} received, {deleted} deleted; lost {lost}, duplicates \
+         {duplicates}, out of order {disordered}, corrupted {damaged}, errors {errors}",
         name(report),
     );
     for (count, what) in [
-        (report.foreign, "of others"),
+        (report.foreign, "from other senders"),
         (
             report.redelivered,
             "redelivered after their visibility timeout",
         ),
-        (
-            report.resent_duplicates,
-            "doubled by a send that was repeated",
-        ),
+        (report.resent_duplicates, "duplicated by retried sends"),
     ] {
         if count > 0 {
             write!(line, ", {count} {what}").expect("writing to memory cannot fail");

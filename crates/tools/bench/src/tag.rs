@@ -1,26 +1,31 @@
 use std::str;
 
-/// Bytes of a tag: run, group, number and time in fixed width, so that it can be patched in place.
+/// Length of an encoded tag. Every field has a fixed width so that a tag can be overwritten in
+/// place.
 pub(crate) const TAG_BYTES: usize = 8 + 1 + 8 + 1 + 16 + 1 + 16 + 1;
-/// Groups have eight digits in a tag, and a table in memory.
+/// Maximum number of message groups. A group number must fit in eight digits, and the ledger keeps
+/// an entry per group in memory.
 pub(crate) const GROUPS_MAX: u64 = 1_000_000;
-/// What fills a body behind its tag.
+/// The byte that pads a message body after the tag.
 pub(crate) const FILLER: u8 = b'x';
 
-/// What a message's body begins with: `{run:08x} {group:08} {number:016} {due_us:016} `.
+/// The header that identifies a benchmark message.
+///
+/// It is written at the start of the body as `{run:08x} {group:08} {number:016} {due_us:016} `.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tag {
-    /// Tells this run's messages from those of another.
+    /// The ID of the run that sent the message.
     pub(crate) run: u32,
     pub(crate) group: u64,
-    /// Unique within the run; rises within a group. Numbers ≡ p (mod producers) are producer p's.
+    /// The message number, which is unique within the run and increases within a group. The number
+    /// modulo the producer count is the index of the producer.
     pub(crate) number: u64,
-    /// When the send was due, in µs since the run's start.
+    /// The scheduled time of the send, in microseconds since the start of the run.
     pub(crate) due_us: u64,
 }
 
 impl Tag {
-    /// The message's whole body, of the workload's size.
+    /// Returns a message body of `size` bytes that starts with this tag.
     pub fn body(&self, size: usize) -> Vec<u8> {
         let mut body = vec![FILLER; size];
         self.write(&mut body);
@@ -38,7 +43,8 @@ impl Tag {
         target[51] = b' ';
     }
 
-    /// `None` when the body was not written by this tool.
+    /// Parses the tag at the start of `body`. Returns `None` if the message was not sent by the
+    /// benchmark.
     pub(crate) fn parse(body: &[u8]) -> Option<Tag> {
         let text = str::from_utf8(body.get(..TAG_BYTES)?).ok()?;
         Some(Tag {
@@ -50,12 +56,13 @@ impl Tag {
     }
 }
 
-/// Folded without an early end, so that it becomes vector code.
+/// Returns `true` if every byte is [`FILLER`]. The loop has no early exit so that the compiler can
+/// vectorize it.
 pub(crate) fn is_filler(bytes: &[u8]) -> bool {
     bytes.iter().fold(0, |wrong, byte| wrong | (byte ^ FILLER)) == 0
 }
 
-/// Right-aligned digits over the whole target.
+/// Writes `value` in decimal, padded with leading zeros to fill `target`.
 pub(crate) fn write_decimal(mut value: u64, target: &mut [u8]) {
     for digit in target.iter_mut().rev() {
         *digit = b'0' + (value % 10) as u8;

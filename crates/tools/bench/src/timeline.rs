@@ -5,11 +5,11 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::run::Shared;
 
-/// What was done in each interval of the measured window.
+/// The number of messages sent and deleted in each interval of the measurement window.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Timeline {
     pub interval_ms: u64,
-    /// Acknowledged sends.
+    /// Number of acknowledged sends in each interval.
     pub sent: Vec<u64>,
     pub deleted: Vec<u64>,
 }
@@ -23,7 +23,7 @@ impl Timeline {
         }
     }
 
-    /// Goes on until it is dropped.
+    /// Records the counts at every interval until the future is dropped.
     pub(crate) async fn record(&mut self, shared: &Shared) {
         let interval = Duration::from_millis(self.interval_ms);
         let counts = || {

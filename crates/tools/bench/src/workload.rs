@@ -4,34 +4,35 @@ use std::time::Duration;
 use tokio_rustls::rustls::ClientConfig;
 
 use crate::arguments::Mode;
-use crate::sqs::{Credentials, Endpoint};
+use crate::credentials::Credentials;
+use crate::endpoint::Endpoint;
 
-/// One run, with everything that is derived or defaulted filled in.
+/// The parameters of one run, with defaults and derived values filled in.
 #[derive(Clone, Debug)]
 pub struct Workload {
     pub(crate) mode: Mode,
     pub(crate) endpoints: Vec<Endpoint>,
-    /// Whom to trust; `None` if no endpoint is encrypted.
+    /// The TLS configuration, or `None` if no endpoint uses TLS.
     pub(crate) tls: Option<Arc<ClientConfig>>,
-    /// `None` to send unsigned requests.
+    /// The credentials to sign with, or `None` to send unsigned requests.
     pub(crate) credentials: Option<Credentials>,
-    /// `None` for a queue that is made for the run.
+    /// The name of the queue, or `None` to use a temporary queue.
     pub(crate) queue: Option<String>,
     pub(crate) producers: u64,
     pub consumers: u64,
     pub batch: u64,
     pub size: usize,
-    /// Messages per second.
+    /// The target rate in messages per second.
     pub(crate) rate: Option<f64>,
     pub(crate) duration: Duration,
     pub(crate) warm_up: Duration,
     pub(crate) messages: Option<u64>,
-    /// 0 for a standard queue.
+    /// Number of message groups, or 0 for a standard queue.
     pub(crate) groups: u64,
     pub(crate) high_throughput: bool,
-    /// Queues behind a topic; 0 if there is no topic.
+    /// Number of queues subscribed to the topic, or 0 if the run does not fan out.
     pub(crate) fan_out: u16,
-    /// `None` for raw deliveries.
+    /// The SNS signature version, or `None` for raw message delivery.
     pub(crate) signature_version: Option<u8>,
     pub(crate) backlog_max: u64,
     pub visibility_timeout: Duration,
@@ -40,12 +41,12 @@ pub struct Workload {
     pub(crate) server_pids: Vec<u32>,
     pub(crate) tolerates_errors: bool,
     pub(crate) shows_progress: bool,
-    /// What is done is told in intervals of this length.
+    /// The interval at which message counts are recorded, if a timeline was requested.
     pub(crate) timeline: Option<Duration>,
 }
 
 const BACKLOG_OF_DRAIN: u64 = 100_000;
-/// For calls that a server holds through an election.
+/// Time added to the idle timeout, because a server may hold requests during a leader election.
 const IDLE_MARGIN: Duration = Duration::from_secs(5);
 const IDLE_OF_UNKNOWN_BACKLOG: Duration = Duration::from_secs(3);
 
@@ -54,7 +55,8 @@ impl Workload {
         self.groups > 0
     }
 
-    /// Everything in a queue that was made for the run is the run's, and the queue goes with it.
+    /// Returns `true` if the run uses a temporary queue, which contains only the run's messages and
+    /// is deleted afterwards.
     pub(crate) fn has_own_queue(&self) -> bool {
         self.queue.is_none()
     }
@@ -65,12 +67,13 @@ impl Workload {
         self.queue.clone().unwrap_or_else(own)
     }
 
-    /// A named queue is drained of what others sent; else the run sends its own backlog first.
+    /// Returns `true` if the run drains messages that are already in a named queue. Without a named
+    /// queue, a drain sends its own backlog first.
     pub(crate) fn drains_what_others_sent(&self) -> bool {
         self.mode == Mode::Drain && self.queue.is_some()
     }
 
-    /// Messages to send; `None` for as many as time allows.
+    /// Returns the number of messages to send, or `None` to send until the time is up.
     pub(crate) fn messages_to_send(&self) -> Option<u64> {
         match self.mode {
             Mode::Drain if self.drains_what_others_sent() => Some(0),
@@ -79,13 +82,16 @@ impl Workload {
         }
     }
 
-    /// Producers and consumers work at the same time, so the backlog can be bounded.
+    /// Returns `true` if producers and consumers run concurrently, which allows the backlog to be
+    /// bounded.
     pub(crate) fn is_pipeline(&self) -> bool {
         matches!(self.mode, Mode::Pipeline | Mode::Fifo)
     }
 
-    /// How long nothing has to come before what is missing counts as lost. A message whose receive
-    /// failed comes back after its visibility timeout.
+    /// Returns the time without receives after which missing messages are considered lost.
+    ///
+    /// The default includes the visibility timeout, because a message whose receive response was
+    /// lost reappears only after that time.
     pub(crate) fn idle(&self) -> Duration {
         let is_unknown = self.drains_what_others_sent() && self.messages.is_none();
         self.idle.unwrap_or(if is_unknown {

@@ -1,4 +1,4 @@
-//! `squorum bench` for systems that do not speak SQS.
+//! Runs the `squorum bench` workloads against systems that do not implement the SQS API.
 
 mod nats;
 mod rabbitmq;
@@ -12,14 +12,14 @@ use squorum_bench::{Arguments, run_on};
 use crate::nats::Nats;
 use crate::rabbitmq::RabbitMq;
 
-/// Measure the servers that PEER_ADDRESSES names: HOST:PORT, separated by commas.
+/// Benchmark the servers listed in PEER_ADDRESSES (HOST:PORT, separated by commas)
 #[derive(Debug, Parser)]
 enum System {
-    /// A stream of NATS JetStream that deletes what is acknowledged.
+    /// Use a NATS JetStream stream that deletes acknowledged messages
     Nats(Arguments),
-    /// A stream that keeps all.
+    /// Use a NATS JetStream stream that retains all messages
     NatsLimits(Arguments),
-    /// A quorum queue of RabbitMQ.
+    /// Use a RabbitMQ quorum queue
     Rabbitmq(Arguments),
 }
 

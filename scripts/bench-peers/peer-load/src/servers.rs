@@ -1,13 +1,13 @@
-//! Where the servers are, and how long they are waited for.
+//! Server addresses and timeouts.
 
 use std::fmt::Display;
 use std::time::Duration;
 
 use squorum_bench::Error;
 
-/// As long as `squorum bench` waits for an answer.
+/// The request timeout, which is the same as in `squorum bench`.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
-/// As long as its receives wait for a message.
+/// Maximum time that a receive waits for a message, which is the same as in `squorum bench`.
 pub(crate) const WAIT: Duration = Duration::from_secs(1);
 
 pub(crate) struct Servers(Vec<(String, u16)>);
@@ -19,7 +19,7 @@ impl Servers {
             let (host, port) = address.rsplit_once(':')?;
             Some((host.to_owned(), port.parse().ok()?))
         });
-        let wrong = || Error::Argument("PEER_ADDRESSES must be HOST:PORT,…".to_owned());
+        let wrong = || Error::Argument("PEER_ADDRESSES must be a comma-separated list of HOST:PORT".to_owned());
         addresses
             .collect::<Option<_>>()
             .map(Servers)
@@ -30,13 +30,14 @@ impl Servers {
         self.0.len() as u64
     }
 
-    /// The n-th connection goes to the n-th server, and stays there.
+    /// Returns the server for connection `number`. Connections are assigned round-robin and do not
+    /// fail over.
     pub(crate) fn of_connection(&self, number: u64) -> &(String, u16) {
         &self.0[(number % self.count()) as usize]
     }
 }
 
-/// Awaits a call for [`TIMEOUT`] at most. Its error names the action.
+/// Awaits `call` for at most [`TIMEOUT`]. Errors are labelled with `action`.
 pub(crate) async fn in_time<T>(
     action: &'static str,
     call: impl Future<Output = Result<T, impl Display>>,
@@ -44,7 +45,7 @@ pub(crate) async fn in_time<T>(
     let reason = match tokio::time::timeout(TIMEOUT, call).await {
         Ok(Ok(answer)) => return Ok(answer),
         Ok(Err(error)) => error.to_string(),
-        Err(_) => "no answer".to_owned(),
+        Err(_) => "timed out".to_owned(),
     };
     Err(Error::Queue { action, reason })
 }

@@ -1,4 +1,4 @@
-/// The actions that a load test calls.
+/// The API actions that the benchmark uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
     CreateQueue,
@@ -11,12 +11,12 @@ pub(crate) enum Action {
     SendMessage,
     SendMessageBatch,
     SetQueueAttributes,
-    /// An action of SNS, which the body names.
+    /// An SNS action. SNS uses the Query protocol, which puts the action name in the request body.
     Sns(&'static str),
 }
 
 impl Action {
-    /// Value of `X-Amz-Target`.
+    /// Returns the value of the `X-Amz-Target` header.
     pub(crate) fn target(self) -> &'static str {
         match self {
             Action::CreateQueue => "AmazonSQS.CreateQueue",

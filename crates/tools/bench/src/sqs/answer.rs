@@ -11,11 +11,11 @@ pub(crate) struct Answer {
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AnswerError {
-    #[error("head: {0}")]
+    #[error("invalid status line or header: {0}")]
     Head(#[from] httparse::Error),
-    #[error("not a content length")]
+    #[error("invalid Content-Length header")]
     Length,
-    #[error("not a chunk size")]
+    #[error("invalid chunk size")]
     ChunkSize,
 }
 
@@ -28,9 +28,9 @@ impl From<InvalidChunkSize> for AnswerError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) status: u16,
-    /// The length of the head itself.
+    /// Length of the status line and headers, in bytes.
     pub(crate) bytes: usize,
-    /// The server closes the connection behind this answer.
+    /// Whether the server will close the connection after this response.
     pub(crate) closes: bool,
     framing: Framing,
 }
@@ -43,7 +43,7 @@ enum Framing {
 }
 
 impl Head {
-    /// `None` until all of the head is there.
+    /// Parses the status line and headers. Returns `None` if they are incomplete.
     pub(crate) fn parse(received: &[u8]) -> Result<Option<Head>, AnswerError> {
         let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
         let mut response = httparse::Response::new(&mut headers);
@@ -85,12 +85,13 @@ impl Head {
         }))
     }
 
-    /// An answer before the answer, such as 100 Continue.
+    /// Returns `true` for an informational response, such as 100 Continue.
     pub(crate) fn is_interim(&self) -> bool {
         self.status < 200
     }
 
-    /// Takes the body from what came behind the head; `None` until all of it is there.
+    /// Removes the body from `received`, which holds the bytes after the headers. Returns `None` if
+    /// the body is incomplete.
     pub(crate) fn take_body(
         &self,
         received: &mut BytesMut,
@@ -105,7 +106,10 @@ impl Head {
     }
 }
 
-/// Looks at all chunks again whenever more came: answers are small and mostly come as a whole.
+/// Decodes a chunked body, or returns `None` if it is incomplete.
+///
+/// Every call starts again from the first chunk. This is cheap because responses are small and
+/// usually arrive in one read.
 fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, AnswerError> {
     let mut body = BytesMut::new();
     let mut rest: &[u8] = received;

@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// The body of an answer that comes byte by byte; `None` if it never was complete.
+/// Parses a response that arrives one byte at a time. Returns the body, or `None` if it is
+/// incomplete.
 fn body_of(text: &str) -> Option<String> {
     let text = text.as_bytes();
     let mut head: Option<Head> = None;
@@ -17,7 +18,7 @@ fn body_of(text: &str) -> Option<String> {
         }
         let is_last = index + 1 == text.len();
         if let Some(body) = head.and_then(|head| head.take_body(&mut received, false).unwrap()) {
-            assert!(is_last, "complete before its end");
+            assert!(is_last, "the body was complete before the last byte");
             assert!(received.is_empty());
             return Some(String::from_utf8(body.to_vec()).unwrap());
         }
@@ -84,7 +85,7 @@ fn nonsense_is_refused() {
         let mut received = BytesMut::from(chunk);
         assert!(head.take_body(&mut received, false).is_err(), "{chunk}");
     }
-    // A chunk as long as the address space is never complete; the connection bounds what is read.
+    // A huge chunk simply never completes. The connection enforces the limit on response size.
     let mut received = BytesMut::from("ffffffffffffffff\r\nx");
     assert!(head.take_body(&mut received, false).unwrap().is_none());
 }

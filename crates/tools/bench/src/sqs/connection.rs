@@ -1,8 +1,8 @@
-//! One keep-alive HTTP/1.1 connection with at most one request outstanding.
+//! A minimal keep-alive HTTP/1.1 connection with at most one request in flight.
 //!
-//! It writes requests from one buffer and reads answers into another, in the task that calls. A
-//! general client hands both to a task of its own and builds header maps: that costs as much again as
-//! the system calls, on the machine that is measured.
+//! All I/O happens in the calling task, with one buffer for requests and one for responses. A
+//! general-purpose client would use a separate task and build header maps. That overhead costs as
+//! much CPU as the system calls do, on the same machine that is being measured.
 
 use std::io;
 use std::io::Write as _;
@@ -15,23 +15,24 @@ use tokio_rustls::rustls::ClientConfig;
 
 use super::action::Action;
 use super::answer::{Answer, AnswerError, Head};
-use super::endpoint::Endpoint;
 use super::signature::Signer;
 use super::wire::Wire;
+use crate::endpoint::Endpoint;
 use crate::workload::Workload;
 
-/// Above every server's hold time and the wait of a long poll.
+/// The request timeout. It is longer than a long poll and than the time for which any server holds
+/// a request.
 const CALL_DEADLINE: Duration = Duration::from_secs(30);
 const ANSWER_BYTES_MAX: usize = 16 << 20;
 const READ_BYTES: usize = 16 << 10;
 const AGENT: &str = concat!("squorum-bench/", env!("CARGO_PKG_VERSION"));
 
-/// Where to connect to and how to sign, for all connections of a run.
+/// The endpoints and signing configuration that all connections of a run share.
 #[derive(Debug)]
 pub(crate) struct Client {
     pub(crate) endpoints: Vec<Endpoint>,
     pub(crate) signer: Option<Signer>,
-    /// Whom to trust; `None` if no endpoint is encrypted.
+    /// The TLS configuration, or `None` if no endpoint uses TLS.
     pub(crate) tls: Option<Arc<ClientConfig>>,
 }
 
@@ -45,7 +46,8 @@ impl Client {
     }
 }
 
-/// Why a call has no answer; its outcome is unknown unless there was no connection.
+/// A request that received no valid response. Its outcome is unknown unless the connection could
+/// not be established.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
     #[error("cannot connect to {authority}: {source}")]
@@ -55,13 +57,13 @@ pub(crate) enum CallError {
     },
     #[error("connection lost: {0}")]
     Lost(#[from] io::Error),
-    #[error("the server closed the connection instead of answering")]
+    #[error("the server closed the connection without responding")]
     Closed,
-    #[error("answer not understood: {0}")]
+    #[error("invalid response: {0}")]
     Answer(#[from] AnswerError),
-    #[error("answer of more than {ANSWER_BYTES_MAX} bytes")]
+    #[error("the response is larger than {ANSWER_BYTES_MAX} bytes")]
     TooLong,
-    #[error("no answer within {} s", CALL_DEADLINE.as_secs())]
+    #[error("request timed out after {} s", CALL_DEADLINE.as_secs())]
     Deadline,
 }
 
@@ -75,7 +77,7 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    /// `index` spreads connections over the endpoints.
+    /// Creates a connection, which is opened on first use. `index` selects its initial endpoint.
     pub(crate) fn new(client: Rc<Client>, index: u64) -> Connection {
         let endpoint = (index % client.endpoints.len() as u64) as usize;
         Connection {
@@ -91,7 +93,8 @@ impl Connection {
         self.client.endpoints.len()
     }
 
-    /// After an error the next call goes to the next endpoint.
+    /// Sends a request and returns the response. After an error, the connection switches to the
+    /// next endpoint.
     pub(crate) async fn call(&mut self, action: Action, body: &[u8]) -> Result<Answer, CallError> {
         let done = tokio::time::timeout(CALL_DEADLINE, self.exchange(action, body)).await;
         let answer = done.unwrap_or(Err(CallError::Deadline));
@@ -103,7 +106,7 @@ impl Connection {
     }
 
     async fn exchange(&mut self, action: Action, body: &[u8]) -> Result<Answer, CallError> {
-        // A server may close a connection that is idle.
+        // Reconnect if the server has closed the idle connection.
         let mut stream = match self.stream.take() {
             Some(stream) if stream.is_quiet() => stream,
             _ => self.connect().await?,

@@ -5,8 +5,10 @@ use serde_json::json;
 
 use super::action::Action;
 
-/// Bodies of deletes. Handles are written as they stood in the receive's answer, so they need no
-/// escaping.
+/// Builds the bodies of delete requests.
+///
+/// Receipt handles are copied verbatim from the JSON of the receive response, so they are already
+/// escaped.
 #[derive(Debug)]
 pub(crate) struct DeleteRequest {
     queue_url: String,
@@ -21,7 +23,8 @@ impl DeleteRequest {
         }
     }
 
-    /// DeleteMessage for one handle, DeleteMessageBatch for more; entries have their position as id.
+    /// Returns a `DeleteMessage` request for one handle, or a `DeleteMessageBatch` request for
+    /// several. The ID of each batch entry is its index.
     pub(crate) fn with_handles<'a>(
         &mut self,
         handles: impl ExactSizeIterator<Item = &'a Bytes>,

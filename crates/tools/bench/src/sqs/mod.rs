@@ -1,10 +1,9 @@
-//! The back end for SQS: AWS JSON 1.0 over HTTP/1.1, signed.
+//! The SQS backend, which sends signed AWS JSON 1.0 requests over HTTP/1.1.
 
 mod action;
 mod answer;
 mod connection;
 mod delete_request;
-mod endpoint;
 mod outcome;
 mod queue;
 mod receiver;
@@ -18,10 +17,8 @@ mod without_topic;
 use std::rc::Rc;
 
 use self::connection::{Client, Connection};
-pub(crate) use self::endpoint::Endpoint;
 use self::receiver::SqsReceiver;
 use self::send_request::SendRequest;
-pub(crate) use self::signature::Credentials;
 pub(crate) use self::topic::Topic;
 pub(crate) use self::without_topic::WithoutTopic;
 use crate::backend::{Backend, Outcome, Sender};

@@ -1,4 +1,4 @@
-//! What an answer says of a send or a delete.
+//! Converts the response to a send or delete request into an [`Outcome`].
 
 use serde::Deserialize;
 
@@ -26,7 +26,7 @@ struct FailedEntry<'a> {
 }
 
 impl Outcome {
-    /// Entries of a batch have their position as id.
+    /// Classifies a response. The ID of each batch entry must be its index in the batch.
     pub(crate) fn of(answer: Result<Answer, CallError>, action: &str) -> Outcome {
         let answer = match answer {
             Ok(answer) => answer,
@@ -71,7 +71,7 @@ impl Outcome {
             return Outcome::Done;
         };
         let reason = format!(
-            "{action}: {} entries failed, the first with {}",
+            "{action}: {} entries failed; the first error was {}",
             answer.failed.len(),
             first.code
         );
@@ -89,7 +89,7 @@ impl Outcome {
     }
 }
 
-/// An error with those causes that it does not name itself.
+/// Formats an error and its sources, omitting any source that the message already ends with.
 pub(crate) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
@@ -103,7 +103,7 @@ pub(crate) fn chain(error: &dyn std::error::Error) -> String {
     text
 }
 
-/// Says what a server refused with, cut to a line.
+/// Formats an error response as a single line, truncating the body.
 pub(crate) fn rejection(action: &str, answer: &Answer) -> String {
     const CHARACTERS_MAX: usize = 300;
     let body = String::from_utf8_lossy(&answer.body);
@@ -147,7 +147,7 @@ mod tests {
             {"Id":"1","SenderFault":true,"Code":"InvalidMessageContents"},
             {"Id":"3","SenderFault":false,"Code":"InternalError","Message":"later"}]}"#;
         let Outcome::Partial { failed, reason } = outcome(200, body) else {
-            panic!("not partial");
+            panic!("expected a partial failure");
         };
         let found: Vec<_> = failed
             .iter()
@@ -156,7 +156,7 @@ mod tests {
         assert_eq!(found, [(1, true), (3, false)]);
         assert_eq!(
             reason,
-            "send: 2 entries failed, the first with InvalidMessageContents"
+            "send: 2 entries failed; the first error was InvalidMessageContents"
         );
         let strange = r#"{"Failed":[{"Id":"x","SenderFault":true}]}"#;
         assert!(matches!(outcome(200, strange), Outcome::Unknown { .. }));

@@ -1,4 +1,4 @@
-//! The queue that a run uses: found, or made, or made for the run and deleted after it.
+//! Looks up, creates and deletes the queue that a run uses.
 
 use serde::Deserialize;
 use serde_json::json;
@@ -15,7 +15,7 @@ struct UrlAnswer {
     queue_url: String,
 }
 
-/// The queue's URL.
+/// Returns the URL of the queue, creating the queue if necessary.
 pub(super) async fn open(
     connection: &mut Connection,
     workload: &Workload,
@@ -24,7 +24,8 @@ pub(super) async fn open(
     if workload.has_own_queue() {
         return create(connection, workload, name).await;
     }
-    // A queue that is there may have attributes that a creation would contradict.
+    // Look the queue up first, because `CreateQueue` fails if an existing queue has different
+    // attributes.
     let body = json!({ "QueueName": name });
     match call(connection, Action::GetQueueUrl, body).await? {
         Ok(body) => parse_url(Action::GetQueueUrl, &body),
@@ -62,7 +63,9 @@ async fn create(
     parse_url(Action::CreateQueue, &body)
 }
 
-/// The body of an answer of 200, or what was answered instead. Every endpoint is tried once.
+/// Sends a request, trying each endpoint once until one responds.
+///
+/// The inner result holds the body of a successful response or a description of an error response.
 pub(super) async fn call(
     connection: &mut Connection,
     action: Action,
@@ -74,7 +77,7 @@ pub(super) async fn call(
         tries -= 1;
         match connection.call(action, body.as_bytes()).await {
             Ok(answer) if answer.status == 200 => return Ok(Ok(answer.body.to_vec())),
-            Ok(answer) => return Ok(Err(rejection("refused", &answer))),
+            Ok(answer) => return Ok(Err(rejection("request rejected", &answer))),
             Err(_) if tries > 0 => continue,
             Err(error) => return Err(failed(action, chain(&error))),
         }
@@ -83,7 +86,7 @@ pub(super) async fn call(
 
 fn parse_url(action: Action, body: &[u8]) -> Result<String, Error> {
     let answer: Result<UrlAnswer, _> = serde_json::from_slice(body);
-    let answer = answer.map_err(|error| failed(action, format!("not understood: {error}")))?;
+    let answer = answer.map_err(|error| failed(action, format!("invalid response: {error}")))?;
     Ok(answer.queue_url)
 }
 

@@ -34,7 +34,7 @@ impl SqsReceiver {
 }
 
 impl Receiver for SqsReceiver {
-    /// As it stood in the answer, escapes included.
+    /// The receipt handle as it appears in the response, including JSON escapes.
     type Handle = Bytes;
 
     async fn receive(&mut self, mut each: impl FnMut(Bytes, &[u8])) -> Result<(), String> {
@@ -50,7 +50,8 @@ impl Receiver for SqsReceiver {
             (b"Body", Some(body)) => bodies.push(answer.slice_ref(body)),
             _ => (),
         });
-        // The n-th handle and the n-th body are the n-th message's, whatever the order of members.
+        // Each message has exactly one handle and one body, so they can be paired by index
+        // regardless of the order of the JSON members.
         for (handle, body) in handles.into_iter().zip(bodies) {
             each(handle, &body);
         }

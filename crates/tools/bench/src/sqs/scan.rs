@@ -1,10 +1,13 @@
-//! Finds string members in JSON without parsing it: strings are skipped as a whole, so nothing in a
-//! message's body can be taken for a member.
+//! Finds object members in JSON without fully parsing it.
+//!
+//! Strings are skipped as a unit, so text inside a message body is never mistaken for a member.
 
 use memchr::memchr2;
 
-/// Calls `found(key, value)` for every member of every object, in order of appearance. Values are
-/// as they stand between the quotes, escapes included; `None` for what is not a string.
+/// Calls `found(key, value)` for every member of every object, in document order.
+///
+/// A string value is passed without its quotes and without unescaping. Any other value is passed as
+/// `None`.
 pub(crate) fn for_each_member<'a>(
     json: &'a [u8],
     mut found: impl FnMut(&'a [u8], Option<&'a [u8]>),
@@ -30,7 +33,7 @@ pub(crate) fn for_each_member<'a>(
     }
 }
 
-/// The next string at or after `from`, and the position behind its closing quote.
+/// Returns the next string at or after `from`, and the position after its closing quote.
 fn next_string(json: &[u8], from: usize) -> Option<(&[u8], usize)> {
     let start = from + memchr::memchr(b'"', json.get(from..)?)? + 1;
     let mut at = start;

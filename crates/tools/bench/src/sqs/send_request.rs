@@ -8,7 +8,8 @@ use crate::tag::{FILLER, TAG_BYTES, Tag, write_decimal, write_hex};
 const GROUP_ID_BYTES: usize = 8;
 const DEDUPLICATION_ID_BYTES: usize = 8 + 16;
 
-/// Bodies of sends: built once for a number of messages, then patched in place.
+/// Builds the bodies of send requests. A body is built once for a given number of messages and then
+/// patched in place.
 #[derive(Debug)]
 pub(crate) struct SendRequest {
     queue_url: String,
@@ -22,12 +23,13 @@ pub(crate) struct SendRequest {
 #[derive(Clone, Copy, Debug)]
 struct EntryPositions {
     tag: usize,
-    /// Positions of group id and deduplication id; `None` in a standard queue.
+    /// The offsets of the group ID and the deduplication ID, or `None` for a standard queue.
     fifo: Option<(usize, usize)>,
 }
 
 impl SendRequest {
-    /// A run with batches of one sends no batches; others send what is left of one as a batch too.
+    /// Creates a builder that uses `SendMessage` if `batch` is 1. Otherwise it always uses
+    /// `SendMessageBatch`, even for a single remaining message.
     pub(crate) fn new(queue_url: &str, batch: u64, size: usize, is_fifo: bool) -> SendRequest {
         SendRequest {
             queue_url: json!(queue_url).to_string(),
@@ -47,7 +49,8 @@ impl SendRequest {
         }
     }
 
-    /// Action and body for these messages; entries have their position as id.
+    /// Returns the action and the body for sending these messages. The ID of each batch entry is
+    /// its index.
     pub(crate) fn with_tags(&mut self, tags: &[Tag]) -> (Action, &[u8]) {
         if self.entries.len() != tags.len() {
             self.build(tags.len());
@@ -65,7 +68,10 @@ impl SendRequest {
     }
 
     fn build(&mut self, messages: usize) {
-        assert!(self.is_batch || messages == 1, "one message or a batch");
+        assert!(
+            self.is_batch || messages == 1,
+            "SendMessage takes exactly one message"
+        );
         self.body.clear();
         self.entries.clear();
         write!(self.body, "{{\"QueueUrl\":{}", self.queue_url)
@@ -86,7 +92,7 @@ impl SendRequest {
         self.body.push(b'}');
     }
 
-    /// Writes a message's members and notes where its variable parts are.
+    /// Appends the members of one message and records the offsets of the parts that change.
     fn write_message(&mut self) {
         let body = &mut self.body;
         body.extend_from_slice(b",\"MessageBody\":\"");

@@ -1,37 +1,21 @@
-//! Signature Version 4 over the headers that an SDK signs for SQS, made for many requests: the key
-//! is derived once a day, the date once a second, the rest for every request. General signers take any request
-//! apart, which costs several times as much.
+//! An AWS Signature Version 4 signer that is optimized for large numbers of similar requests.
+//!
+//! It signs the same headers as the AWS SDKs do for SQS. The signing key is derived once per day
+//! and the date is formatted once per second. A general-purpose signer has to canonicalize
+//! arbitrary requests, which is several times slower.
 
 use std::cell::RefCell;
-use std::fmt;
 use std::io::Write as _;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use squorum_sigv4::{AmzDate, SigningKey, sha256_hex};
 
 use super::action::Action;
-use super::endpoint::Endpoint;
+use crate::credentials::Credentials;
+use crate::endpoint::Endpoint;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 const DAY_CHARACTERS: usize = 8;
-
-#[derive(Clone)]
-pub(crate) struct Credentials {
-    pub(crate) access_key_id: String,
-    pub(crate) secret_access_key: String,
-    pub(crate) session_token: Option<String>,
-    pub(crate) region: String,
-}
-
-impl fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (id, region) = (&self.access_key_id, &self.region);
-        write!(
-            f,
-            "Credentials {{ access_key_id: {id}, region: {region}, .. }}"
-        )
-    }
-}
 
 #[derive(Debug)]
 pub(crate) struct Signer {
@@ -39,13 +23,13 @@ pub(crate) struct Signer {
     moment: RefCell<Option<Moment>>,
 }
 
-/// What stays the same for a second.
+/// Signing inputs that are cached for one second.
 #[derive(Debug)]
 struct Moment {
     signed_at: AmzDate,
     service: &'static str,
     date: String,
-    /// `day/region/service/aws4_request`.
+    /// The credential scope, `day/region/service/aws4_request`.
     scope: String,
     key: SigningKey,
 }
@@ -58,7 +42,8 @@ impl Signer {
         }
     }
 
-    /// Adds the headers that a signature consists of; credentials were checked to be printable.
+    /// Appends the signature headers to `head`. The credentials must already have been validated as
+    /// printable ASCII.
     pub(crate) fn write_headers(
         &self,
         head: &mut Vec<u8>,

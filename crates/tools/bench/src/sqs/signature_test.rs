@@ -85,9 +85,9 @@ fn every_request_is_signed_as_the_sdk_does_across_seconds_and_days() {
     }
 }
 
-/// Prints what signing costs, ours and the general signer's: `-- --ignored --nocapture`.
+/// Compares the speed of this signer with the AWS SDK's. Run it with `-- --ignored --nocapture`.
 #[test]
-#[ignore = "a measurement"]
+#[ignore = "benchmark"]
 fn cost_of_a_signature() {
     let endpoint = Endpoint::parse("http://localhost:9324").unwrap();
     let signer = Signer::new(credentials(None));
@@ -112,7 +112,7 @@ fn cost_of_a_signature() {
         ));
     }
     println!(
-        "ours {ours:?}, general signer {:?}",
+        "this signer: {ours:?}, AWS SDK signer: {:?}",
         started.elapsed() / rounds
     );
 }

@@ -1,4 +1,4 @@
-//! The back end for `--fan-out`: a topic and its queues, made for one run.
+//! The backend for `--fan-out`, which publishes to a temporary topic with subscribed queues.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -18,7 +18,8 @@ pub(crate) struct Topic {
     client: Rc<Client>,
     arn: String,
     queue_urls: Vec<String>,
-    /// Publishes that were answered with 200: each queue has to hold so many.
+    /// Number of successful publishes. Every queue must contain at least this many messages at the
+    /// end.
     published: Rc<Cell<u64>>,
 }
 
@@ -76,7 +77,9 @@ impl Backend for Topic {
     }
 
     async fn receiver(&self, _: &Workload, _: u64) -> Result<SqsReceiver, Error> {
-        Err(Error::Argument("--fan-out is for the mode send".to_owned()))
+        Err(Error::Argument(
+            "--fan-out can only be used in send mode".to_owned(),
+        ))
     }
 
     async fn delete_queue(self) -> Result<(), Error> {
@@ -92,7 +95,10 @@ impl Backend for Topic {
             published if fewest >= published => Ok(()),
             published => Err(failed(
                 Action::Sns("Publish"),
-                format!("a queue has {fewest} of {published} messages"),
+                format!(
+                    "a subscribed queue contains only {fewest} of the {published} published \
+                     messages"
+                ),
             )),
         }
     }

@@ -1,4 +1,4 @@
-//! The bytes of a connection, encrypted or not.
+//! A TCP stream with optional TLS.
 
 use std::io;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use super::endpoint::Endpoint;
+use crate::endpoint::Endpoint;
 
 #[derive(Debug)]
 pub(crate) enum Wire {
@@ -20,7 +20,7 @@ pub(crate) enum Wire {
 }
 
 impl Wire {
-    /// `tls` is there if any endpoint is encrypted.
+    /// Connects to `endpoint`. `tls` must be provided if the endpoint uses TLS.
     pub(crate) async fn connect(
         endpoint: &Endpoint,
         tls: Option<&Arc<ClientConfig>>,
@@ -47,7 +47,7 @@ impl Wire {
         }
     }
 
-    /// 0 at the end of the stream.
+    /// Reads into `received` and returns the number of bytes read, or 0 at the end of the stream.
     pub(crate) async fn read(&mut self, received: &mut BytesMut) -> io::Result<usize> {
         match self {
             Wire::Plain(stream) => stream.read_buf(received).await,
@@ -55,8 +55,8 @@ impl Wire {
         }
     }
 
-    /// Whether nothing came since the last answer, such as the end of the stream; tokio knows without a system
-    /// call.
+    /// Returns `true` if neither data nor an end of stream has arrived since the last response.
+    /// Tokio tracks readiness, so this normally needs no system call.
     pub(crate) fn is_quiet(&self) -> bool {
         let stream = match self {
             Wire::Plain(stream) => stream,

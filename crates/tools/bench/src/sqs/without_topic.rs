@@ -1,4 +1,5 @@
-//! The back end for `--fan-out` with `--without-topic`: a producer sends to each queue itself.
+//! The backend for `--fan-out --without-topic`, in which each producer sends to every queue
+//! directly.
 
 use std::rc::Rc;
 
@@ -39,7 +40,9 @@ impl Backend for WithoutTopic {
     }
 
     async fn receiver(&self, _: &Workload, _: u64) -> Result<SqsReceiver, Error> {
-        Err(Error::Argument("--fan-out is for the mode send".to_owned()))
+        Err(Error::Argument(
+            "--fan-out can only be used in send mode".to_owned(),
+        ))
     }
 
     async fn delete_queue(self) -> Result<(), Error> {

@@ -21,7 +21,10 @@ fn a_good_server_passes_in_every_mode() {
             assert_eq!((report.received, report.deleted), (consumed, consumed));
             assert_eq!(report.lost, (mode != "send").then_some(0));
             assert_eq!(report.end_to_end_ms.is_some(), mode != "send");
-            assert!(fake.queue_names().is_empty(), "the queue goes with the run");
+            assert!(
+                fake.queue_names().is_empty(),
+                "the temporary queue should be deleted"
+            );
         }
     }
 }
@@ -36,7 +39,10 @@ fn a_run_by_time_waits_for_what_is_outstanding() {
         report.sent > 0 && report.deleted == report.sent,
         "{report:?}"
     );
-    assert!(report.messages < report.sent, "the warm-up does not count");
+    assert!(
+        report.messages < report.sent,
+        "messages sent during the warm-up should not be counted"
+    );
 }
 
 #[test]
@@ -57,7 +63,7 @@ fn a_named_queue_is_kept_and_drained_by_another_run() {
         assert_eq!(
             (report.deleted, report.duplicates),
             (600, 0),
-            "two runs are told apart"
+            "messages from different runs are not duplicates"
         );
         assert!(report.passed(), "{report:?}");
     }
@@ -76,7 +82,7 @@ fn a_drain_misses_what_it_was_told_to_expect() {
     assert_eq!(
         (report.lost, report.passed()),
         (None, true),
-        "nothing was expected"
+        "no message count was given"
     );
 }
 

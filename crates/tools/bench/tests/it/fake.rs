@@ -1,4 +1,4 @@
-//! An SQS server in memory, small and slow, that breaks its promises where a test says so.
+//! A simple in-memory SQS server with fault injection.
 
 use std::convert::Infallible;
 use std::net::{SocketAddr, TcpListener};
@@ -24,32 +24,34 @@ mod signature_check;
 pub(crate) const SECRET: &str = "bench";
 const POLL: Duration = Duration::from_millis(2);
 
-/// What the server does wrong: each at every n-th opportunity, 0 for never.
+/// The faults to inject. A numeric value `n` triggers the fault on every `n`th opportunity, and 0
+/// disables it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Faults {
-    /// Acknowledges a send and forgets the message.
+    /// Acknowledges a send but discards the message.
     pub(crate) lose: u64,
-    /// Delivers a message again although it was deleted.
+    /// Delivers a message again after it was deleted.
     pub(crate) revive: u64,
-    /// Delivers a message twice at once, without waiting for the visibility timeout.
+    /// Delivers a message a second time before its visibility timeout expires.
     pub(crate) double: u64,
-    /// Lets a message overtake the one before it.
+    /// Swaps two consecutive messages.
     pub(crate) overtake: u64,
-    /// Changes a body.
+    /// Corrupts a message body.
     pub(crate) damage: u64,
-    /// Fails one entry of a batch, of sends and of deletes.
+    /// Fails one entry of a send or delete batch.
     pub(crate) fail_entry: u64,
-    /// Does what it was asked and hangs up instead of answering.
+    /// Executes the request but closes the connection without responding.
     pub(crate) hang_up: u64,
-    /// Answers 503 and does nothing.
+    /// Returns 503 without executing the request.
     pub(crate) refuse: u64,
-    /// Answers 400 to sends.
+    /// Returns 400 for every send.
     pub(crate) reject_sends: bool,
-    /// Takes no calls from this long after the first send on, for so long.
+    /// Stalls all requests. The values are the delay after the first send and the length of the
+    /// stall.
     pub(crate) stall: Option<(Duration, Duration)>,
 }
 
-/// Counts opportunities.
+/// Counts the opportunities for a fault and decides when to inject it.
 #[derive(Debug, Default)]
 pub(crate) struct Turn {
     count: u64,
@@ -71,7 +73,7 @@ struct State {
     first_send: Option<Instant>,
 }
 
-/// Ends with the process.
+/// A handle to a fake server, which runs until the test process exits.
 #[derive(Debug)]
 pub(crate) struct Fake {
     address: SocketAddr,
@@ -188,7 +190,7 @@ impl Server {
         })
     }
 
-    /// A receive waits for messages as long as it says.
+    /// Executes an action. A receive waits up to `WaitTimeSeconds` for messages.
     async fn perform(&self, action: &str, body: &Value) -> Result<Value, &'static str> {
         let wait_seconds = body["WaitTimeSeconds"].as_u64().unwrap_or(0);
         let deadline = Instant::now() + Duration::from_secs(wait_seconds);

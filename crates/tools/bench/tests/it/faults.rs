@@ -26,7 +26,7 @@ fn messages_that_come_after_their_delete_are_caught() {
             revive,
             ..Faults::default()
         });
-        // What comes back late can miss the end of a run, but not all of it.
+        // The last duplicates may arrive after the run has ended, but at least one arrives in time.
         let report = bench(&fake, line);
         assert!((1..=4).contains(&report.duplicates), "{report:?}");
         assert_eq!((report.lost, report.passed()), (Some(0), false));

@@ -1,4 +1,5 @@
-//! The load test against a server that loses, doubles, reorders and stalls on purpose.
+//! Tests the benchmark against a fake server that loses, duplicates and reorders messages and
+//! stalls requests.
 
 #![allow(clippy::unwrap_used)]
 
@@ -25,7 +26,7 @@ fn arguments(line: &str) -> Arguments {
     Cli::parse_from(words).arguments
 }
 
-/// Runs `squorum bench` with these words against the fake.
+/// Runs `squorum bench` against the fake server with the arguments in `line`.
 fn try_bench(fake: &Fake, line: &str) -> Result<Vec<Report>, Error> {
     let mut arguments = arguments(&format!("{line} --json"));
     let given = std::mem::take(&mut arguments.endpoints);

@@ -8,13 +8,13 @@ fn a_fixed_rate_is_kept() {
     let fake = Fake::start(Faults::default());
     let line = "send --rate 200 --batch 2 --duration 2s --warm-up 0s --connections 4";
     let report = bench(&fake, line);
-    // Never faster; on a machine that cannot keep up, slower.
+    // The rate must never be exceeded, but an overloaded machine may fall short of it.
     assert!(report.messages <= 404, "{report:?}");
     assert!(report.messages > 0);
 }
 
-/// Every call that was due while the server stalled counts with the time that it waited, not only
-/// the few that were under way: 100 of 400 calls were due in a stall of half a second.
+/// A stall must add to the latency of every request that was scheduled during it, not only of the
+/// requests in flight. In this test, 100 of 400 requests are due during a half-second stall.
 #[test]
 fn a_stall_is_charged_for_every_call_that_it_kept_waiting() {
     let stall = Some((Duration::from_millis(500), Duration::from_millis(500)));

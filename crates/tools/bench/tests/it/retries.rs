@@ -36,8 +36,9 @@ fn refused_calls_are_repeated_without_doubles() {
     assert_eq!(report.deleted, MESSAGES);
 }
 
-/// The server did what it was asked, and nobody heard: a standard queue then holds a message twice,
-/// a FIFO queue does not, and what was received into the void comes back after its visibility timeout.
+/// The server executes requests but the responses are lost. A retried send then creates a duplicate
+/// in a standard queue but not in a FIFO queue. Messages from a lost receive response reappear
+/// after their visibility timeout.
 #[test]
 fn lost_answers_are_not_blamed_on_the_server() {
     let hang_up = 9;

@@ -3,7 +3,7 @@ use squorum_bench::Error;
 use crate::fake::{Fake, Faults};
 use crate::{bench, try_bench};
 
-/// The fake checks every request with the SDK's own signer.
+/// The fake server verifies every request with the AWS SDK's signer.
 #[test]
 fn signed_requests_are_accepted_with_and_without_a_session_token() {
     let fake = Fake::start(Faults::default());

@@ -15,13 +15,14 @@ pub(crate) struct Publisher {
 }
 
 impl Sender for Publisher {
-    /// A batch is so many publishes, all awaited.
+    /// Publishes each message separately and waits for all acknowledgements.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let bodies = tags.iter().map(|tag| tag.body(self.size).into());
         let publishes = bodies.map(|body| self.client.request(self.subject.clone(), body));
         for answer in join_all(publishes).await {
             match answer.map(|answer| answer.payload) {
-                // An acknowledgement is `{"stream":…, "seq":…}`, a refusal `{"error":…}`.
+                // An acknowledgement has the form `{"stream":…, "seq":…}`, and an error has the
+                // form `{"error":…}`.
                 Ok(payload) if payload.starts_with(b"{\"stream\"") => {}
                 failure => {
                     let reason = format!("publish: {failure:?}");
@@ -35,7 +36,8 @@ impl Sender for Publisher {
 
 pub(crate) struct Fetcher {
     client: Client,
-    /// One subscription for all fetches: nothing is subscribed and unsubscribed in between.
+    /// The subscription on which all fetches receive messages. Reusing it avoids subscribing once
+    /// per fetch.
     inbox: Subscriber,
     inbox_subject: Subject,
     subject: Subject,
@@ -46,8 +48,8 @@ pub(crate) struct Fetcher {
 impl Fetcher {
     pub(super) async fn new(client: Client, subject: Subject, batch: u64) -> Result<Self, Error> {
         let inbox_subject = Subject::from(client.new_inbox());
-        // With both, the server answers with what is there, and waits only when nothing is: what
-        // WaitTimeSeconds does in SQS.
+        // With both `no_wait` and `expires`, the server returns the available messages immediately
+        // and waits only if there are none. This matches `WaitTimeSeconds` in SQS.
         let request = json!({"batch": batch, "no_wait": true, "expires": WAIT.as_nanos() as u64});
         Ok(Fetcher {
             inbox: in_time("subscribe", client.subscribe(inbox_subject.clone())).await?,
@@ -61,7 +63,7 @@ impl Fetcher {
 }
 
 impl Receiver for Fetcher {
-    /// Where the message is acknowledged.
+    /// The subject to which the acknowledgement is sent.
     type Handle = Subject;
 
     async fn receive(&mut self, mut each: impl FnMut(Subject, &[u8])) -> Result<(), String> {
@@ -73,7 +75,7 @@ impl Receiver for Fetcher {
         let deadline = Instant::now() + TIMEOUT;
         for _ in 0..self.batch {
             let message = timeout_at(deadline, self.inbox.next()).await;
-            let message = message.ok().flatten().ok_or("fetch: no answer")?;
+            let message = message.ok().flatten().ok_or("fetch: timed out")?;
             match (message.status, message.reply) {
                 (None, Some(reply)) => each(reply, &message.payload),
                 (Some(StatusCode::TIMEOUT | StatusCode::NOT_FOUND), _) => break,
@@ -83,7 +85,7 @@ impl Receiver for Fetcher {
         Ok(())
     }
 
-    /// Awaits the server's answer to each acknowledgement.
+    /// Acknowledges each message and waits for the server to confirm.
     async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a Subject>) -> Outcome {
         let requests = handles.map(|reply| self.client.request(reply.clone(), "+ACK".into()));
         match join_all(requests).await.into_iter().find_map(Result::err) {

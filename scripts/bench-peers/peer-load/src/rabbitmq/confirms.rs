@@ -5,12 +5,12 @@ use amqprs::{Ack, BasicProperties, Cancel, CloseChannel, Nack, Return};
 use async_trait::async_trait;
 use tokio::sync::mpsc;
 
-/// Passes on what the server says of publishes: an acknowledgement, or why there is none.
+/// Forwards publisher confirms and publish errors from the server to the publisher.
 pub(super) struct Confirms(pub(super) mpsc::Sender<Result<Ack, String>>);
 
 impl Confirms {
     async fn pass_on(&self, confirm: Result<Ack, String>) {
-        // The publisher may have ended.
+        // Ignore the error if the publisher has already stopped.
         let _ = self.0.send(confirm).await;
     }
 }
@@ -22,7 +22,7 @@ impl ChannelCallback for Confirms {
     }
 
     async fn publish_nack(&mut self, _: &Channel, _: Nack) {
-        self.pass_on(Err("refused".to_owned())).await;
+        self.pass_on(Err("rejected by the server".to_owned())).await;
     }
 
     async fn publish_return(&mut self, _: &Channel, why: Return, _: BasicProperties, _: Vec<u8>) {

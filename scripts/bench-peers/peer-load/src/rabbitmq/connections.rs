@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use super::confirms::Confirms;
 use crate::servers::{Servers, WAIT, in_time};
 
-/// A connection with one channel.
+/// An AMQP connection with a single channel.
 pub(super) struct Link {
     pub(super) channel: Channel,
     _connection: Connection,
@@ -20,7 +20,7 @@ pub(super) struct Link {
 impl Link {
     pub(super) async fn open(servers: &Servers, number: u64) -> Result<Link, Error> {
         let (host, port) = servers.of_connection(number);
-        // The user that a fresh server has for its own machine.
+        // A new RabbitMQ server accepts this default user on local connections.
         let arguments = OpenConnectionArguments::new(host, *port, "guest", "guest");
         let connection = in_time("connect", Connection::open(&arguments)).await?;
         Ok(Link {
@@ -35,7 +35,8 @@ pub(crate) struct Publisher {
     confirms: mpsc::Receiver<Result<Ack, String>>,
     arguments: BasicPublishArguments,
     size: usize,
-    /// The server numbers a channel's publishes from 1.
+    /// The delivery tag of the last publish. The server numbers the publishes on a channel starting
+    /// at 1.
     published: u64,
 }
 
@@ -78,7 +79,7 @@ impl Publisher {
 }
 
 impl Sender for Publisher {
-    /// A batch is so many publishes, all confirmed.
+    /// Publishes each message separately and waits for all confirms.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         outcome(in_time("publish", self.publish(tags)).await)
     }
@@ -86,7 +87,7 @@ impl Sender for Publisher {
 
 pub(crate) struct Consumer {
     link: Link,
-    /// The server pushes no more than a batch before it has acknowledgements.
+    /// The messages that the server has pushed. At most one batch is unacknowledged at any time.
     deliveries: mpsc::UnboundedReceiver<ConsumerMessage>,
     batch: usize,
 }
@@ -122,7 +123,7 @@ impl Receiver for Consumer {
         Ok(())
     }
 
-    /// One acknowledgement covers all. AMQP has no answer to it.
+    /// Acknowledges all messages with one cumulative acknowledgement, which AMQP does not confirm.
     async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a u64>) -> Outcome {
         let Some(last) = handles.last() else {
             return Outcome::Done;

@@ -1,4 +1,4 @@
-//! A quorum queue with a replica on each server.
+//! The RabbitMQ backend, which uses a quorum queue with a replica on every server.
 
 mod confirms;
 mod connections;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Faults, Turn};
 
-/// All queues: what the actions do to them.
+/// The queues of the fake server and the actions that operate on them.
 #[derive(Debug)]
 pub(crate) struct Queues {
     faults: Faults,
@@ -141,7 +141,7 @@ impl Queue {
         answer
     }
 
-    /// In order; a group with a message in flight waits.
+    /// Returns messages in order, skipping groups that have a message in flight.
     fn receive(&mut self, faults: &Faults, turns: &mut Turns, body: &Value) -> Value {
         let max = body["MaxNumberOfMessages"].as_u64().unwrap() as usize;
         let timeout = Duration::from_secs(body["VisibilityTimeout"].as_u64().unwrap());

@@ -1,4 +1,4 @@
-//! Checks a request's signature with the SDK's own signer.
+//! Verifies request signatures with the AWS SDK's signer.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -8,12 +8,12 @@ use http::request::Parts;
 
 use super::SECRET;
 
-/// A signature of this second or of the few before, as a server allows for slow clients.
+/// Maximum age of a signature in seconds, to allow for slow clients.
 const SECONDS: u64 = 5;
 
 pub(crate) fn check(head: &Parts, body: &[u8]) -> Result<(), String> {
     let Some(given) = head.headers.get("authorization") else {
-        return Err("not signed".to_owned());
+        return Err("the request is not signed".to_owned());
     };
     let given = given.to_str().unwrap();
     let date = head.headers["x-amz-date"].to_str().unwrap();
@@ -28,7 +28,7 @@ pub(crate) fn check(head: &Parts, body: &[u8]) -> Result<(), String> {
             return Ok(());
         }
     }
-    Err(format!("wrong signature {given} of {date}"))
+    Err(format!("invalid signature {given} for date {date}"))
 }
 
 fn expected(head: &Parts, body: &[u8], given: &str, time: SystemTime) -> (String, String) {

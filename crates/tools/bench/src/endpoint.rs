@@ -1,10 +1,10 @@
-/// Where requests go, from a URL.
+/// A parsed endpoint URL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Endpoint {
     pub(crate) is_encrypted: bool,
-    /// `host:port` to connect to; a name with several addresses is tried address by address.
+    /// The `host:port` to connect to. If the host has several addresses, they are tried in order.
     pub(crate) authority: String,
-    /// As the URL says it: without the port when that is the default.
+    /// The value of the `Host` header. It includes the port only if the URL does.
     pub(crate) host: String,
     pub(crate) path: String,
 }
@@ -16,7 +16,7 @@ impl Endpoint {
             Some(("https", rest)) => (true, rest),
             _ => {
                 return Err(format!(
-                    "endpoint {url} must begin with http:// or https://"
+                    "invalid endpoint {url}: the URL must start with http:// or https://"
                 ));
             }
         };
@@ -26,10 +26,14 @@ impl Endpoint {
             .is_some_and(|(_, port)| !port.ends_with(']'));
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte);
         if host.is_empty() || !host.bytes().all(is_plain) {
-            return Err(format!("endpoint {url} has no valid host"));
+            return Err(format!(
+                "invalid endpoint {url}: the host is missing or contains unsupported characters"
+            ));
         }
         if !path.bytes().all(|byte| is_plain(byte) || byte == b'/') {
-            return Err(format!("endpoint {url} has a path that is not plain"));
+            return Err(format!(
+                "invalid endpoint {url}: the path contains unsupported characters"
+            ));
         }
         let path = format!("/{path}");
         Ok(Endpoint {
@@ -44,7 +48,7 @@ impl Endpoint {
         })
     }
 
-    /// The name that the server's certificate has to have.
+    /// Returns the host name against which the server's certificate is verified.
     pub(crate) fn name(&self) -> &str {
         let (name, _) = self.authority.rsplit_once(':').unwrap_or_default();
         name.trim_matches(['[', ']'])
