@@ -13,12 +13,12 @@ use squorum_types::Region;
 use crate::configuration::Configuration;
 use crate::output;
 
-const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Time after which systemd is notified even if the node is still waiting for other nodes.
 ///
 /// A deployment tool may start the next node only after this service has started, which would
 /// otherwise deadlock.
-const PATIENCE: Duration = Duration::from_secs(5);
+const NOTIFY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Banner {
@@ -47,20 +47,20 @@ impl Banner {
             let health = state.health();
             if let Some(running) = state.running().filter(|_| health.ready) {
                 let access = running.node.access();
-                output::greet(&self.text(running.server.local_address(), access));
-                tell_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
+                output::print(&self.text(running.server.local_address(), access));
+                notify_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
                 return;
             }
-            if waited == PATIENCE {
+            if waited == NOTIFY_TIMEOUT {
                 let reason = health.reason.unwrap_or_default();
                 tracing::info!(reason, "the node is not ready yet");
                 let status = format!("waiting: {reason}");
-                tell_systemd(&[NotifyState::Ready, NotifyState::Status(&status)]);
+                notify_systemd(&[NotifyState::Ready, NotifyState::Status(&status)]);
             }
             if !state.is_opening() {
-                waited += LOOK_INTERVAL;
+                waited += POLL_INTERVAL;
             }
-            tokio::time::sleep(LOOK_INTERVAL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -93,7 +93,7 @@ impl Banner {
 }
 
 /// Sends a status notification to systemd. Does nothing if the process is not a systemd service.
-pub(crate) fn tell_systemd(states: &[NotifyState<'_>]) {
+pub(crate) fn notify_systemd(states: &[NotifyState<'_>]) {
     if let Err(error) = sd_notify::notify(states) {
         tracing::warn!(%error, "could not send a status notification to systemd");
     }
@@ -102,8 +102,8 @@ pub(crate) fn tell_systemd(states: &[NotifyState<'_>]) {
 /// Returns the URL at which a client on this machine can reach `address`.
 fn url(scheme: &str, address: SocketAddr) -> String {
     let ip = address.ip();
-    let is_of_localhost = SocketAddr::from(([127, 0, 0, 1], 0)).ip() == ip;
-    match ip.is_unspecified() || is_of_localhost {
+    let is_localhost = SocketAddr::from(([127, 0, 0, 1], 0)).ip() == ip;
+    match ip.is_unspecified() || is_localhost {
         true => format!("{scheme}://localhost:{}", address.port()),
         false => format!("{scheme}://{address}"),
     }
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_lead_to_the_node() {
+    fn urls_are_reachable_from_this_machine() {
         for (address, expected) in [
             ("127.0.0.1:9324", "http://localhost:9324"),
             ("0.0.0.0:9324", "http://localhost:9324"),

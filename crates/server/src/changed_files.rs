@@ -27,7 +27,7 @@ type Stamp = Option<(u64, u64, u64, i64, i64)>;
 /// certificate reaches its start date, or a directory becomes readable. `report` is not called
 /// again while the same files fail with the same error. If `may_be_transient` returns true for an
 /// error, it is reported only if it persists for a few seconds.
-pub(crate) fn follow<E: Display + 'static>(
+pub(crate) fn watch<E: Display + 'static>(
     files: Vec<PathBuf>,
     reload: impl Fn() -> Result<(), E> + Send + 'static,
     may_be_transient: fn(&E) -> bool,

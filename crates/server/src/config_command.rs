@@ -43,7 +43,7 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
                 matches.subcommand().map(|(_, inner)| inner)
             });
             let matches = inner.last().unwrap_or(matches);
-            settings(*arguments, matches).map(|settings| rendered(&settings))
+            settings(*arguments, matches).map(|settings| render(&settings))
         }
     };
     match text {
@@ -58,11 +58,11 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
 
 fn check(file: PathBuf) -> anyhow::Result<String> {
     let text = format!("{} is valid.", file.display());
-    crate::named_files::check(&ServeArguments::of_file(file).resolve()?)?;
+    crate::named_files::check(&ServeArguments::from_file(file).resolve()?)?;
     Ok(text)
 }
 
-fn rendered(settings: &[Setting]) -> String {
+fn render(settings: &[Setting]) -> String {
     let mut table = table::plain(&["SETTING", "VALUE", "SOURCE"]);
     for setting in settings {
         let value = match setting.value.is_empty() {

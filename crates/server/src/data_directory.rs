@@ -64,20 +64,20 @@ impl DataDirectory {
     /// rejoins the cluster as a new member.
     ///
     /// Call this only after the log or the state store has been found to be unusable.
-    pub(crate) fn set_aside(&self, lost: NodeId) -> anyhow::Result<()> {
-        let aside = self.path.join("lost").join(lost.to_string());
-        let put_away = || -> io::Result<()> {
+    pub(crate) fn quarantine(&self, lost: NodeId) -> anyhow::Result<()> {
+        let destination = self.path.join("lost").join(lost.to_string());
+        let move_data = || -> io::Result<()> {
             // Record the old ID first, so that it is never reused even if a later step fails.
             self.write_node_id("replaces", lost)?;
-            fs::create_dir_all(&aside)?;
+            fs::create_dir_all(&destination)?;
             for part in [self.log(), self.state()] {
                 if let Some(name) = part.file_name().filter(|_| part.exists()) {
-                    fs::rename(&part, aside.join(name))?;
+                    fs::rename(&part, destination.join(name))?;
                 }
             }
             // The renames must be durable before `node-id` is deleted. As long as that file exists,
             // the next start repeats the quarantine.
-            for directory in [&aside, &self.path.join("lost"), &self.path] {
+            for directory in [&destination, &self.path.join("lost"), &self.path] {
                 File::open(directory)?.sync_all()?;
             }
             if self.path.join("node-id").exists() {
@@ -85,7 +85,8 @@ impl DataDirectory {
             }
             File::open(&self.path)?.sync_all()
         };
-        put_away().with_context(|| format!("cannot quarantine the data in {}", self.path.display()))
+        move_data()
+            .with_context(|| format!("cannot quarantine the data in {}", self.path.display()))
     }
 
     /// Returns the node's previous ID if its data was quarantined.
@@ -96,13 +97,13 @@ impl DataDirectory {
             return Ok(None);
         };
         if self.read_node_id("node-id")? == Some(lost) {
-            self.set_aside(lost)?;
+            self.quarantine(lost)?;
         }
         Ok(Some(lost))
     }
 
     /// Deletes the quarantined data. Called once the node has rejoined the cluster.
-    pub(crate) fn forget_replaced(&self) -> io::Result<()> {
+    pub(crate) fn delete_quarantined(&self) -> io::Result<()> {
         for remove in [
             fs::remove_dir_all(self.path.join("lost")),
             fs::remove_file(self.path.join("replaces")),
@@ -118,7 +119,7 @@ impl DataDirectory {
     /// Returns the node ID, generating and storing one if necessary. The caller must hold the log's
     /// lock.
     pub(crate) fn node_id(&self, entropy: &dyn Entropy) -> anyhow::Result<NodeId> {
-        if let Some(id) = self.known_node_id()? {
+        if let Some(id) = self.stored_node_id()? {
             return Ok(id);
         }
         let id = NodeId(entropy.next_u64());
@@ -128,7 +129,7 @@ impl DataDirectory {
     }
 
     /// Returns the stored node ID, or `None` if the directory does not have one yet.
-    pub(crate) fn known_node_id(&self) -> anyhow::Result<Option<NodeId>> {
+    pub(crate) fn stored_node_id(&self) -> anyhow::Result<Option<NodeId>> {
         self.read_node_id("node-id")
     }
 
@@ -205,7 +206,7 @@ mod tests {
 
     /// The next start completes the quarantine, regardless of the step at which the node crashed.
     #[test]
-    fn what_a_lost_node_left_is_put_away_and_its_id_is_not_used_again() {
+    fn quarantine_moves_the_data_and_never_reuses_the_node_id() {
         let lost = NodeId(0x0707_0707_0707_0707);
         for crash_after in 0..4 {
             let temporary = tempfile::tempdir().unwrap();
@@ -216,25 +217,27 @@ mod tests {
                 fs::write(part.join("file"), "").unwrap();
             }
             assert_eq!(directory.replaced().unwrap(), None);
-            let aside = directory.path().join("lost").join(lost.to_string());
+            let destination = directory.path().join("lost").join(lost.to_string());
             if crash_after < 3 {
                 directory.write_node_id("replaces", lost).unwrap();
             }
             if (1..3).contains(&crash_after) {
-                fs::create_dir_all(&aside).unwrap();
-                fs::rename(directory.log(), aside.join("log")).unwrap();
+                fs::create_dir_all(&destination).unwrap();
+                fs::rename(directory.log(), destination.join("log")).unwrap();
             }
             if crash_after == 2 {
-                fs::rename(directory.state(), aside.join("state")).unwrap();
+                fs::rename(directory.state(), destination.join("state")).unwrap();
             }
             if crash_after == 3 {
-                directory.set_aside(lost).unwrap();
+                directory.quarantine(lost).unwrap();
             }
             assert_eq!(directory.replaced().unwrap(), Some(lost));
-            assert_eq!(directory.known_node_id().unwrap(), None);
+            assert_eq!(directory.stored_node_id().unwrap(), None);
             assert!(!directory.log().exists() && !directory.state().exists());
-            assert!(aside.join("log/file").exists() && aside.join("state/file").exists());
-            directory.forget_replaced().unwrap();
+            assert!(
+                destination.join("log/file").exists() && destination.join("state/file").exists()
+            );
+            directory.delete_quarantined().unwrap();
             assert_eq!(directory.replaced().unwrap(), None);
             assert!(!directory.path().join("lost").exists());
         }

@@ -15,8 +15,8 @@ pub(crate) const REQUEST_THREADS: &str = "http";
 /// may be corrupt.
 pub(crate) fn fatal(reason: &str) -> ! {
     tracing::error!(reason, "aborting because of a fatal error");
-    output::last_words(&format!("squorum: fatal: {reason}\n"));
-    output::finish_at_once();
+    output::print_error(&format!("squorum: fatal: {reason}\n"));
+    output::finish_after_fatal_error();
     std::process::abort()
 }
 
@@ -29,9 +29,9 @@ pub(crate) fn abort_on_panic() {
         let thread = std::thread::current();
         let name = thread.name().unwrap_or("<unnamed>");
         // The default hook writes to standard error directly, which can block on a full pipe.
-        output::last_words(&report(name, info));
+        output::print_error(&report(name, info));
         if !name.starts_with(REQUEST_THREADS) {
-            output::finish_at_once();
+            output::finish_after_fatal_error();
             std::process::abort();
         }
     }));

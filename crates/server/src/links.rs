@@ -29,7 +29,7 @@ impl Links {
         };
         let encryption = Encryption::new(NodeIdentity::open(directory)?);
         let (reloaded, counted) = (encryption.clone(), encryption.clone());
-        changed_files::follow(
+        changed_files::watch(
             encryption.identity().files(),
             move || reloaded.identity().read_again(),
             |_| false,
@@ -47,7 +47,7 @@ impl Links {
 
     /// Disables unencrypted connections if the cluster requires TLS between nodes. Fails if TLS is
     /// required and this node has no certificate.
-    pub(crate) fn obey(&self, store: &impl Store) -> anyhow::Result<()> {
+    pub(crate) fn enforce_tls_requirement(&self, store: &impl Store) -> anyhow::Result<()> {
         if squorum_node::speaks_only_tls(store)? {
             let encryption = self.encryption.as_ref().context(
                 "--cluster-tls-directory is required because this cluster uses TLS for all \

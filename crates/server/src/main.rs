@@ -7,23 +7,23 @@ mod changed_files;
 mod clock;
 mod config_command;
 mod configuration;
-mod damage;
+mod corruption;
 mod data_directory;
 mod directory_mode;
-mod ending;
 mod entropy;
 mod failure;
 mod file_system;
+mod incarnation;
 mod links;
 mod master_keys;
 mod named_files;
 mod open_files;
-mod opening;
 mod output;
 mod root_keys;
 mod sandbox;
 mod serve;
-mod start_count;
+mod shutdown;
+mod storage;
 mod tls;
 mod variables;
 
@@ -62,7 +62,7 @@ enum Command {
 
 fn main() -> ExitCode {
     let code = run().unwrap_or_else(|error| {
-        output::last_words(&format!("squorum: {error:#}\n"));
+        output::print_error(&format!("squorum: {error:#}\n"));
         ExitCode::FAILURE
     });
     output::finish();

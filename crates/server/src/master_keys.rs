@@ -20,13 +20,14 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
         return Ok(configuration.kms.as_ref().map(|_| Arc::default()));
     };
     let ring = Arc::new(MasterKeyRing::open(path.clone())?);
-    let followed = Arc::clone(&ring);
-    changed_files::follow(
+    let reloaded_ring = Arc::clone(&ring);
+    changed_files::watch(
         vec![path.clone()],
         move || {
-            let reloaded = followed.read_again();
-            reloaded
-                .inspect(|()| tracing::info!(keys = ?followed.keys(), "reloaded the master keys"))
+            reloaded_ring.read_again().inspect(|()| {
+                let keys = Vec::from_iter(reloaded_ring.keys().names()).join(", ");
+                tracing::info!(keys, "reloaded the master keys");
+            })
         },
         // `squorum keys` can report a key as unused shortly before this node has applied that
         // change, so this error may resolve itself.
@@ -37,7 +38,7 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
 }
 
 /// Returns the KMS client, if one is configured. It uses the standard AWS credential chain.
-pub(crate) fn service(configuration: &Configuration) -> anyhow::Result<Option<KmsOptions>> {
+pub(crate) fn kms_options(configuration: &Configuration) -> anyhow::Result<Option<KmsOptions>> {
     let Some((address, key_id)) = &configuration.kms else {
         return Ok(None);
     };

@@ -45,7 +45,7 @@ impl OpenFiles {
     /// Raises the soft open-file limit to the hard limit and divides the descriptors.
     ///
     /// The two log sizes determine how many descriptors are reserved for log segments.
-    pub(crate) fn claim(
+    pub(crate) fn allocate(
         log_retention_bytes: u64,
         checkpoint_bytes: u64,
     ) -> anyhow::Result<OpenFiles> {
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_get_what_storage_and_the_other_ports_leave() {
+    fn clients_get_the_remaining_descriptors() {
         let clients = |limit| OpenFiles::within(limit, 14).map(|it| it.client_connections);
         assert_eq!(clients(128), None);
         assert_eq!(clients(256), Some(46));

@@ -22,16 +22,16 @@ use tokio::sync::watch;
 use crate::banner::Banner;
 use crate::clock::SystemClock;
 use crate::configuration::Configuration;
-use crate::damage::DamageWatch;
+use crate::corruption::CorruptionMonitor;
 use crate::data_directory::DataDirectory;
-use crate::ending::{hand_over, stopped, take_leave, watch_signals};
 use crate::entropy::SystemEntropy;
 use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::links::Links;
 use crate::open_files::OpenFiles;
-use crate::opening::StateStore;
 use crate::root_keys::RootKeys;
-use crate::{audit, file_system, master_keys, opening, output, sandbox, tls};
+use crate::shutdown::{report_exit, stopped, transfer_leadership_on_stop, watch_signals};
+use crate::storage::StateStore;
+use crate::{audit, file_system, master_keys, output, sandbox, storage, tls};
 
 /// Maximum time to wait for a runtime to shut down. Tasks that are still running are cancelled.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -58,7 +58,7 @@ pub(crate) fn run(
         );
     }
     sandbox::check_writable(&configuration)?;
-    configuration.open_files = OpenFiles::claim(
+    configuration.open_files = OpenFiles::allocate(
         configuration.log_retention_bytes,
         configuration.checkpoint_bytes,
     )?;
@@ -93,20 +93,20 @@ fn cores() -> usize {
 
 async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<()> {
     let stop = watch_signals()?;
-    let (announce, announced) = watch::channel(None);
-    let (progress, progressed) = watch::channel(None);
+    let (running_sender, running_receiver) = watch::channel(None);
+    let (progress, progress_receiver) = watch::channel(None);
     // Start the admin port first, so that liveness checks pass during a slow startup.
     let certificate = tls::open(configuration)?;
-    let ingress = |ingress| tls::served(ingress, configuration, certificate.as_ref());
+    let ingress = |ingress| tls::configure(ingress, configuration, certificate.as_ref());
     let admin = ingress(configuration.admin_listen.into())?;
     let admin = AdminPort::bind(admin, configuration.open_files.admin_connections).await;
     let admin = admin.context("--admin-listen")?;
     let admin_address = admin.local_address();
-    let (ended, end) = watch::channel(false);
+    let (admin_stop_sender, admin_stop) = watch::channel(false);
     let owner = OwnerToken::default();
     let state = AdminState {
-        running: announced,
-        progress: progressed,
+        running: running_receiver,
+        progress: progress_receiver,
         version: env!("CARGO_PKG_VERSION"),
         lost_lines: output::lost,
         owner: owner.clone(),
@@ -114,8 +114,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         certificate: certificate.clone(),
     };
     let banner = Banner::new(admin_address, configuration);
-    let greeted = tokio::spawn(banner.when_ready(state.clone()));
-    let admin = tokio::spawn(admin.serve(state, stopped(end)));
+    let banner_task = tokio::spawn(banner.when_ready(state.clone()));
+    let admin = tokio::spawn(admin.serve(state, stopped(admin_stop)));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = DataDirectory::open(&configuration.data_dir)?;
@@ -136,43 +136,51 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let pipeline = Pipeline::new(Arc::clone(gateway.local_denials()), audit.clone());
     let pipeline = Arc::new(pipeline.with_options(configuration.pipeline_options()?));
     owner.set(directory.new_owner_token(&*entropy)?);
-    let (ingress, served) = (
+    let (ingress, shared_pipeline) = (
         ingress(configuration.ingress.clone())?,
         Arc::clone(&pipeline),
     );
     let limits = configuration.sqs_port_limits();
-    let server = Server::bind(ingress, limits, public_url, gateway, served, entropy).await;
+    let server = Server::bind(
+        ingress,
+        limits,
+        public_url,
+        gateway,
+        shared_pipeline,
+        entropy,
+    )
+    .await;
     let server = server.context("--listen")?;
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
-        raft.spawn(forget_replaced(node.clone(), lost, directory));
+        raft.spawn(delete_quarantined(node.clone(), lost, directory));
     }
-    announce.send_replace(Some(Running {
+    running_sender.send_replace(Some(Running {
         node: node.clone(),
         server: server.handle(),
         pipeline,
     }));
 
-    let (handed_over, expulsion) = hand_over(node.clone(), stop, raft);
-    server.run(handed_over).await;
+    let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
+    server.run(shutdown_requested).await;
     // The banner task is still running if the node never became ready.
-    greeted.abort();
+    banner_task.abort();
     raft.spawn(async move { node.shutdown().await }).await?;
-    ended.send_replace(true);
+    admin_stop_sender.send_replace(true);
     admin.await?;
     raft.spawn_blocking(move || audit.flush(AUDIT_TIMEOUT))
         .await?;
     // Dropping the last handles to the log and the store flushes them, which blocks.
-    announce.send_replace(None);
+    running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
-    take_leave(expulsion.await.ok().flatten(), &data_directory)
+    report_exit(expulsion.await.ok().flatten(), &data_directory)
 }
 
 /// Deletes the quarantined data once this node has replaced its previous ID in the cluster.
-async fn forget_replaced(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
+async fn delete_quarantined(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
     let path = directory.path().display();
-    match directory.forget_replaced() {
+    match directory.delete_quarantined() {
         Ok(()) => tracing::info!("rejoined the cluster and deleted the quarantined data"),
         Err(error) => tracing::warn!(%error, "cannot delete the quarantined data in {path}"),
     }
@@ -185,14 +193,14 @@ async fn start(
     progress: watch::Sender<Option<String>>,
 ) -> anyhow::Result<(Node<StateStore>, Log, StateStore)> {
     let links = Links::open(&configuration)?;
-    let opened = opening::open(&configuration, &entropy, &links.dialer, &progress).await?;
-    links.obey(&opened.store)?;
+    let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
+    links.enforce_tls_requirement(&opened.store)?;
     let (log, store) = (opened.log.clone(), opened.store.clone());
-    let damage = DamageWatch::new(store.base(), &configuration.data_dir);
-    if configuration.names_others() {
-        tokio::spawn(damage.clone().run());
+    let corruption = CorruptionMonitor::new(store.base(), &configuration.data_dir);
+    if configuration.has_other_seeds() {
+        tokio::spawn(corruption.clone().run());
     }
-    let damage_met = damage.clone();
+    let fatal_monitor = corruption.clone();
     let incoming = links.incoming(&configuration)?;
     let defaults = NodeOptions::new(opened.node, opened.scratch);
     let checkpoint = CheckpointOptions {
@@ -234,12 +242,12 @@ async fn start(
             path: configuration.data_dir,
         }),
         on_fatal: Arc::new(move |reason| {
-            damage_met.leave_note();
+            fatal_monitor.write_marker();
             fatal(&reason)
         }),
     };
     let node = Node::start(options, parts, progress).await;
-    let node = node.inspect_err(|_| damage.leave_note())?;
+    let node = node.inspect_err(|_| corruption.write_marker())?;
     if let Some(keys) = keys {
         keys.warn_if_ignored(node.gateway());
     }

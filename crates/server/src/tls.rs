@@ -17,7 +17,7 @@ pub(crate) fn open(
     };
     let certificate = ServedCertificate::open(files.clone())?;
     let (reloaded, counted) = (Arc::clone(&certificate), Arc::clone(&certificate));
-    changed_files::follow(
+    changed_files::watch(
         vec![files.certificate.clone(), files.key.clone()],
         move || reloaded.read_again(),
         |_| false,
@@ -30,7 +30,7 @@ pub(crate) fn open(
 }
 
 /// Applies the TLS and trusted proxy settings to `ingress`.
-pub(crate) fn served(
+pub(crate) fn configure(
     ingress: Ingress,
     configuration: &Configuration,
     certificate: Option<&Arc<ServedCertificate>>,

@@ -29,16 +29,16 @@ pub(crate) fn without_empty(command: Command) -> Command {
 
 /// Returns the names of the `SQUORUM_*` variables that are set but that no command reads.
 pub(crate) fn unknown(command: &Command) -> Vec<String> {
-    unknown_of(command, env::vars_os().map(|(name, _)| name))
+    unknown_among(command, env::vars_os().map(|(name, _)| name))
 }
 
-fn unknown_of(command: &Command, given: impl Iterator<Item = OsString>) -> Vec<String> {
+fn unknown_among(command: &Command, given: impl Iterator<Item = OsString>) -> Vec<String> {
     let mut known = BTreeSet::from([LOG.into()]);
     collect(command, &mut known);
     let given = given.filter(|name| !known.contains(name));
     let mut unknown: Vec<_> = given
         .filter_map(|name| name.into_string().ok())
-        .filter(|name| name.starts_with(PREFIX) && !is_of_a_service(name))
+        .filter(|name| name.starts_with(PREFIX) && !is_service_discovery_variable(name))
         .collect();
     unknown.sort();
     unknown
@@ -56,7 +56,7 @@ fn collect(command: &Command, known: &mut BTreeSet<OsString>) {
 ///
 /// For a service called `squorum`, Kubernetes sets `SQUORUM_SERVICE_HOST`, `SQUORUM_PORT_9324_TCP`
 /// and similar variables in every container.
-fn is_of_a_service(name: &str) -> bool {
+fn is_service_discovery_variable(name: &str) -> bool {
     name.ends_with("_SERVICE_HOST")
         || name.contains("_SERVICE_PORT")
         || name.ends_with("_PORT")
@@ -85,7 +85,7 @@ mod tests {
             "SQUORUM_ADDRESS",
             "PATH",
         ];
-        let unknown = unknown_of(&Cli::command(), given.into_iter().map(OsString::from));
+        let unknown = unknown_among(&Cli::command(), given.into_iter().map(OsString::from));
         assert_eq!(unknown, ["SQUORUM_ADDRESS", "SQUORUM_SEED"]);
     }
 }

@@ -17,9 +17,9 @@ pub(crate) enum AddressError {
     #[error("expected a host and a port, for example {0}")]
     Incomplete(&'static str),
     #[error("could not resolve the host name: {0}")]
-    Unknown(std::io::Error),
+    Unresolved(std::io::Error),
     #[error("the host name does not resolve to any address")]
-    Nowhere,
+    NoAddress,
 }
 
 impl FromStr for ListenAddress {
@@ -32,10 +32,10 @@ impl FromStr for ListenAddress {
         if !has_host_and_port(text) {
             return Err(AddressError::Incomplete("127.0.0.1:9324"));
         }
-        let found = text.to_socket_addrs().map_err(AddressError::Unknown)?;
+        let found = text.to_socket_addrs().map_err(AddressError::Unresolved)?;
         // Prefer IPv4. `localhost` resolves to both families, and every client tries IPv4.
         let found = found.min_by_key(SocketAddr::is_ipv6);
-        found.map(ListenAddress).ok_or(AddressError::Nowhere)
+        found.map(ListenAddress).ok_or(AddressError::NoAddress)
     }
 }
 
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_looked_up() {
+    fn host_names_are_resolved() {
         let local: ListenAddress = "localhost:9324".parse().unwrap();
         assert_eq!(local.to_string(), "127.0.0.1:9324");
         let any: ListenAddress = "[::]:0".parse().unwrap();
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn others_need_a_host_and_a_port() {
+    fn peer_addresses_need_a_host_and_a_port() {
         for text in ["node1:9326", "10.0.0.1:9326", "[fd00::1]:9326"] {
             assert!(has_host_and_port(text), "{text}");
         }

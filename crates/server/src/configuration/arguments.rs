@@ -372,19 +372,19 @@ fn list<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Er
         expecting = "expected a string or a list of strings, for example [\"10.0.0.1:9326\", \
              \"10.0.0.2:9326\"]"
     )]
-    enum Written {
-        One(String),
-        Several(Vec<String>),
+    enum StringOrList {
+        Single(String),
+        List(Vec<String>),
     }
-    Ok(match Written::deserialize(deserializer)? {
-        Written::One(text) => text.split(',').map(str::to_owned).collect(),
-        Written::Several(texts) => texts,
+    Ok(match StringOrList::deserialize(deserializer)? {
+        StringOrList::Single(text) => text.split(',').map(str::to_owned).collect(),
+        StringOrList::List(texts) => texts,
     })
 }
 
 impl ServeArguments {
     /// Trims the items of every list and removes empty items, which scripts often generate.
-    pub(super) fn close_gaps(&mut self) {
+    pub(super) fn remove_empty_items(&mut self) {
         let lists = [
             &mut self.listen,
             &mut self.network,
@@ -404,7 +404,7 @@ impl ServeArguments {
     }
 
     /// Returns arguments that take every setting from the configuration file at `path`.
-    pub(crate) fn of_file(path: PathBuf) -> ServeArguments {
+    pub(crate) fn from_file(path: PathBuf) -> ServeArguments {
         ServeArguments {
             config: Some(path),
             ..ServeArguments::default()

@@ -10,7 +10,7 @@ use super::arguments::{
 
 /// Returns `true` if `name` is a valid node name. The rules match those for host and container
 /// names.
-fn is_name(name: &str) -> bool {
+fn is_valid_name(name: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     (1..=63).contains(&name.len()) && name.chars().all(is_allowed)
 }
@@ -20,7 +20,7 @@ fn is_name(name: &str) -> bool {
 pub(super) fn host_name() -> String {
     let name = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let first = name.trim().split('.').next().unwrap_or_default();
-    match is_name(first) {
+    match is_valid_name(first) {
         true => first.to_owned(),
         false => String::new(),
     }
@@ -58,8 +58,10 @@ impl ServeArguments {
                 range.end()
             );
         }
-        let told = self.seeds.iter().map(|seed| ("seeds", seed));
-        for (key, address) in told.chain(self.advertise.iter().map(|one| ("advertise", one))) {
+        let seeds = self.seeds.iter().map(|seed| ("seeds", seed));
+        for (key, address) in
+            seeds.chain(self.advertise.iter().map(|address| ("advertise", address)))
+        {
             anyhow::ensure!(
                 has_host_and_port(address),
                 "invalid value \"{address}\" for {key}: expected a host and a port, for \
@@ -68,7 +70,7 @@ impl ServeArguments {
         }
         if let Some(name) = &self.name {
             anyhow::ensure!(
-                is_name(name),
+                is_valid_name(name),
                 "invalid value \"{name}\" for name: expected 1 to 63 letters, digits, \
                  hyphens, underscores or dots, for example node1"
             );

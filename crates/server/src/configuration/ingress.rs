@@ -22,9 +22,9 @@ impl ServeArguments {
         for name in &self.proxy_protocol {
             let mut is_known = false;
             for listener in &mut listeners {
-                let is_meant = listener.name.as_deref() == Some(name);
-                listener.demands_proxy_header |= is_meant;
-                is_known |= is_meant;
+                let is_match = listener.name.as_deref() == Some(name);
+                listener.demands_proxy_header |= is_match;
+                is_known |= is_match;
             }
             anyhow::ensure!(
                 is_known,
@@ -100,8 +100,8 @@ fn listener(text: &str, networks: &BTreeMap<Arc<str>, Arc<str>>) -> anyhow::Resu
 
 /// Parses a CIDR block or a single IP address.
 fn proxies(text: &str) -> Option<IpNet> {
-    let one = text.parse().map(|address: IpAddr| address.into());
-    let network = one.or_else(|_| text.parse::<IpNet>()).ok()?.trunc();
+    let single = text.parse().map(|address: IpAddr| address.into());
+    let network = single.or_else(|_| text.parse::<IpNet>()).ok()?.trunc();
     // Client addresses are never in IPv4-mapped IPv6 form, so a mapped network would match nothing
     // unless it is converted to IPv4.
     let mapped = match network.addr() {
@@ -116,7 +116,7 @@ fn proxies(text: &str) -> Option<IpNet> {
 
 /// Formats the `listen`, `network`, `proxy-protocol` and `trusted-proxies` settings in the syntax
 /// that their flags accept.
-pub(super) fn shown(ingress: &Ingress) -> [String; 4] {
+pub(super) fn formatted(ingress: &Ingress) -> [String; 4] {
     let listeners = ingress.listeners.iter();
     let listen = listeners.clone().map(|listener| match &listener.name {
         Some(name) => format!("{name}={}", listener.address),
@@ -124,16 +124,16 @@ pub(super) fn shown(ingress: &Ingress) -> [String; 4] {
     });
     let networks = ingress.networks.iter();
     let networks = networks.map(|(name, network)| format!("{name}={network}"));
-    let behind = listeners.filter(|listener| listener.demands_proxy_header);
+    let proxied = listeners.filter(|listener| listener.demands_proxy_header);
     // Deduplicate the names, because several addresses can share an endpoint name.
-    let behind: BTreeSet<_> = behind
+    let proxied: BTreeSet<_> = proxied
         .filter_map(|listener| listener.name.as_ref().map(ToString::to_string))
         .collect();
     let proxies = ingress.trusted_proxies.iter().map(IpNet::to_string);
     [
         joined(listen),
         joined(networks),
-        joined(behind.into_iter()),
+        joined(proxied.into_iter()),
         joined(proxies),
     ]
 }

@@ -71,7 +71,7 @@ impl ServeArguments {
 
 impl ClientLimits {
     /// Returns each setting's key and value. A limit that is not set has an empty value.
-    pub(super) fn shown(&self) -> [(&'static str, String); 7] {
+    pub(super) fn formatted(&self) -> [(&'static str, String); 7] {
         fn text(value: Option<impl ToString>) -> String {
             value.map_or_else(String::new, |value| value.to_string())
         }

@@ -10,17 +10,17 @@ use super::MIB;
 
 /// The default write buffer is the available memory divided by this number, clamped to
 /// [`RECENT_WRITES_MIB`].
-const PART: u64 = 32;
+const MEMORY_DIVISOR: u64 = 32;
 const RECENT_WRITES_MIB: std::ops::RangeInclusive<u64> = 128..=512;
 
 /// Returns the default value of both `memtable-mib` and `checkpoint-mib`.
 pub(super) fn recent_writes_mib() -> u32 {
-    recent_writes_mib_of(memory_bytes())
+    recent_writes_mib_for(memory_bytes())
 }
 
-fn recent_writes_mib_of(memory_bytes: Option<u64>) -> u32 {
+fn recent_writes_mib_for(memory_bytes: Option<u64>) -> u32 {
     let (min, max) = RECENT_WRITES_MIB.into_inner();
-    let part = memory_bytes.unwrap_or(0) / PART / MIB;
+    let part = memory_bytes.unwrap_or(0) / MEMORY_DIVISOR / MIB;
     part.clamp(min, max) as u32
 }
 
@@ -69,13 +69,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_small_machine_keeps_the_smallest_default() {
+    fn the_default_scales_with_memory_within_bounds() {
         let defaults = [None, Some(1 << 30), Some(8 << 30), Some(1 << 40)];
-        assert_eq!(defaults.map(recent_writes_mib_of), [128, 128, 256, 512]);
+        assert_eq!(defaults.map(recent_writes_mib_for), [128, 128, 256, 512]);
     }
 
     #[test]
-    fn limits_are_looked_for_in_all_groups_around() {
+    fn limit_files_include_all_ancestor_cgroups() {
         let files = limit_files("0::/a.slice/b.service");
         let expected = [
             "a.slice/b.service/memory.max",
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn meminfo_counts_in_kibibytes() {
+    fn meminfo_is_parsed_as_kibibytes() {
         let text = "MemTotal:       24689140 kB\nMemFree:  1 kB\n";
         assert_eq!(machine_bytes(text), Some(24_689_140 * 1024));
         assert_eq!(machine_bytes("MemFree: 1 kB"), None);

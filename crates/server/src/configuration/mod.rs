@@ -81,7 +81,7 @@ impl Configuration {
     }
 
     /// Returns `true` if the seeds include another node, which means that this node may have peers.
-    pub(crate) fn names_others(&self) -> bool {
+    pub(crate) fn has_other_seeds(&self) -> bool {
         self.seeds.iter().any(|seed| *seed != self.advertise)
     }
 }
@@ -96,7 +96,7 @@ impl ServeArguments {
     /// Merges in the configuration file, validates the settings and applies defaults. Buffer and
     /// log sizes are reduced if the disk is small.
     pub(crate) fn resolve(self) -> anyhow::Result<Configuration> {
-        Ok(self.with_defaults()?.on_its_disk())
+        Ok(self.with_defaults()?.fit_to_disk())
     }
 
     fn with_defaults(self) -> anyhow::Result<Configuration> {
@@ -107,7 +107,7 @@ impl ServeArguments {
             }
             None => self,
         };
-        given.close_gaps();
+        given.remove_empty_items();
         given.check()?;
         let bytes = |mib: Option<u32>, default| u64::from(mib.unwrap_or(default)) * MIB;
         let listen =

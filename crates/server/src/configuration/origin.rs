@@ -26,9 +26,9 @@ pub(crate) fn settings(
     let file = arguments.config.clone();
     let in_file = file.as_deref().map(read_file::<toml::Table>).transpose()?;
     let given = arguments.with_defaults()?;
-    let fitted = given.clone().on_its_disk();
-    let shown = |it: &Configuration| it.shown().into_iter().chain(it.limits.shown());
-    let settings = shown(&given).zip(shown(&fitted));
+    let fitted = given.clone().fit_to_disk();
+    let formatted = |it: &Configuration| it.formatted().into_iter().chain(it.limits.formatted());
+    let settings = formatted(&given).zip(formatted(&fitted));
     let settings = settings.map(|((key, given), (_, value))| Setting {
         key,
         from: match value == given {
@@ -55,7 +55,7 @@ fn origin(key: &str, matches: &ArgMatches, file: Option<(&PathBuf, &toml::Table)
 
 impl Configuration {
     /// Returns the key and the formatted value of each setting, except for the client limits.
-    fn shown(&self) -> Vec<(&'static str, String)> {
+    fn formatted(&self) -> Vec<(&'static str, String)> {
         let mib = |bytes: u64| (bytes / MIB).to_string();
         let file = |path: &Option<PathBuf>| {
             let path = path.as_ref();
@@ -74,7 +74,7 @@ impl Configuration {
             Some((address, key)) => (address.to_string(), key.clone()),
             None => (String::new(), String::new()),
         };
-        let [listen, network, proxy_protocol, trusted_proxies] = ingress::shown(&self.ingress);
+        let [listen, network, proxy_protocol, trusted_proxies] = ingress::formatted(&self.ingress);
         vec![
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),

@@ -12,14 +12,14 @@ const MEMTABLE_BYTES_MIN: u64 = 8 * MIB;
 
 impl Configuration {
     /// Caps the memtable and log sizes to fit the disk that holds the data directory.
-    pub(super) fn on_its_disk(self) -> Configuration {
+    pub(super) fn fit_to_disk(self) -> Configuration {
         match disk_bytes(&self.data_dir) {
-            Some(bytes) => self.on_disk_of(bytes),
+            Some(bytes) => self.fit_to_disk_size(bytes),
             None => self,
         }
     }
 
-    fn on_disk_of(self, disk_bytes: u64) -> Configuration {
+    fn fit_to_disk_size(self, disk_bytes: u64) -> Configuration {
         let memtable_bytes = (disk_bytes / 64).max(MEMTABLE_BYTES_MIN);
         let log_bytes = disk_bytes / 16;
         Configuration {
@@ -57,7 +57,7 @@ mod tests {
     use crate::configuration::ServeArguments;
 
     #[test]
-    fn a_small_disk_is_not_filled_by_what_is_under_way() {
+    fn sizes_are_reduced_on_a_small_disk() {
         let given = ServeArguments {
             memtable_mib: Some(128),
             checkpoint_mib: Some(128),
@@ -65,7 +65,7 @@ mod tests {
         };
         let given = given.resolve().unwrap();
         let sizes = |disk_mib: u64| {
-            let fitted = given.clone().on_disk_of(disk_mib * MIB);
+            let fitted = given.clone().fit_to_disk_size(disk_mib * MIB);
             [
                 fitted.memtable_bytes as u64,
                 fitted.checkpoint_bytes,
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_node_holds_is_its_own() {
+    fn existing_data_counts_as_available_space() {
         let directory = tempfile::tempdir().unwrap();
         fs::create_dir(directory.path().join("log")).unwrap();
         let file = fs::File::create(directory.path().join("log/file")).unwrap();

@@ -5,7 +5,7 @@ use clap::Parser;
 use super::*;
 
 #[test]
-fn the_file_fills_what_flags_leave_open() {
+fn flags_override_the_file() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("squorum.toml");
     std::fs::write(
@@ -128,20 +128,20 @@ fn endpoints_have_names_networks_and_proxies() {
         ];
         assert_eq!(listeners.collect::<Vec<_>>(), expected);
         assert_eq!(ingress.networks["vpce-9"].as_ref(), "lab");
-        let shown = [
+        let formatted = [
             "127.0.0.1:1,inside=0.0.0.0:2,inside=[::]:2,vpce-1=127.0.0.1:3",
             "inside=office,vpce-9=lab",
             "inside",
             "10.0.0.0/8,192.0.2.1/32,198.51.100.0/24,fd00::/8",
         ];
-        assert_eq!(ingress::shown(&ingress), shown);
+        assert_eq!(ingress::formatted(&ingress), formatted);
     }
 }
 
 #[test]
-fn what_is_wrong_with_endpoints_is_said_with_an_example() {
+fn endpoint_errors_include_an_example() {
     let long = format!("--listen={}=127.0.0.1:1", "a".repeat(64));
-    for (flag, told) in [
+    for (flag, expected) in [
         ("--listen=9324", "for example 127.0.0.1:9324"),
         (
             "--listen=in_side=127.0.0.1:1",
@@ -162,12 +162,12 @@ fn what_is_wrong_with_endpoints_is_said_with_an_example() {
     ] {
         let given = Parsed::parse_from(["serve", flag]);
         let error = format!("{:#}", given.arguments.resolve().unwrap_err());
-        assert!(error.contains(told), "{flag}: {error}");
+        assert!(error.contains(expected), "{flag}: {error}");
     }
 }
 
 #[test]
-fn loss_is_not_accepted_where_others_have_what_is_lost() {
+fn accept_loss_is_rejected_with_seeds() {
     let alone = ServeArguments {
         accept_loss: true,
         ..ServeArguments::default()

@@ -25,7 +25,7 @@ const QUIETER: [(&str, LevelFilter); 4] = [
 ];
 
 /// Expands the value of `SQUORUM_LOG` into a full list of `tracing` directives.
-pub(super) fn of(given: &str) -> String {
+pub(super) fn expand(given: &str) -> String {
     let given = with_new_names(given);
     let given = given.iter().map(String::as_str);
     let (levels, named): (Vec<_>, Vec<_>) = given
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_level_is_for_squorum_and_others_are_heard_where_they_are_named() {
+    fn a_bare_level_applies_only_to_squorum() {
         let quiet = "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
         for (given, expected) in [
             ("", DEFAULT.to_owned()),
@@ -128,7 +128,7 @@ mod tests {
                     .to_owned(),
             ),
         ] {
-            assert_eq!(of(given), expected, "{given}");
+            assert_eq!(expand(given), expected, "{given}");
         }
     }
 }

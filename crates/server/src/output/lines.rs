@@ -11,14 +11,14 @@ use parking_lot::{Condvar, Mutex};
 use squorum_admin::LostLines;
 
 /// Maximum number of bytes in the queue. Lines that do not fit are dropped.
-const WAITING_BYTES_MAX: usize = 1 << 20;
+const QUEUED_BYTES_MAX: usize = 1 << 20;
 /// Maximum size of a single write. Writes of up to this size (`PIPE_BUF`) are not interleaved with
 /// output that other processes write to the same pipe.
-const PIECE_BYTES_MAX: usize = 4096;
+const ATOMIC_WRITE_BYTES: usize = 4096;
 /// Delay before retrying a write to a non-blocking pipe that is full.
-const FULL_PAUSE: Duration = Duration::from_millis(10);
+const FULL_PIPE_DELAY: Duration = Duration::from_millis(10);
 /// Minimum interval between warnings about dropped lines.
-const LOSS_TOLD_INTERVAL: Duration = Duration::from_secs(1);
+const LOSS_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Lines {
     shared: Arc<Shared>,
@@ -34,7 +34,7 @@ struct Shared {
 
 #[derive(Default)]
 struct Queue {
-    waiting: Vec<u8>,
+    pending: Vec<u8>,
     /// Whether the writer thread has dequeued lines that it has not finished writing.
     is_writing: bool,
 }
@@ -46,8 +46,8 @@ impl Lines {
             target,
             shared: Arc::clone(&shared),
             is_torn: false,
-            told: LostLines::default(),
-            told_at: None,
+            reported: LostLines::default(),
+            reported_at: None,
         };
         thread::Builder::new()
             .name("output".to_owned())
@@ -58,27 +58,27 @@ impl Lines {
     /// Queues one or more complete lines, or drops them if the queue is full. Never blocks.
     pub(super) fn push(&self, lines: &[u8]) {
         let mut queue = self.shared.queue.lock();
-        if queue.waiting.len() + lines.len() > WAITING_BYTES_MAX {
+        if queue.pending.len() + lines.len() > QUEUED_BYTES_MAX {
             drop(queue);
-            self.shared.lose(lines);
+            self.shared.count_lost(lines);
             return;
         }
-        queue.waiting.extend_from_slice(lines);
+        queue.pending.extend_from_slice(lines);
         self.shared.changed.notify_all();
     }
 
     /// Queues lines even if the queue is full. This is intended for the last few lines before the
     /// process exits.
-    pub(super) fn push_in_any_case(&self, lines: &[u8]) {
-        self.shared.queue.lock().waiting.extend_from_slice(lines);
+    pub(super) fn force_push(&self, lines: &[u8]) {
+        self.shared.queue.lock().pending.extend_from_slice(lines);
         self.shared.changed.notify_all();
     }
 
     /// Waits until all queued lines have been written or `timeout` has elapsed.
-    pub(super) fn finish(&self, patience: Duration) {
-        let deadline = Instant::now() + patience;
+    pub(super) fn finish(&self, timeout: Duration) {
+        let deadline = Instant::now() + timeout;
         let mut queue = self.shared.queue.lock();
-        while queue.is_writing || !queue.waiting.is_empty() {
+        while queue.is_writing || !queue.pending.is_empty() {
             let waited = self.shared.changed.wait_until(&mut queue, deadline);
             if waited.timed_out() {
                 return;
@@ -92,7 +92,7 @@ impl Lines {
 }
 
 impl Shared {
-    fn lose(&self, text: &[u8]) {
+    fn count_lost(&self, text: &[u8]) {
         let lines = text.iter().filter(|byte| **byte == b'\n').count();
         self.lost_lines.fetch_add(lines as u64, Ordering::Relaxed);
         let bytes = text.len() as u64;
@@ -113,8 +113,8 @@ struct Writer<W> {
     /// Whether the last write stopped in the middle of a line.
     is_torn: bool,
     /// The totals of dropped output at the time of the last warning.
-    told: LostLines,
-    told_at: Option<Instant>,
+    reported: LostLines,
+    reported_at: Option<Instant>,
 }
 
 impl<W: Write> Writer<W> {
@@ -124,8 +124,8 @@ impl<W: Write> Writer<W> {
             self.take(&mut taken);
             let mut rest = &taken[..];
             while !rest.is_empty() {
-                let (piece, others) = rest.split_at(piece_length(rest));
-                self.write(piece);
+                let (chunk, others) = rest.split_at(chunk_length(rest));
+                self.write(chunk);
                 rest = others;
             }
             taken.clear();
@@ -136,10 +136,10 @@ impl<W: Write> Writer<W> {
         let mut queue = self.shared.queue.lock();
         queue.is_writing = false;
         self.shared.changed.notify_all();
-        while queue.waiting.is_empty() {
+        while queue.pending.is_empty() {
             self.shared.changed.wait(&mut queue);
         }
-        std::mem::swap(&mut queue.waiting, taken);
+        std::mem::swap(&mut queue.pending, taken);
         queue.is_writing = true;
     }
 
@@ -153,13 +153,13 @@ impl<W: Write> Writer<W> {
             match self.write_some(&lines[written..]) {
                 Ok(count) => written += count,
                 Err(_) => {
-                    self.shared.lose(&lines[written..]);
+                    self.shared.count_lost(&lines[written..]);
                     self.is_torn |= written > 0 && lines[written - 1] != b'\n';
                     return;
                 }
             }
         }
-        self.tell_loss();
+        self.report_loss();
     }
 
     /// Writes at least one byte, retrying if the write is interrupted or would block.
@@ -169,24 +169,26 @@ impl<W: Write> Writer<W> {
                 Ok(0) => return Err(ErrorKind::WriteZero.into()),
                 Ok(count) => return Ok(count),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) if error.kind() == ErrorKind::WouldBlock => thread::sleep(FULL_PAUSE),
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                    thread::sleep(FULL_PIPE_DELAY)
+                }
                 Err(error) => return Err(error),
             }
         }
     }
 
     /// Logs a warning about newly dropped lines, so that the reader knows that the log has a gap.
-    fn tell_loss(&mut self) {
+    fn report_loss(&mut self) {
         let lost = self.shared.lost();
-        let is_soon = self
-            .told_at
-            .is_some_and(|at| at.elapsed() < LOSS_TOLD_INTERVAL);
-        if lost == self.told || is_soon {
+        let is_too_soon = self
+            .reported_at
+            .is_some_and(|at| at.elapsed() < LOSS_REPORT_INTERVAL);
+        if lost == self.reported || is_too_soon {
             return;
         }
-        let lines = lost.lines - self.told.lines;
-        let bytes = lost.bytes - self.told.bytes;
-        (self.told, self.told_at) = (lost, Some(Instant::now()));
+        let lines = lost.lines - self.reported.lines;
+        let bytes = lost.bytes - self.reported.bytes;
+        (self.reported, self.reported_at) = (lost, Some(Instant::now()));
         tracing::warn!(
             lines,
             bytes,
@@ -197,12 +199,12 @@ impl<W: Write> Writer<W> {
 
 /// Returns the number of bytes to write next. This is as many whole lines as fit in one atomic
 /// write, or the whole first line if it is longer than that.
-fn piece_length(text: &[u8]) -> usize {
+fn chunk_length(text: &[u8]) -> usize {
     let end_of_line = |byte: &u8| *byte == b'\n';
-    if text.len() <= PIECE_BYTES_MAX {
+    if text.len() <= ATOMIC_WRITE_BYTES {
         return text.len();
     }
-    let last = text[..PIECE_BYTES_MAX].iter().rposition(end_of_line);
+    let last = text[..ATOMIC_WRITE_BYTES].iter().rposition(end_of_line);
     let last = last.or_else(|| text.iter().position(end_of_line));
     last.map_or(text.len(), |last| last + 1)
 }

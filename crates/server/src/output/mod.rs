@@ -28,9 +28,9 @@ use self::fields::EscapedFields;
 use self::lines::Lines;
 
 /// Maximum time to wait for queued output during a normal shutdown.
-const ENDING_PATIENCE: Duration = Duration::from_secs(1);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum time to wait for queued output after a fatal error.
-const FATAL_PATIENCE: Duration = Duration::from_millis(200);
+const FATAL_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The writers for standard output and standard error. Only `squorum serve` initializes them.
 static STREAMS: OnceLock<Streams> = OnceLock::new();
@@ -51,7 +51,7 @@ pub(crate) fn start() -> io::Result<()> {
     let is_first = STREAMS.set(streams).is_ok();
     assert!(is_first, "output must be started only once");
     let given = std::env::var("SQUORUM_LOG").unwrap_or_default();
-    let filter = EnvFilter::try_new(directives::of(&given));
+    let filter = EnvFilter::try_new(directives::expand(&given));
     tracing_subscriber::fmt()
         .fmt_fields(EscapedFields)
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
@@ -64,7 +64,7 @@ pub(crate) fn start() -> io::Result<()> {
 }
 
 /// Writes `text` to standard output.
-pub(crate) fn greet(text: &str) {
+pub(crate) fn print(text: &str) {
     match STREAMS.get() {
         Some(streams) => streams.output.push(printable::lines(text).as_bytes()),
         None => _ = say(text.trim_end()),
@@ -72,29 +72,27 @@ pub(crate) fn greet(text: &str) {
 }
 
 /// Writes a final error message to standard error. The message is queued even if the queue is full.
-pub(crate) fn last_words(text: &str) {
+pub(crate) fn print_error(text: &str) {
     match STREAMS.get() {
-        Some(streams) => streams
-            .errors
-            .push_in_any_case(printable::lines(text).as_bytes()),
+        Some(streams) => streams.errors.force_push(printable::lines(text).as_bytes()),
         None => complain(text.trim_end()),
     }
 }
 
 /// Waits briefly for queued output to be written.
 pub(crate) fn finish() {
-    finish_within(ENDING_PATIENCE);
+    finish_within(SHUTDOWN_TIMEOUT);
 }
 
 /// Like [`finish`], but with a shorter timeout for use after a fatal error.
-pub(crate) fn finish_at_once() {
-    finish_within(FATAL_PATIENCE);
+pub(crate) fn finish_after_fatal_error() {
+    finish_within(FATAL_TIMEOUT);
 }
 
-fn finish_within(patience: Duration) {
+fn finish_within(timeout: Duration) {
     if let Some(streams) = STREAMS.get() {
-        streams.errors.finish(patience);
-        streams.output.finish(patience);
+        streams.errors.finish(timeout);
+        streams.output.finish(timeout);
     }
 }
 

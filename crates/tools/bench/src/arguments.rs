@@ -283,8 +283,8 @@ impl Arguments {
             tls: tls.transpose()?,
             credentials: self.credentials()?,
             queue: self.queue.clone(),
-            producers: self.producers_of(mode, groups),
-            consumers: self.consumers_of(mode),
+            producers: self.producer_count(mode, groups),
+            consumers: self.consumer_count(mode),
             batch,
             size: self.size as usize,
             rate: self.rate,
@@ -338,7 +338,7 @@ impl Arguments {
 
     /// Returns the number of producers. Each message group has a single producer so that its order
     /// is well defined, which limits the producers to the number of groups.
-    fn producers_of(&self, mode: Mode, groups: u64) -> u64 {
+    fn producer_count(&self, mode: Mode, groups: u64) -> u64 {
         let producers = match mode {
             Mode::Send | Mode::Drain => self.producers.unwrap_or(self.connections),
             Mode::Pipeline | Mode::Fifo => self.producers.unwrap_or(self.connections.div_ceil(2)),
@@ -350,7 +350,7 @@ impl Arguments {
         }
     }
 
-    fn consumers_of(&self, mode: Mode) -> u64 {
+    fn consumer_count(&self, mode: Mode) -> u64 {
         match mode {
             Mode::Send => 0,
             Mode::Drain => self.consumers.unwrap_or(self.connections),

@@ -52,7 +52,7 @@ fn connections_are_shared_between_producers_and_consumers() {
 }
 
 #[test]
-fn what_cannot_be_meant_is_refused_and_named() {
+fn invalid_arguments_are_rejected_by_name() {
     for (line, named) in [
         ("--batch 11", "--batch"),
         ("--batch 0", "--batch"),

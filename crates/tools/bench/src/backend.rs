@@ -62,7 +62,7 @@ pub enum Outcome {
     },
     /// The request had no effect.
     Rejected {
-        is_final: bool,
+        is_permanent: bool,
         reason: String,
     },
     /// The request may or may not have taken effect, because the response was missing or
@@ -76,5 +76,5 @@ pub enum Outcome {
 pub struct Failure {
     pub position: usize,
     /// Whether the failure is permanent, so that a retry would fail too.
-    pub is_final: bool,
+    pub is_permanent: bool,
 }

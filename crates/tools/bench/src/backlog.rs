@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn producers_wait_for_room_and_all_get_it() {
+    async fn producers_wait_until_the_backlog_shrinks() {
         LocalSet::new()
             .run_until(async {
                 let backlog = Rc::new(Backlog::new(Some(10)));
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_batch_above_the_bound_goes_alone() {
+    async fn an_oversized_batch_is_allowed_when_the_backlog_is_empty() {
         let backlog = Backlog::new(Some(5));
         assert!(backlog.reserve(10).await);
         assert_eq!(backlog.messages(), 10);

@@ -51,7 +51,7 @@ impl<R: Receiver> Consumer<R> {
         let received = self.receiver.receive(|handle, body| {
             let now = Instant::now();
             let tag = shared.ledger.borrow_mut().receive(body, called_at, now);
-            if let Some(tag) = tag.filter(|_| !shared.workload.drains_what_others_sent()) {
+            if let Some(tag) = tag.filter(|_| !shared.workload.drains_existing_messages()) {
                 let due = shared.started + Duration::from_micros(tag.due_us);
                 let elapsed = now.saturating_duration_since(due);
                 shared.measurement.borrow_mut().end_to_end.record(elapsed);
@@ -75,7 +75,7 @@ impl<R: Receiver> Consumer<R> {
         while !self.messages.is_empty() {
             let handles = self.messages.iter().map(|message| &message.handle);
             let outcome = self.receiver.delete(handles).await;
-            if self.settle(outcome, began) {
+            if self.record_outcome(outcome, began) {
                 continue;
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -87,7 +87,7 @@ impl<R: Receiver> Consumer<R> {
 
     /// Records the outcome of a delete and returns `true` if it fully succeeded. Messages that need
     /// a retry remain in `self.messages`.
-    fn settle(&mut self, outcome: Outcome, began: Instant) -> bool {
+    fn record_outcome(&mut self, outcome: Outcome, began: Instant) -> bool {
         let (shared, messages) = (&self.shared, &mut self.messages);
         let done = |message: &Received<R::Handle>| {
             shared.ledger.borrow_mut().delete(message.tag);
@@ -115,13 +115,16 @@ impl<R: Receiver> Consumer<R> {
                         }
                         // Do not retry a permanently rejected handle. The message will be
                         // redelivered with a new one.
-                        Some(failure) => !failure.is_final,
+                        Some(failure) => !failure.is_permanent,
                     }
                 });
                 reason
             }
-            Outcome::Rejected { is_final, reason } => {
-                if is_final {
+            Outcome::Rejected {
+                is_permanent,
+                reason,
+            } => {
+                if is_permanent {
                     messages.clear();
                 }
                 reason

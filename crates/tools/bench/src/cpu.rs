@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_stand_behind_the_command_name() {
+    fn times_are_parsed_after_the_command_name() {
         let stat = "42 (a) b) S 1 42 42 0 -1 4194560 100 0 0 0 7 5 0 0 20 0 1 0";
         assert_eq!(parse_stat(stat), Some(120_000));
         assert_eq!(parse_stat("42"), None);

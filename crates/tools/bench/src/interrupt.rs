@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 #[derive(Debug, Default)]
 pub(crate) struct Interrupt {
     count: Cell<u32>,
-    came: Notify,
+    notify: Notify,
 }
 
 impl Interrupt {
@@ -16,7 +16,7 @@ impl Interrupt {
     pub(crate) async fn listen(&self) {
         while tokio::signal::ctrl_c().await.is_ok() {
             self.count.set(self.count.get() + 1);
-            self.came.notify_waiters();
+            self.notify.notify_waiters();
         }
     }
 
@@ -31,7 +31,7 @@ impl Interrupt {
         }
         tokio::select! {
             value = future => Some(value),
-            () = self.came.notified() => None,
+            () = self.notify.notified() => None,
         }
     }
 }

@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_are_those_of_what_was_recorded() {
+    fn percentiles_match_the_recorded_values() {
         let mut latencies = Latencies::new();
         assert_eq!(latencies.summary(), None);
         for ms in 1..=1_000 {
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn more_than_an_hour_counts_as_an_hour() {
+    fn latencies_are_capped_at_an_hour() {
         let mut latencies = Latencies::new();
         latencies.record(Duration::from_secs(86_400));
         assert!(latencies.summary().unwrap().max >= 3_600_000.0);

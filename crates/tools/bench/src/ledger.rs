@@ -36,7 +36,7 @@ pub(crate) struct LedgerOptions {
 #[derive(Debug)]
 pub(crate) struct Ledger {
     options: LedgerOptions,
-    runs: HashMap<u32, Account>,
+    runs: HashMap<u32, RunState>,
     /// The start time of the receive request for each message that has been received but not yet
     /// deleted.
     in_flight: HashMap<(u32, u64), Instant>,
@@ -55,10 +55,10 @@ pub(crate) struct Ledger {
 }
 
 #[derive(Debug)]
-struct Account {
+struct RunState {
     window: MessageWindow,
     /// The highest message number received in each group, plus one. Empty for a standard queue.
-    next_of_group: Vec<u64>,
+    next_by_group: Vec<u64>,
 }
 
 impl Ledger {
@@ -85,11 +85,11 @@ impl Ledger {
             self.acknowledged_count += 1;
             return;
         }
-        let Some(account) = self.account(tag.run) else {
+        let Some(run_state) = self.run_state(tag.run) else {
             return;
         };
-        if account.window.mark(tag.number, Mark::Acknowledged) {
-            let is_deleted = account.window.has(tag.number, Mark::Deleted);
+        if run_state.window.mark(tag.number, Mark::Acknowledged) {
+            let is_deleted = run_state.window.has(tag.number, Mark::Deleted);
             self.acknowledged_count += 1;
             self.outstanding_count += u64::from(!is_deleted);
         }
@@ -99,9 +99,9 @@ impl Ledger {
     pub(crate) fn resend(&mut self, tag: &Tag) {
         if !self.options.is_fifo
             && !self.options.sends_only
-            && let Some(account) = self.account(tag.run)
+            && let Some(run_state) = self.run_state(tag.run)
         {
-            account.window.mark(tag.number, Mark::Resent);
+            run_state.window.mark(tag.number, Mark::Resent);
         }
     }
 
@@ -117,15 +117,15 @@ impl Ledger {
         };
         let is_fifo = self.options.is_fifo;
         let size = own_run.map_or(body.len(), |_| self.options.size);
-        let is_whole = body.len() == size && is_filler(&body[TAG_BYTES..]);
-        let Some(account) = self.account(tag.run) else {
+        let is_intact = body.len() == size && is_filler(&body[TAG_BYTES..]);
+        let Some(run_state) = self.run_state(tag.run) else {
             self.foreign += 1;
             return None;
         };
-        let is_first = account.window.mark(tag.number, Mark::Received);
-        let is_resent = account.window.has(tag.number, Mark::Resent);
-        let is_late = is_first && is_fifo && !account.advance(&tag);
-        self.damaged += u64::from(!is_whole);
+        let is_first = run_state.window.mark(tag.number, Mark::Received);
+        let is_resent = run_state.window.has(tag.number, Mark::Resent);
+        let is_late = is_first && is_fifo && !run_state.advance(&tag);
+        self.damaged += u64::from(!is_intact);
         let held_since = self.in_flight.insert((tag.run, tag.number), called_at);
         if is_first {
             self.received_count += 1;
@@ -148,11 +148,11 @@ impl Ledger {
         self.deleted_count += 1;
         let Some(tag) = tag else { return };
         self.in_flight.remove(&(tag.run, tag.number));
-        let Some(account) = self.account(tag.run) else {
+        let Some(run_state) = self.run_state(tag.run) else {
             return;
         };
-        let is_acknowledged = account.window.has(tag.number, Mark::Acknowledged);
-        if account.window.mark(tag.number, Mark::Deleted) && is_acknowledged {
+        let is_acknowledged = run_state.window.has(tag.number, Mark::Acknowledged);
+        if run_state.window.mark(tag.number, Mark::Deleted) && is_acknowledged {
             self.outstanding_count -= 1;
         }
     }
@@ -167,32 +167,32 @@ impl Ledger {
             None => self
                 .runs
                 .values()
-                .map(|account| account.window.lost())
+                .map(|run_state| run_state.window.lost())
                 .sum(),
         }
     }
 
-    fn account(&mut self, run: u32) -> Option<&mut Account> {
+    fn run_state(&mut self, run: u32) -> Option<&mut RunState> {
         if self.runs.len() >= RUNS_MAX && !self.runs.contains_key(&run) {
             return None;
         }
-        let knows_acknowledged = self.options.own_run.is_some();
-        Some(self.runs.entry(run).or_insert_with(|| Account {
-            window: MessageWindow::new(knows_acknowledged),
-            next_of_group: Vec::new(),
+        let tracks_sends = self.options.own_run.is_some();
+        Some(self.runs.entry(run).or_insert_with(|| RunState {
+            window: MessageWindow::new(tracks_sends),
+            next_by_group: Vec::new(),
         }))
     }
 }
 
-impl Account {
+impl RunState {
     /// Advances the position of the message's group. Returns `false` if a later message of that
     /// group was already received.
     fn advance(&mut self, tag: &Tag) -> bool {
         let group = tag.group.min(GROUPS_MAX) as usize;
-        if self.next_of_group.len() <= group {
-            self.next_of_group.resize(group + 1, 0);
+        if self.next_by_group.len() <= group {
+            self.next_by_group.resize(group + 1, 0);
         }
-        let next = &mut self.next_of_group[group];
+        let next = &mut self.next_by_group[group];
         let is_in_order = tag.number >= *next;
         *next = (*next).max(tag.number.saturating_add(1));
         is_in_order

@@ -70,7 +70,7 @@ fn lost_messages_are_counted_and_stay_outstanding() {
 }
 
 #[test]
-fn a_message_that_comes_after_its_delete_is_a_duplicate() {
+fn a_message_received_after_its_delete_is_a_duplicate() {
     let mut ledger = sent(true, 200);
     (0..200).for_each(|number| consume(&mut ledger, number));
     consume(&mut ledger, 0);
@@ -79,7 +79,7 @@ fn a_message_that_comes_after_its_delete_is_a_duplicate() {
 }
 
 #[test]
-fn a_message_in_flight_may_come_again_after_its_visibility_timeout_only() {
+fn redelivery_is_legitimate_only_after_the_visibility_timeout() {
     let mut ledger = sent(false, 2);
     let start = Instant::now();
     let later = |seconds| start + Duration::from_secs(seconds);
@@ -93,7 +93,7 @@ fn a_message_in_flight_may_come_again_after_its_visibility_timeout_only() {
 }
 
 #[test]
-fn a_send_of_unknown_outcome_excuses_its_double_in_a_standard_queue() {
+fn a_retried_send_may_be_duplicated_in_a_standard_queue() {
     for (is_fifo, expected) in [(false, (0, 1)), (true, (1, 0))] {
         let mut ledger = ledger(is_fifo);
         ledger.resend(&tag(1, 0));
@@ -105,7 +105,7 @@ fn a_send_of_unknown_outcome_excuses_its_double_in_a_standard_queue() {
 }
 
 #[test]
-fn order_is_that_within_a_group() {
+fn order_is_checked_within_each_group() {
     let mut ledger = sent(true, 6);
     [1, 0, 4, 2, 3, 5]
         .into_iter()
@@ -122,7 +122,7 @@ fn order_is_that_within_a_group() {
 }
 
 #[test]
-fn damage_and_strangers_are_told_apart() {
+fn corrupted_and_foreign_messages_are_counted_separately() {
     let mut ledger = sent(false, 2);
     let now = Instant::now();
     let mut broken = body(tag(1, 0));
@@ -139,7 +139,7 @@ fn damage_and_strangers_are_told_apart() {
 }
 
 #[test]
-fn a_message_may_arrive_before_its_send_is_answered() {
+fn a_message_may_arrive_before_its_send_is_acknowledged() {
     let mut ledger = ledger(true);
     consume(&mut ledger, 0);
     ledger.acknowledge(&tag(1, 0));
@@ -147,7 +147,7 @@ fn a_message_may_arrive_before_its_send_is_answered() {
 }
 
 #[test]
-fn a_drain_accounts_for_several_runs_but_not_for_any_number() {
+fn a_drain_tracks_a_limited_number_of_runs() {
     let mut ledger = ledger(true);
     ledger.options.own_run = None;
     let now = Instant::now();

@@ -22,7 +22,6 @@ mod duration;
 mod endpoint;
 mod error;
 mod interrupt;
-mod lane;
 mod latency;
 mod ledger;
 mod measurement;
@@ -36,6 +35,7 @@ mod schedule;
 mod sqs;
 mod table;
 mod tag;
+mod tag_generator;
 mod timeline;
 mod workload;
 

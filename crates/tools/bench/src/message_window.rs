@@ -36,11 +36,9 @@ impl Word {
         u64::from((acknowledged & !received).count_ones())
     }
 
-    fn is_settled(&self, knows_acknowledged: bool) -> bool {
+    fn is_settled(&self, tracks_sends: bool) -> bool {
         let [acknowledged, resent, received, deleted] = self.bits;
-        (acknowledged == u64::MAX || !knows_acknowledged)
-            && resent == 0
-            && received & deleted == u64::MAX
+        (acknowledged == u64::MAX || !tracks_sends) && resent == 0 && received & deleted == u64::MAX
     }
 }
 
@@ -50,17 +48,17 @@ pub(crate) struct MessageWindow {
     first_word: u64,
     words_max: usize,
     /// Whether sends are recorded. This is `false` if another process sent the messages.
-    knows_acknowledged: bool,
+    tracks_sends: bool,
     lost_below: u64,
 }
 
 impl MessageWindow {
-    pub(crate) fn new(knows_acknowledged: bool) -> MessageWindow {
+    pub(crate) fn new(tracks_sends: bool) -> MessageWindow {
         MessageWindow {
             words: VecDeque::new(),
             first_word: 0,
             words_max: WORDS_MAX,
-            knows_acknowledged,
+            tracks_sends,
             lost_below: 0,
         }
     }
@@ -72,7 +70,7 @@ impl MessageWindow {
         if word < self.first_word {
             return false;
         }
-        self.make_room_for(word);
+        self.slide_to(word);
         let index = (word - self.first_word) as usize;
         if self.words.len() <= index {
             self.words.resize(index + 1, Word::default());
@@ -99,7 +97,7 @@ impl MessageWindow {
         self.lost_below + self.words.iter().map(Word::lost).sum::<u64>()
     }
 
-    fn make_room_for(&mut self, word: u64) {
+    fn slide_to(&mut self, word: u64) {
         let first_word = (word + 1).saturating_sub(self.words_max as u64);
         if first_word > self.first_word {
             let words = (first_word - self.first_word).min(self.words.len() as u64) as usize;
@@ -114,7 +112,7 @@ impl MessageWindow {
 
     fn settle(&mut self) {
         while let Some(word) = self.words.front()
-            && word.is_settled(self.knows_acknowledged)
+            && word.is_settled(self.tracks_sends)
         {
             self.words.pop_front();
             self.first_word += 1;
@@ -140,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_message_is_counted_even_when_the_window_had_to_move_on() {
+    fn a_lost_message_is_counted_after_the_window_slides_past_it() {
         let mut window = MessageWindow::new(true);
         window.words_max = 4;
         for number in 0..10_000 {
@@ -156,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resent_message_stays() {
+    fn a_resent_message_stays_in_the_window() {
         let mut window = MessageWindow::new(true);
         window.mark(5, Mark::Resent);
         for number in 0..640 {
@@ -167,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_out_of_this_world_costs_neither_time_nor_memory() {
+    fn a_huge_message_number_keeps_the_window_bounded() {
         let mut window = MessageWindow::new(true);
         window.mark(0, Mark::Acknowledged);
         assert!(window.mark(u64::MAX, Mark::Received));

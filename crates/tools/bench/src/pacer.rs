@@ -12,7 +12,7 @@ use crate::schedule::Schedule;
 
 /// Maximum sleep time of the pacing thread. This bounds how long the thread keeps running after the
 /// pacer is dropped.
-const NAP_MAX: Duration = Duration::from_millis(50);
+const SLEEP_MAX: Duration = Duration::from_millis(50);
 
 /// Releases requests at a fixed rate.
 ///
@@ -69,16 +69,16 @@ fn release(schedule: Schedule, due: &Semaphore) {
         let now_due = schedule.due_by(Instant::now(), released);
         // Unused permits accumulate. Cap them at the semaphore's limit, although reaching it would
         // take hours.
-        let room = Semaphore::MAX_PERMITS.saturating_sub(due.available_permits());
+        let capacity = Semaphore::MAX_PERMITS.saturating_sub(due.available_permits());
         let calls = usize::try_from(now_due - released)
-            .unwrap_or(room)
-            .min(room);
+            .unwrap_or(capacity)
+            .min(capacity);
         due.add_permits(calls);
         released += calls as u64;
         let wait = schedule
             .due_at(released)
             .saturating_duration_since(Instant::now());
-        thread::sleep(wait.min(NAP_MAX));
+        thread::sleep(wait.min(SLEEP_MAX));
     }
 }
 
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn calls_come_when_due_and_end_when_closed() {
+    async fn requests_are_released_on_schedule_until_closed() {
         let pacer = Pacer::start(1_000.0).unwrap();
         let first = pacer.next().await.unwrap();
         let mut last = first;

@@ -2,17 +2,21 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use crate::backend::{Outcome, Sender};
-use crate::lane::Lane;
 use crate::run::Shared;
 use crate::tag::Tag;
+use crate::tag_generator::TagGenerator;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// Producers stop if no send has succeeded for this long.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+const NO_PROGRESS_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Sends messages until all of the producer's tags are used or the run stops sending. Failed sends
 /// are retried unless the failure is permanent.
-pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lane: Lane) {
+pub(crate) async fn produce(
+    shared: Rc<Shared>,
+    mut sender: impl Sender,
+    mut generator: TagGenerator,
+) {
     let mut tags = Vec::new();
     loop {
         let due = match &shared.pacer {
@@ -22,7 +26,7 @@ pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lan
                 due => due,
             },
         };
-        lane.next(shared.workload.batch, &mut tags);
+        generator.next(shared.workload.batch, &mut tags);
         if tags.is_empty() || !shared.backlog.reserve(tags.len() as u64).await {
             return;
         }
@@ -31,12 +35,12 @@ pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lan
         tags.iter_mut().for_each(|tag| tag.due_us = due_us);
         while !tags.is_empty() {
             let outcome = sender.send(&tags).await;
-            if settle(&shared, outcome, due, &mut tags) {
+            if record_outcome(&shared, outcome, due, &mut tags) {
                 continue;
             }
             tokio::time::sleep(RETRY_PAUSE).await;
-            if shared.last_accepted.get().elapsed() > SILENCE_MAX {
-                shared.end_producers();
+            if shared.last_accepted.get().elapsed() > NO_PROGRESS_TIMEOUT {
+                shared.stop_sending();
             }
             if shared.producers_stopped() {
                 shared.backlog.release(tags.len() as u64);
@@ -48,7 +52,7 @@ pub(crate) async fn produce(shared: Rc<Shared>, mut sender: impl Sender, mut lan
 
 /// Records the outcome of a send and returns `true` if it fully succeeded. Messages that need a
 /// retry remain in `tags`.
-fn settle(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) -> bool {
+fn record_outcome(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) -> bool {
     let mut ledger = shared.ledger.borrow_mut();
     let reason = match outcome {
         Outcome::Done => {
@@ -69,7 +73,7 @@ fn settle(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) 
                         ledger.acknowledge(tag);
                         false
                     }
-                    Some(failure) if failure.is_final => {
+                    Some(failure) if failure.is_permanent => {
                         shared.backlog.release(1);
                         false
                     }
@@ -78,8 +82,11 @@ fn settle(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) 
             });
             reason
         }
-        Outcome::Rejected { is_final, reason } => {
-            if is_final {
+        Outcome::Rejected {
+            is_permanent,
+            reason,
+        } => {
+            if is_permanent {
                 shared.backlog.release(tags.len() as u64);
                 tags.clear();
             }

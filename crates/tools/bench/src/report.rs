@@ -87,7 +87,7 @@ impl Report {
         let all_server_us: Option<u64> = server_us.iter().copied().sum();
         let all_server_us = all_server_us.filter(|_| !server_us.is_empty());
         let lost = lost(shared);
-        let foreign = if workload.has_own_queue() {
+        let foreign = if workload.uses_temporary_queue() {
             ledger.foreign
         } else {
             0
@@ -154,7 +154,7 @@ fn lost(shared: &Shared) -> Option<u64> {
         return None;
     }
     let ledger = shared.ledger.borrow();
-    if workload.drains_what_others_sent() {
+    if workload.drains_existing_messages() {
         let expected = workload.messages?;
         return Some(ledger.lost(Some(expected)));
     }

@@ -13,13 +13,13 @@ use crate::backlog::Backlog;
 use crate::consumer::consume;
 use crate::error::Error;
 use crate::interrupt::Interrupt;
-use crate::lane::Lane;
 use crate::ledger::{Ledger, LedgerOptions};
 use crate::measurement::{Errors, Measurement, Snapshot};
 use crate::pacer::Pacer;
 use crate::producer::produce;
 use crate::progress::Progress;
 use crate::report::Report;
+use crate::tag_generator::TagGenerator;
 use crate::timeline::Timeline;
 use crate::workload::Workload;
 
@@ -75,7 +75,7 @@ impl Shared {
         end_at.is_some_and(|end_at| end_at.elapsed() > LAST_RECEIVES_MAX)
     }
 
-    pub(crate) fn end_producers(&self) {
+    pub(crate) fn stop_sending(&self) {
         self.stop_producers.set(true);
         self.backlog.close();
         if let Some(pacer) = &self.pacer {
@@ -124,7 +124,7 @@ pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error>
     let window = load(&shared, run_id, senders, receivers).await;
     progress.finish();
     listener.abort();
-    let closed = match shared.workload.has_own_queue() {
+    let closed = match shared.workload.uses_temporary_queue() {
         true => backend.delete_queue().await,
         false => Ok(()),
     };
@@ -135,7 +135,7 @@ pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error>
 
 fn share(workload: Workload, queue: String, run_id: u32) -> Result<Shared, Error> {
     let ledger = Ledger::new(LedgerOptions {
-        own_run: (!workload.drains_what_others_sent()).then_some(run_id),
+        own_run: (!workload.drains_existing_messages()).then_some(run_id),
         sends_only: workload.consumers == 0,
         is_fifo: workload.is_fifo(),
         size: workload.size,
@@ -182,16 +182,16 @@ async fn load(
             join_unless_interrupted(shared, producers).await?;
             wait_until_consumed(shared).await;
             let window = shared.window_since(start);
-            end_consumers(shared, consumers).await?;
+            stop_consumers(shared, consumers).await?;
             Ok(window)
         }
         _ => {
             let consumers = spawn_consumers(shared, receivers);
             let window = measure(shared).await;
-            shared.end_producers();
+            shared.stop_sending();
             join(producers).await?;
             wait_until_consumed(shared).await;
-            end_consumers(shared, consumers).await?;
+            stop_consumers(shared, consumers).await?;
             Ok(window)
         }
     }
@@ -204,8 +204,8 @@ fn spawn_producers(
 ) -> Vec<JoinHandle<()>> {
     let workload = &shared.workload;
     let (producers, groups) = (workload.producers, workload.groups);
-    let lane = |index| {
-        Lane::new(
+    let generator = |index| {
+        TagGenerator::new(
             run_id,
             index,
             producers,
@@ -215,7 +215,7 @@ fn spawn_producers(
     };
     (0..producers)
         .zip(senders)
-        .map(|(index, sender)| spawn_local(produce(shared.clone(), sender, lane(index))))
+        .map(|(index, sender)| spawn_local(produce(shared.clone(), sender, generator(index))))
         .collect()
 }
 
@@ -265,19 +265,19 @@ async fn drain(
     match shared
         .workload
         .messages
-        .filter(|_| shared.workload.drains_what_others_sent())
+        .filter(|_| shared.workload.drains_existing_messages())
     {
         Some(expected) => {
             wait_until(shared, || shared.ledger.borrow().deleted_count >= expected).await;
         }
-        None if shared.workload.drains_what_others_sent() => {
+        None if shared.workload.drains_existing_messages() => {
             wait_until(shared, || false).await;
         }
         None => wait_until_consumed(shared).await,
     }
     let mut window = shared.window_since(start);
     window.end.at = shared.last_delete.get().max(window.start.at);
-    end_consumers(shared, consumers).await?;
+    stop_consumers(shared, consumers).await?;
     Ok(window)
 }
 
@@ -306,7 +306,7 @@ async fn join_unless_interrupted(
     mut tasks: Vec<JoinHandle<()>>,
 ) -> Result<(), Error> {
     let joined = shared.interrupt.or(join_each(&mut tasks)).await;
-    shared.end_producers();
+    shared.stop_sending();
     match joined {
         Some(joined) => joined,
         None => join(tasks).await,
@@ -326,7 +326,7 @@ async fn join_each(tasks: &mut Vec<JoinHandle<()>>) -> Result<(), Error> {
     Ok(())
 }
 
-async fn end_consumers(shared: &Shared, consumers: Vec<JoinHandle<()>>) -> Result<(), Error> {
+async fn stop_consumers(shared: &Shared, consumers: Vec<JoinHandle<()>>) -> Result<(), Error> {
     shared
         .interrupt
         .or(tokio::time::sleep(shared.workload.linger))

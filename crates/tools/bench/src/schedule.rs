@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn calls_are_due_at_the_rate_whatever_happened_before() {
+    fn a_stall_does_not_shift_the_schedule() {
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
         let schedule = Schedule::new(start, 100.0);

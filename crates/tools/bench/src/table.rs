@@ -25,7 +25,7 @@ pub(crate) fn render(reports: &[Report]) -> String {
     let latencies = table(&LATENCY_HEADINGS, latencies, 2);
     let mut text = format!("{rates}\n{latencies}\n");
     for report in reports {
-        write_account(&mut text, report);
+        write_summary(&mut text, report);
     }
     text.trim_end().to_owned()
 }
@@ -108,7 +108,7 @@ fn milliseconds(ms: f64) -> String {
     }
 }
 
-fn write_account(text: &mut String, report: &Report) {
+fn write_summary(text: &mut String, report: &Report) {
     let lost = report
         .lost
         .map_or("not checked".to_owned(), |lost| lost.to_string());
@@ -132,13 +132,13 @@ fn write_account(text: &mut String, report: &Report) {
             write!(line, ", {count} {what}").expect("writing to memory cannot fail");
         }
     }
-    let verdict = if report.passed() { "ok" } else { "FAILED" };
+    let result = if report.passed() { "ok" } else { "FAILED" };
     let interrupted = if report.interrupted {
         ", interrupted"
     } else {
         ""
     };
-    writeln!(text, "{line}: {verdict}{interrupted}").expect("writing to memory cannot fail");
+    writeln!(text, "{line}: {result}{interrupted}").expect("writing to memory cannot fail");
     if let Some(error) = &report.last_error {
         let error = squorum_types::printable::line(error);
         writeln!(text, "  last error: {error}").expect("writing to memory cannot fail");

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn strange_bodies_have_no_tag() {
+    fn foreign_bodies_have_no_tag() {
         assert_eq!(Tag::parse(b"hello"), None);
         assert_eq!(Tag::parse(&[0xff; 64]), None);
         assert_eq!(Tag::parse("ä".repeat(40).as_bytes()), None);

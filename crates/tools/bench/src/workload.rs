@@ -45,10 +45,10 @@ pub struct Workload {
     pub(crate) timeline: Option<Duration>,
 }
 
-const BACKLOG_OF_DRAIN: u64 = 100_000;
+const DRAIN_BACKLOG_DEFAULT: u64 = 100_000;
 /// Time added to the idle timeout, because a server may hold requests during a leader election.
 const IDLE_MARGIN: Duration = Duration::from_secs(5);
-const IDLE_OF_UNKNOWN_BACKLOG: Duration = Duration::from_secs(3);
+const UNKNOWN_BACKLOG_IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Workload {
     pub(crate) fn is_fifo(&self) -> bool {
@@ -57,7 +57,7 @@ impl Workload {
 
     /// Returns `true` if the run uses a temporary queue, which contains only the run's messages and
     /// is deleted afterwards.
-    pub(crate) fn has_own_queue(&self) -> bool {
+    pub(crate) fn uses_temporary_queue(&self) -> bool {
         self.queue.is_none()
     }
 
@@ -69,15 +69,15 @@ impl Workload {
 
     /// Returns `true` if the run drains messages that are already in a named queue. Without a named
     /// queue, a drain sends its own backlog first.
-    pub(crate) fn drains_what_others_sent(&self) -> bool {
+    pub(crate) fn drains_existing_messages(&self) -> bool {
         self.mode == Mode::Drain && self.queue.is_some()
     }
 
     /// Returns the number of messages to send, or `None` to send until the time is up.
     pub(crate) fn messages_to_send(&self) -> Option<u64> {
         match self.mode {
-            Mode::Drain if self.drains_what_others_sent() => Some(0),
-            Mode::Drain => Some(self.messages.unwrap_or(BACKLOG_OF_DRAIN)),
+            Mode::Drain if self.drains_existing_messages() => Some(0),
+            Mode::Drain => Some(self.messages.unwrap_or(DRAIN_BACKLOG_DEFAULT)),
             _ => self.messages,
         }
     }
@@ -93,9 +93,9 @@ impl Workload {
     /// The default includes the visibility timeout, because a message whose receive response was
     /// lost reappears only after that time.
     pub(crate) fn idle(&self) -> Duration {
-        let is_unknown = self.drains_what_others_sent() && self.messages.is_none();
+        let is_unknown = self.drains_existing_messages() && self.messages.is_none();
         self.idle.unwrap_or(if is_unknown {
-            IDLE_OF_UNKNOWN_BACKLOG
+            UNKNOWN_BACKLOG_IDLE_TIMEOUT
         } else {
             self.visibility_timeout + IDLE_MARGIN
         })

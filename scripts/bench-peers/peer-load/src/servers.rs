@@ -19,7 +19,9 @@ impl Servers {
             let (host, port) = address.rsplit_once(':')?;
             Some((host.to_owned(), port.parse().ok()?))
         });
-        let wrong = || Error::Argument("PEER_ADDRESSES must be a comma-separated list of HOST:PORT".to_owned());
+        let wrong = || {
+            Error::Argument("PEER_ADDRESSES must be a comma-separated list of HOST:PORT".to_owned())
+        };
         addresses
             .collect::<Option<_>>()
             .map(Servers)
@@ -32,18 +34,18 @@ impl Servers {
 
     /// Returns the server for connection `number`. Connections are assigned round-robin and do not
     /// fail over.
-    pub(crate) fn of_connection(&self, number: u64) -> &(String, u16) {
+    pub(crate) fn for_connection(&self, number: u64) -> &(String, u16) {
         &self.0[(number % self.count()) as usize]
     }
 }
 
 /// Awaits `call` for at most [`TIMEOUT`]. Errors are labelled with `action`.
-pub(crate) async fn in_time<T>(
+pub(crate) async fn with_timeout<T>(
     action: &'static str,
     call: impl Future<Output = Result<T, impl Display>>,
 ) -> Result<T, Error> {
     let reason = match tokio::time::timeout(TIMEOUT, call).await {
-        Ok(Ok(answer)) => return Ok(answer),
+        Ok(Ok(response)) => return Ok(response),
         Ok(Err(error)) => error.to_string(),
         Err(_) => "timed out".to_owned(),
     };

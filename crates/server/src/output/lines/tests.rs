@@ -5,11 +5,11 @@ use std::sync::mpsc;
 use super::*;
 
 /// A generous timeout that only a failing test reaches.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The scripted result of the next write to the pipe.
 enum Reader {
-    Takes(usize),
+    Accepts(usize),
     Fails(ErrorKind),
 }
 
@@ -22,7 +22,7 @@ struct Pipe {
 impl Write for Pipe {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let count = match self.reader.recv() {
-            Ok(Reader::Takes(count)) => count.min(bytes.len()),
+            Ok(Reader::Accepts(count)) => count.min(bytes.len()),
             Ok(Reader::Fails(kind)) => return Err(kind.into()),
             Err(_) => bytes.len(),
         };
@@ -36,13 +36,13 @@ impl Write for Pipe {
 }
 
 fn lines() -> (Lines, mpsc::Sender<Reader>, Arc<Mutex<Vec<u8>>>) {
-    let (does, reader) = mpsc::channel();
+    let (step, reader) = mpsc::channel();
     let read = Arc::<Mutex<Vec<u8>>>::default();
     let pipe = Pipe {
         reader,
         read: Arc::clone(&read),
     };
-    (Lines::new(pipe).unwrap(), does, read)
+    (Lines::new(pipe).unwrap(), step, read)
 }
 
 fn text(read: &Mutex<Vec<u8>>) -> String {
@@ -50,76 +50,76 @@ fn text(read: &Mutex<Vec<u8>>) -> String {
 }
 
 #[test]
-fn what_cannot_be_written_is_lost_and_counted_and_the_next_line_begins_anew() {
+fn failed_writes_are_counted_and_output_resumes_on_a_new_line() {
     let (lines, reader, read) = lines();
-    for does in [
-        Reader::Takes(4),
+    for step in [
+        Reader::Accepts(4),
         Reader::Fails(ErrorKind::Interrupted),
         Reader::Fails(ErrorKind::WouldBlock),
         Reader::Fails(ErrorKind::StorageFull),
     ] {
-        reader.send(does).unwrap();
+        reader.send(step).unwrap();
     }
     lines.push(b"one\ntwo\n");
     drop(reader);
-    lines.finish(PATIENCE);
+    lines.finish(TIMEOUT);
     lines.push(b"three\n");
-    lines.finish(PATIENCE);
+    lines.finish(TIMEOUT);
     assert_eq!(text(&read), "one\nthree\n");
     assert_eq!(lines.lost(), LostLines { lines: 1, bytes: 4 });
 
     let (lines, reader, read) = self::lines();
-    for does in [
-        Reader::Takes(2),
+    for step in [
+        Reader::Accepts(2),
         Reader::Fails(ErrorKind::BrokenPipe),
         Reader::Fails(ErrorKind::BrokenPipe),
         Reader::Fails(ErrorKind::BrokenPipe),
     ] {
-        reader.send(does).unwrap();
+        reader.send(step).unwrap();
     }
     for line in ["one\n", "two\n"] {
         lines.push(line.as_bytes());
-        lines.finish(PATIENCE);
+        lines.finish(TIMEOUT);
     }
     drop(reader);
     lines.push(b"three\n");
-    lines.finish(PATIENCE);
+    lines.finish(TIMEOUT);
     assert_eq!(text(&read), "on\nthree\n");
     assert_eq!(lines.lost(), LostLines { lines: 2, bytes: 6 });
 }
 
 #[test]
-fn a_reader_that_sleeps_holds_up_nobody_and_last_words_find_room() {
+fn a_stalled_reader_blocks_no_caller_and_forced_lines_are_kept() {
     let (lines, reader, read) = lines();
     let line = [b"x".repeat(1023), b"\n".to_vec()].concat();
-    let pushed = 3 * WAITING_BYTES_MAX / line.len();
+    let pushed = 3 * QUEUED_BYTES_MAX / line.len();
     for _ in 0..pushed {
         lines.push(&line);
     }
-    lines.push_in_any_case(b"the end\n");
+    lines.force_push(b"the end\n");
     lines.finish(Duration::from_millis(10));
     assert_eq!(text(&read), "");
     let lost = lines.lost();
     assert_eq!(lost.bytes, lost.lines * line.len() as u64);
     // The writer thread can hold one full batch in addition to a full queue.
     let kept = pushed as u64 - lost.lines;
-    let room = (WAITING_BYTES_MAX / line.len()) as u64;
-    assert!((room..=2 * room).contains(&kept), "{kept}");
+    let capacity = (QUEUED_BYTES_MAX / line.len()) as u64;
+    assert!((capacity..=2 * capacity).contains(&kept), "{kept}");
 
     drop(reader);
-    lines.finish(PATIENCE);
+    lines.finish(TIMEOUT);
     let text = text(&read);
     assert_eq!(text.lines().count() as u64, kept + 1);
     assert!(text.ends_with("\nthe end\n"));
 }
 
 #[test]
-fn pieces_end_with_a_line() {
+fn chunks_end_at_line_boundaries() {
     let short = b"one\ntwo\n";
-    assert_eq!(piece_length(short), short.len());
-    let long = [b"one\ntwo\n".to_vec(), vec![b'x'; PIECE_BYTES_MAX]].concat();
-    assert_eq!(piece_length(&long), short.len());
-    assert_eq!(piece_length(&long[short.len() - 1..]), 1);
-    let one = [vec![b'x'; 2 * PIECE_BYTES_MAX], b"\ntwo\n".to_vec()].concat();
-    assert_eq!(piece_length(&one), 2 * PIECE_BYTES_MAX + 1);
+    assert_eq!(chunk_length(short), short.len());
+    let long = [b"one\ntwo\n".to_vec(), vec![b'x'; ATOMIC_WRITE_BYTES]].concat();
+    assert_eq!(chunk_length(&long), short.len());
+    assert_eq!(chunk_length(&long[short.len() - 1..]), 1);
+    let one = [vec![b'x'; 2 * ATOMIC_WRITE_BYTES], b"\ntwo\n".to_vec()].concat();
+    assert_eq!(chunk_length(&one), 2 * ATOMIC_WRITE_BYTES + 1);
 }

@@ -14,16 +14,16 @@ use bytes::{Bytes, BytesMut};
 use tokio_rustls::rustls::ClientConfig;
 
 use super::action::Action;
-use super::answer::{Answer, AnswerError, Head};
+use super::response::{Head, Response, ResponseError};
 use super::signature::Signer;
-use super::wire::Wire;
+use super::transport::Transport;
 use crate::endpoint::Endpoint;
 use crate::workload::Workload;
 
 /// The request timeout. It is longer than a long poll and than the time for which any server holds
 /// a request.
-const CALL_DEADLINE: Duration = Duration::from_secs(30);
-const ANSWER_BYTES_MAX: usize = 16 << 20;
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+const RESPONSE_BYTES_MAX: usize = 16 << 20;
 const READ_BYTES: usize = 16 << 10;
 const AGENT: &str = concat!("squorum-bench/", env!("CARGO_PKG_VERSION"));
 
@@ -60,18 +60,18 @@ pub(crate) enum CallError {
     #[error("the server closed the connection without responding")]
     Closed,
     #[error("invalid response: {0}")]
-    Answer(#[from] AnswerError),
-    #[error("the response is larger than {ANSWER_BYTES_MAX} bytes")]
+    Response(#[from] ResponseError),
+    #[error("the response is larger than {RESPONSE_BYTES_MAX} bytes")]
     TooLong,
-    #[error("request timed out after {} s", CALL_DEADLINE.as_secs())]
-    Deadline,
+    #[error("request timed out after {} s", REQUEST_TIMEOUT.as_secs())]
+    Timeout,
 }
 
 #[derive(Debug)]
 pub(crate) struct Connection {
     client: Rc<Client>,
     endpoint: usize,
-    stream: Option<Wire>,
+    stream: Option<Transport>,
     request: Vec<u8>,
     received: BytesMut,
 }
@@ -95,17 +95,21 @@ impl Connection {
 
     /// Sends a request and returns the response. After an error, the connection switches to the
     /// next endpoint.
-    pub(crate) async fn call(&mut self, action: Action, body: &[u8]) -> Result<Answer, CallError> {
-        let done = tokio::time::timeout(CALL_DEADLINE, self.exchange(action, body)).await;
-        let answer = done.unwrap_or(Err(CallError::Deadline));
-        if answer.is_err() {
+    pub(crate) async fn call(
+        &mut self,
+        action: Action,
+        body: &[u8],
+    ) -> Result<Response, CallError> {
+        let done = tokio::time::timeout(REQUEST_TIMEOUT, self.exchange(action, body)).await;
+        let response = done.unwrap_or(Err(CallError::Timeout));
+        if response.is_err() {
             self.stream = None;
             self.endpoint = (self.endpoint + 1) % self.client.endpoints.len();
         }
-        answer
+        response
     }
 
-    async fn exchange(&mut self, action: Action, body: &[u8]) -> Result<Answer, CallError> {
+    async fn exchange(&mut self, action: Action, body: &[u8]) -> Result<Response, CallError> {
         // Reconnect if the server has closed the idle connection.
         let mut stream = match self.stream.take() {
             Some(stream) if stream.is_quiet() => stream,
@@ -114,18 +118,18 @@ impl Connection {
         self.write_request(action, body);
         stream.write(&self.request).await?;
         self.received.clear();
-        let (head, body) = self.read_answer(&mut stream).await?;
+        let (head, body) = self.read_response(&mut stream).await?;
         if !head.closes {
             self.stream = Some(stream);
         }
         let status = head.status;
-        Ok(Answer { status, body })
+        Ok(Response { status, body })
     }
 
-    async fn connect(&self) -> Result<Wire, CallError> {
+    async fn connect(&self) -> Result<Transport, CallError> {
         let endpoint = &self.client.endpoints[self.endpoint];
-        let wire = Wire::connect(endpoint, self.client.tls.as_ref()).await;
-        wire.map_err(|source| CallError::Connect {
+        let transport = Transport::connect(endpoint, self.client.tls.as_ref()).await;
+        transport.map_err(|source| CallError::Connect {
             authority: endpoint.authority.clone(),
             source,
         })
@@ -150,7 +154,7 @@ impl Connection {
         self.request.extend_from_slice(body);
     }
 
-    async fn read_answer(&mut self, stream: &mut Wire) -> Result<(Head, Bytes), CallError> {
+    async fn read_response(&mut self, stream: &mut Transport) -> Result<(Head, Bytes), CallError> {
         let mut head: Option<Head> = None;
         loop {
             self.received.reserve(READ_BYTES);
@@ -170,7 +174,7 @@ impl Connection {
             if is_end {
                 return Err(CallError::Closed);
             }
-            if self.received.len() > ANSWER_BYTES_MAX {
+            if self.received.len() > RESPONSE_BYTES_MAX {
                 return Err(CallError::TooLong);
             }
         }

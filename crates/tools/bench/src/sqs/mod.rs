@@ -1,17 +1,17 @@
 //! The SQS backend, which sends signed AWS JSON 1.0 requests over HTTP/1.1.
 
 mod action;
-mod answer;
 mod connection;
 mod delete_request;
 mod outcome;
 mod queue;
 mod receiver;
+mod response;
 mod scan;
 mod send_request;
 mod signature;
 mod topic;
-mod wire;
+mod transport;
 mod without_topic;
 
 use std::rc::Rc;
@@ -67,6 +67,6 @@ pub(crate) struct SqsSender {
 impl Sender for SqsSender {
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let (action, body) = self.request.with_tags(tags);
-        Outcome::of(self.connection.call(action, body).await, "send")
+        Outcome::from_response(self.connection.call(action, body).await, "send")
     }
 }

@@ -2,14 +2,14 @@
 
 use serde::Deserialize;
 
-use super::answer::Answer;
 use super::connection::CallError;
+use super::response::Response;
 use super::scan::for_each_member;
 use crate::backend::{Failure, Outcome};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct BatchAnswer<'a> {
+struct BatchResponse<'a> {
     #[serde(default, borrow)]
     failed: Vec<FailedEntry<'a>>,
 }
@@ -27,59 +27,64 @@ struct FailedEntry<'a> {
 
 impl Outcome {
     /// Classifies a response. The ID of each batch entry must be its index in the batch.
-    pub(crate) fn of(answer: Result<Answer, CallError>, action: &str) -> Outcome {
-        let answer = match answer {
-            Ok(answer) => answer,
+    pub(crate) fn from_response(response: Result<Response, CallError>, action: &str) -> Outcome {
+        let response = match response {
+            Ok(response) => response,
             Err(error @ CallError::Connect { .. }) => {
                 let reason = format!("{action}: {error}");
-                let is_final = false;
-                return Outcome::Rejected { is_final, reason };
+                let is_permanent = false;
+                return Outcome::Rejected {
+                    is_permanent,
+                    reason,
+                };
             }
             Err(error) => {
                 let reason = format!("{action}: {}", chain(&error));
                 return Outcome::Unknown { reason };
             }
         };
-        if answer.status != 200 {
-            let reason = rejection(action, &answer);
-            return match answer.status {
+        if response.status != 200 {
+            let reason = rejection(action, &response);
+            return match response.status {
                 500.. => Outcome::Unknown { reason },
                 status => Outcome::Rejected {
-                    is_final: status != 429,
+                    is_permanent: status != 429,
                     reason,
                 },
             };
         }
         let mut has_failures = false;
-        for_each_member(&answer.body, |key, _| has_failures |= key == b"SenderFault");
+        for_each_member(&response.body, |key, _| {
+            has_failures |= key == b"SenderFault"
+        });
         if has_failures {
-            Outcome::of_batch(&answer.body, action)
+            Outcome::from_batch(&response.body, action)
         } else {
             Outcome::Done
         }
     }
 
-    fn of_batch(body: &[u8], action: &str) -> Outcome {
-        let answer: BatchAnswer<'_> = match serde_json::from_slice(body) {
-            Ok(answer) => answer,
+    fn from_batch(body: &[u8], action: &str) -> Outcome {
+        let response: BatchResponse<'_> = match serde_json::from_slice(body) {
+            Ok(response) => response,
             Err(error) => {
                 let reason = format!("{action}: {error}");
                 return Outcome::Unknown { reason };
             }
         };
-        let Some(first) = answer.failed.first() else {
+        let Some(first) = response.failed.first() else {
             return Outcome::Done;
         };
         let reason = format!(
             "{action}: {} entries failed; the first error was {}",
-            answer.failed.len(),
+            response.failed.len(),
             first.code
         );
-        let failures = answer.failed.iter().map(|entry| {
+        let failures = response.failed.iter().map(|entry| {
             let position = entry.id.parse().ok()?;
             Some(Failure {
                 position,
-                is_final: entry.sender_fault,
+                is_permanent: entry.sender_fault,
             })
         });
         match failures.collect() {
@@ -104,11 +109,11 @@ pub(crate) fn chain(error: &dyn std::error::Error) -> String {
 }
 
 /// Formats an error response as a single line, truncating the body.
-pub(crate) fn rejection(action: &str, answer: &Answer) -> String {
+pub(crate) fn rejection(action: &str, response: &Response) -> String {
     const CHARACTERS_MAX: usize = 300;
-    let body = String::from_utf8_lossy(&answer.body);
+    let body = String::from_utf8_lossy(&response.body);
     let text: String = body.chars().take(CHARACTERS_MAX).collect();
-    format!("{action}: {} {}", answer.status, text.replace('\n', " "))
+    format!("{action}: {} {}", response.status, text.replace('\n', " "))
 }
 
 #[cfg(test)]
@@ -117,32 +122,35 @@ mod tests {
 
     fn outcome(status: u16, body: &str) -> Outcome {
         let body = body.to_owned().into();
-        Outcome::of(Ok(Answer { status, body }), "send")
+        Outcome::from_response(Ok(Response { status, body }), "send")
     }
 
     #[test]
-    fn outcomes_say_what_may_be_tried_again() {
+    fn status_codes_determine_whether_to_retry() {
         assert_eq!(outcome(200, r#"{"MessageId":"1"}"#), Outcome::Done);
         assert!(matches!(outcome(503, "{}"), Outcome::Unknown { .. }));
         assert!(matches!(
             outcome(400, "{}"),
-            Outcome::Rejected { is_final: true, .. }
-        ));
-        assert!(matches!(
-            outcome(429, "{}"),
             Outcome::Rejected {
-                is_final: false,
+                is_permanent: true,
                 ..
             }
         ));
         assert!(matches!(
-            Outcome::of(Err(CallError::Deadline), "send"),
+            outcome(429, "{}"),
+            Outcome::Rejected {
+                is_permanent: false,
+                ..
+            }
+        ));
+        assert!(matches!(
+            Outcome::from_response(Err(CallError::Timeout), "send"),
             Outcome::Unknown { .. }
         ));
     }
 
     #[test]
-    fn failed_entries_are_told_from_those_that_were_done() {
+    fn failed_batch_entries_are_identified() {
         let body = r#"{"Successful":[{"Id":"0"},{"Id":"2"}],"Failed":[
             {"Id":"1","SenderFault":true,"Code":"InvalidMessageContents"},
             {"Id":"3","SenderFault":false,"Code":"InternalError","Message":"later"}]}"#;
@@ -151,7 +159,7 @@ mod tests {
         };
         let found: Vec<_> = failed
             .iter()
-            .map(|one| (one.position, one.is_final))
+            .map(|one| (one.position, one.is_permanent))
             .collect();
         assert_eq!(found, [(1, true), (3, false)]);
         assert_eq!(

@@ -11,7 +11,7 @@ use crate::workload::Workload;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct UrlAnswer {
+struct UrlResponse {
     queue_url: String,
 }
 
@@ -21,7 +21,7 @@ pub(super) async fn open(
     workload: &Workload,
     name: &str,
 ) -> Result<String, Error> {
-    if workload.has_own_queue() {
+    if workload.uses_temporary_queue() {
         return create(connection, workload, name).await;
     }
     // Look the queue up first, because `CreateQueue` fails if an existing queue has different
@@ -37,8 +37,8 @@ pub(super) async fn open(
 }
 
 pub(super) async fn delete(connection: &mut Connection, url: &str) -> Result<(), Error> {
-    let answer = call(connection, Action::DeleteQueue, json!({ "QueueUrl": url })).await?;
-    answer
+    let response = call(connection, Action::DeleteQueue, json!({ "QueueUrl": url })).await?;
+    response
         .map(drop)
         .map_err(|reason| failed(Action::DeleteQueue, reason))
 }
@@ -58,8 +58,8 @@ async fn create(
         }),
     };
     let body = json!({ "QueueName": name, "Attributes": attributes });
-    let answer = call(connection, Action::CreateQueue, body).await?;
-    let body = answer.map_err(|reason| failed(Action::CreateQueue, reason))?;
+    let response = call(connection, Action::CreateQueue, body).await?;
+    let body = response.map_err(|reason| failed(Action::CreateQueue, reason))?;
     parse_url(Action::CreateQueue, &body)
 }
 
@@ -76,8 +76,8 @@ pub(super) async fn call(
     loop {
         tries -= 1;
         match connection.call(action, body.as_bytes()).await {
-            Ok(answer) if answer.status == 200 => return Ok(Ok(answer.body.to_vec())),
-            Ok(answer) => return Ok(Err(rejection("request rejected", &answer))),
+            Ok(response) if response.status == 200 => return Ok(Ok(response.body.to_vec())),
+            Ok(response) => return Ok(Err(rejection("request rejected", &response))),
             Err(_) if tries > 0 => continue,
             Err(error) => return Err(failed(action, chain(&error))),
         }
@@ -85,9 +85,10 @@ pub(super) async fn call(
 }
 
 fn parse_url(action: Action, body: &[u8]) -> Result<String, Error> {
-    let answer: Result<UrlAnswer, _> = serde_json::from_slice(body);
-    let answer = answer.map_err(|error| failed(action, format!("invalid response: {error}")))?;
-    Ok(answer.queue_url)
+    let response: Result<UrlResponse, _> = serde_json::from_slice(body);
+    let response =
+        response.map_err(|error| failed(action, format!("invalid response: {error}")))?;
+    Ok(response.queue_url)
 }
 
 pub(super) fn failed(action: Action, reason: String) -> Error {

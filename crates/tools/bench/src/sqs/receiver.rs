@@ -39,15 +39,15 @@ impl Receiver for SqsReceiver {
 
     async fn receive(&mut self, mut each: impl FnMut(Bytes, &[u8])) -> Result<(), String> {
         let request = self.receive_body.as_bytes();
-        let answer = match self.connection.call(Action::ReceiveMessage, request).await {
-            Ok(answer) if answer.status == 200 => answer.body,
-            Ok(answer) => return Err(rejection("receive", &answer)),
+        let response = match self.connection.call(Action::ReceiveMessage, request).await {
+            Ok(response) if response.status == 200 => response.body,
+            Ok(response) => return Err(rejection("receive", &response)),
             Err(error) => return Err(format!("receive: {}", chain(&error))),
         };
         let (mut handles, mut bodies) = (Vec::new(), Vec::new());
-        for_each_member(&answer, |key, value| match (key, value) {
-            (b"ReceiptHandle", Some(handle)) => handles.push(answer.slice_ref(handle)),
-            (b"Body", Some(body)) => bodies.push(answer.slice_ref(body)),
+        for_each_member(&response, |key, value| match (key, value) {
+            (b"ReceiptHandle", Some(handle)) => handles.push(response.slice_ref(handle)),
+            (b"Body", Some(body)) => bodies.push(response.slice_ref(body)),
             _ => (),
         });
         // Each message has exactly one handle and one body, so they can be paired by index
@@ -60,6 +60,6 @@ impl Receiver for SqsReceiver {
 
     async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a Bytes>) -> Outcome {
         let (action, body) = self.delete_request.with_handles(handles);
-        Outcome::of(self.connection.call(action, body).await, "delete")
+        Outcome::from_response(self.connection.call(action, body).await, "delete")
     }
 }

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn sends_carry_what_was_patched_and_shrink_to_what_is_left() {
+    fn bodies_are_patched_and_rebuilt_for_a_smaller_batch() {
         let mut send = SendRequest::new("http://q/\"", 2, 60, true);
         assert_eq!(send.action(), Action::SendMessageBatch);
         for numbers in [&[7, 8][..], &[9, 10], &[11]] {

@@ -20,12 +20,12 @@ const DAY_CHARACTERS: usize = 8;
 #[derive(Debug)]
 pub(crate) struct Signer {
     credentials: Credentials,
-    moment: RefCell<Option<Moment>>,
+    cache: RefCell<Option<SigningCache>>,
 }
 
 /// Signing inputs that are cached for one second.
 #[derive(Debug)]
-struct Moment {
+struct SigningCache {
     signed_at: AmzDate,
     service: &'static str,
     date: String,
@@ -38,7 +38,7 @@ impl Signer {
     pub(crate) fn new(credentials: Credentials) -> Signer {
         Signer {
             credentials,
-            moment: RefCell::new(None),
+            cache: RefCell::new(None),
         }
     }
 
@@ -57,22 +57,22 @@ impl Signer {
             unix_seconds: since_epoch.as_secs(),
         };
         let service = action.service();
-        let mut cached = self.moment.borrow_mut();
-        let moment = match cached.take() {
-            Some(moment) if (moment.signed_at, moment.service) == (signed_at, service) => moment,
-            earlier => self.moment_at(signed_at, service, earlier),
+        let mut cached = self.cache.borrow_mut();
+        let cache = match cached.take() {
+            Some(cache) if (cache.signed_at, cache.service) == (signed_at, service) => cache,
+            earlier => self.cache_at(signed_at, service, earlier),
         };
-        let moment = cached.insert(moment);
+        let cache = cached.insert(cache);
         let names = if self.credentials.session_token.is_some() {
             "content-type;host;x-amz-date;x-amz-security-token;x-amz-target"
         } else {
             "content-type;host;x-amz-date;x-amz-target"
         };
-        let request = self.canonical_request(&moment.date, names, endpoint, action, body);
+        let request = self.canonical_request(&cache.date, names, endpoint, action, body);
         let (id, region) = (&self.credentials.access_key_id, &self.credentials.region);
-        let signature = moment.key.sign(&request, signed_at, region, service);
-        let scope = &moment.scope;
-        let date = &moment.date;
+        let signature = cache.key.sign(&request, signed_at, region, service);
+        let scope = &cache.scope;
+        let date = &cache.date;
         write!(
             head,
             "X-Amz-Date: {date}\r\nAuthorization: {ALGORITHM} Credential={id}/{scope}, \
@@ -112,12 +112,12 @@ impl Signer {
         request
     }
 
-    fn moment_at(
+    fn cache_at(
         &self,
         signed_at: AmzDate,
         service: &'static str,
-        earlier: Option<Moment>,
-    ) -> Moment {
+        earlier: Option<SigningCache>,
+    ) -> SigningCache {
         let date = signed_at.to_string();
         let (day, region) = (&date[..DAY_CHARACTERS], &self.credentials.region);
         let scope = format!("{day}/{region}/{service}/aws4_request");
@@ -125,7 +125,7 @@ impl Signer {
             Some(earlier) if earlier.scope == scope => earlier.key,
             _ => SigningKey::derive(&self.credentials.secret_access_key, day, region, service),
         };
-        Moment {
+        SigningCache {
             signed_at,
             service,
             date,

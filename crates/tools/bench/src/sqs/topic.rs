@@ -31,7 +31,7 @@ impl Backend for Topic {
         let client = Client::new(workload);
         let connection = &mut Connection::new(client.clone(), 0);
         let signatures = attribute("SignatureVersion", workload.signature_version.unwrap_or(1));
-        let created = ask_sns(
+        let created = request_sns(
             connection,
             "CreateTopic",
             format!("Name={name}&{signatures}"),
@@ -47,13 +47,13 @@ impl Backend for Topic {
             let url = queue::open(connection, workload, &format!("{name}-{number}")).await?;
             let queue = queue_attribute(connection, &url, "QueueArn").await?;
             let subscription = format!("TopicArn={arn}&Protocol=sqs&Endpoint={queue}&{raw}");
-            ask_sns(connection, "Subscribe", subscription).await?;
+            request_sns(connection, "Subscribe", subscription).await?;
             let policy = json!({"Statement": [{
                 "Effect": "Allow", "Principal": {"Service": "sns.amazonaws.com"}, "Action": "sqs:SendMessage",
                 "Resource": queue, "Condition": {"ArnEquals": {"aws:SourceArn": arn}},
             }]});
             let change = json!({"QueueUrl": url, "Attributes": {"Policy": policy.to_string()}});
-            ask(connection, Action::SetQueueAttributes, change).await?;
+            request_text(connection, Action::SetQueueAttributes, change).await?;
             queue_urls.push(url);
         }
         Ok(Topic {
@@ -84,7 +84,7 @@ impl Backend for Topic {
 
     async fn delete_queue(self) -> Result<(), Error> {
         let connection = &mut Connection::new(self.client, 0);
-        ask_sns(connection, "DeleteTopic", format!("TopicArn={}", self.arn)).await?;
+        request_sns(connection, "DeleteTopic", format!("TopicArn={}", self.arn)).await?;
         let mut fewest = u64::MAX;
         for url in &self.queue_urls {
             let held = queue_attribute(connection, url, "ApproximateNumberOfMessages").await?;
@@ -118,11 +118,11 @@ impl Sender for Publisher {
         for blank in tag.iter_mut().filter(|byte| **byte == b' ') {
             *blank = b'+';
         }
-        let answer = self
+        let response = self
             .connection
             .call(Action::Sns("Publish"), &self.body)
             .await;
-        let outcome = Outcome::of(answer, "publish");
+        let outcome = Outcome::from_response(response, "publish");
         self.published
             .update(|count| count + u64::from(outcome == Outcome::Done));
         outcome
@@ -137,12 +137,12 @@ fn attribute(name: &str, value: impl std::fmt::Display) -> String {
     format!("Attributes.entry.1.key={name}&Attributes.entry.1.value={value}")
 }
 
-async fn ask_sns(
+async fn request_sns(
     connection: &mut Connection,
     action: &'static str,
     parameters: String,
 ) -> Result<String, Error> {
-    ask(connection, Action::Sns(action), form(action, &parameters)).await
+    request_text(connection, Action::Sns(action), form(action, &parameters)).await
 }
 
 async fn queue_attribute(
@@ -151,21 +151,21 @@ async fn queue_attribute(
     name: &str,
 ) -> Result<String, Error> {
     let request = json!({"QueueUrl": url, "AttributeNames": [name]});
-    let answer = ask(connection, Action::GetQueueAttributes, request).await?;
-    let answer: Value = serde_json::from_str(&answer).unwrap_or_default();
-    Ok(answer["Attributes"][name]
+    let response = request_text(connection, Action::GetQueueAttributes, request).await?;
+    let response: Value = serde_json::from_str(&response).unwrap_or_default();
+    Ok(response["Attributes"][name]
         .as_str()
         .unwrap_or_default()
         .to_owned())
 }
 
-async fn ask(
+async fn request_text(
     connection: &mut Connection,
     action: Action,
     body: impl ToString,
 ) -> Result<String, Error> {
-    let answer = call(connection, action, body)
+    let response = call(connection, action, body)
         .await?
         .map_err(|reason| failed(action, reason))?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    Ok(String::from_utf8_lossy(&response).into_owned())
 }

@@ -18,7 +18,7 @@ pub(crate) struct WithoutTopic {
 }
 
 impl Backend for WithoutTopic {
-    type Sender = SenderToEach;
+    type Sender = FanOutSender;
     type Receiver = SqsReceiver;
 
     async fn open(workload: &Workload, name: &str) -> Result<WithoutTopic, Error> {
@@ -31,9 +31,9 @@ impl Backend for WithoutTopic {
         Ok(WithoutTopic { client, queue_urls })
     }
 
-    async fn sender(&self, workload: &Workload, number: u64) -> Result<SenderToEach, Error> {
+    async fn sender(&self, workload: &Workload, number: u64) -> Result<FanOutSender, Error> {
         let request = |url: &String| SendRequest::new(url, 1, workload.size, false);
-        Ok(SenderToEach {
+        Ok(FanOutSender {
             connection: Connection::new(self.client.clone(), number),
             requests: self.queue_urls.iter().map(request).collect(),
         })
@@ -54,16 +54,16 @@ impl Backend for WithoutTopic {
     }
 }
 
-pub(crate) struct SenderToEach {
+pub(crate) struct FanOutSender {
     connection: Connection,
     requests: Vec<SendRequest>,
 }
 
-impl Sender for SenderToEach {
+impl Sender for FanOutSender {
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         for request in &mut self.requests {
             let (action, body) = request.with_tags(tags);
-            match Outcome::of(self.connection.call(action, body).await, "send") {
+            match Outcome::from_response(self.connection.call(action, body).await, "send") {
                 Outcome::Done => {}
                 failure => return failure,
             }

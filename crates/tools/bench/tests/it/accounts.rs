@@ -30,7 +30,7 @@ fn a_good_server_passes_in_every_mode() {
 }
 
 #[test]
-fn a_run_by_time_waits_for_what_is_outstanding() {
+fn a_timed_run_waits_for_outstanding_messages() {
     let fake = Fake::start(Faults::default());
     let line = "pipeline --duration 300ms --warm-up 100ms --connections 6 --backlog-max 50";
     let report = bench(&fake, line);
@@ -70,7 +70,7 @@ fn a_named_queue_is_kept_and_drained_by_another_run() {
 }
 
 #[test]
-fn a_drain_misses_what_it_was_told_to_expect() {
+fn a_drain_reports_missing_messages_as_lost() {
     let fake = Fake::start(Faults::default());
     bench(&fake, "send --queue q --messages 50");
     let report = bench(&fake, "drain --queue q --messages 60 --idle 500ms");
@@ -87,7 +87,7 @@ fn a_drain_misses_what_it_was_told_to_expect() {
 }
 
 #[test]
-fn messages_of_others_are_not_taken_for_own() {
+fn foreign_messages_are_counted_separately() {
     let fake = Fake::start(Faults::default());
     bench(&fake, "send --queue q --messages 20");
     let report = bench(&fake, "pipeline --queue q --messages 30");
@@ -117,7 +117,7 @@ fn several_runs_give_several_reports() {
 }
 
 #[test]
-fn the_cpu_of_server_processes_is_counted_and_a_missing_one_is_told() {
+fn server_cpu_is_reported_unless_a_process_is_missing() {
     let fake = Fake::start(Faults::default());
     let own = std::process::id();
     let line = format!("send --duration 300ms --server-pids {own}");

@@ -31,11 +31,11 @@ pub(crate) struct Faults {
     /// Acknowledges a send but discards the message.
     pub(crate) lose: u64,
     /// Delivers a message again after it was deleted.
-    pub(crate) revive: u64,
+    pub(crate) redeliver_deleted: u64,
     /// Delivers a message a second time before its visibility timeout expires.
-    pub(crate) double: u64,
+    pub(crate) duplicate: u64,
     /// Swaps two consecutive messages.
-    pub(crate) overtake: u64,
+    pub(crate) reorder: u64,
     /// Corrupts a message body.
     pub(crate) damage: u64,
     /// Fails one entry of a send or delete batch.
@@ -43,7 +43,7 @@ pub(crate) struct Faults {
     /// Executes the request but closes the connection without responding.
     pub(crate) hang_up: u64,
     /// Returns 503 without executing the request.
-    pub(crate) refuse: u64,
+    pub(crate) unavailable: u64,
     /// Returns 400 for every send.
     pub(crate) reject_sends: bool,
     /// Stalls all requests. The values are the delay after the first send and the length of the
@@ -53,12 +53,12 @@ pub(crate) struct Faults {
 
 /// Counts the opportunities for a fault and decides when to inject it.
 #[derive(Debug, Default)]
-pub(crate) struct Turn {
+pub(crate) struct Trigger {
     count: u64,
 }
 
-impl Turn {
-    pub(crate) fn comes(&mut self, every: u64) -> bool {
+impl Trigger {
+    pub(crate) fn fires(&mut self, every: u64) -> bool {
         self.count += 1;
         every > 0 && self.count.is_multiple_of(every)
     }
@@ -67,8 +67,8 @@ impl Turn {
 #[derive(Debug)]
 struct State {
     queues: Queues,
-    hang_ups: Turn,
-    rejections: Turn,
+    hang_ups: Trigger,
+    rejections: Trigger,
     calls: u64,
     first_send: Option<Instant>,
 }
@@ -92,8 +92,8 @@ impl Fake {
         let address = listener.local_addr().unwrap();
         let state = Arc::new(Mutex::new(State {
             queues: Queues::new(faults),
-            hang_ups: Turn::default(),
-            rejections: Turn::default(),
+            hang_ups: Trigger::default(),
+            rejections: Trigger::default(),
             calls: 0,
             first_send: None,
         }));
@@ -134,7 +134,7 @@ impl Server {
             let server = self.clone();
             tokio::spawn(async move {
                 let hang_up = Arc::new(Notify::new());
-                let service = service_fn(|request| server.answer(request, hang_up.clone()));
+                let service = service_fn(|request| server.response(request, hang_up.clone()));
                 let serving = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
                 tokio::select! {
                     _ = serving => (),
@@ -144,7 +144,7 @@ impl Server {
         }
     }
 
-    async fn answer(
+    async fn response(
         &self,
         request: Request<Incoming>,
         hang_up: Arc<Notify>,
@@ -169,14 +169,14 @@ impl Server {
                     "no",
                 ));
             }
-            if !is_about_queues && state.rejections.comes(self.faults.refuse) {
+            if !is_about_queues && state.rejections.fires(self.faults.unavailable) {
                 return Ok(error(
                     StatusCode::SERVICE_UNAVAILABLE,
                     "ServiceUnavailable",
                     "later",
                 ));
             }
-            !is_about_queues && state.hang_ups.comes(self.faults.hang_up)
+            !is_about_queues && state.hang_ups.fires(self.faults.hang_up)
         };
         let body: Value = serde_json::from_slice(&body).unwrap();
         let done = self.perform(action, &body).await;
@@ -185,7 +185,7 @@ impl Server {
             std::future::pending::<()>().await;
         }
         Ok(match done {
-            Ok(answer) => Response::new(Full::new(answer.to_string().into())),
+            Ok(response) => Response::new(Full::new(response.to_string().into())),
             Err(code) => error(StatusCode::BAD_REQUEST, code, "no"),
         })
     }
@@ -195,10 +195,10 @@ impl Server {
         let wait_seconds = body["WaitTimeSeconds"].as_u64().unwrap_or(0);
         let deadline = Instant::now() + Duration::from_secs(wait_seconds);
         loop {
-            let answer = self.state.lock().unwrap().queues.perform(action, body)?;
-            let is_empty = action == "ReceiveMessage" && answer.get("Messages").is_none();
+            let response = self.state.lock().unwrap().queues.perform(action, body)?;
+            let is_empty = action == "ReceiveMessage" && response.get("Messages").is_none();
             if !is_empty || Instant::now() >= deadline {
-                return Ok(answer);
+                return Ok(response);
             }
             tokio::time::sleep(POLL).await;
         }

@@ -19,11 +19,11 @@ fn lost_messages_are_caught() {
 }
 
 #[test]
-fn messages_that_come_after_their_delete_are_caught() {
+fn redeliveries_after_a_delete_are_caught() {
     for line in [PIPELINE, FIFO] {
-        let revive = 100;
+        let redeliver_deleted = 100;
         let fake = Fake::start(Faults {
-            revive,
+            redeliver_deleted,
             ..Faults::default()
         });
         // The last duplicates may arrive after the run has ended, but at least one arrives in time.
@@ -34,10 +34,10 @@ fn messages_that_come_after_their_delete_are_caught() {
 }
 
 #[test]
-fn messages_that_come_twice_at_once_are_caught() {
-    let double = 50;
+fn concurrent_duplicates_are_caught() {
+    let duplicate = 50;
     let fake = Fake::start(Faults {
-        double,
+        duplicate,
         ..Faults::default()
     });
     let report = bench(&fake, PIPELINE);
@@ -47,9 +47,9 @@ fn messages_that_come_twice_at_once_are_caught() {
 
 #[test]
 fn messages_out_of_order_are_caught_in_fifo_queues_only() {
-    let overtake = 1;
+    let reorder = 1;
     let fake = Fake::start(Faults {
-        overtake,
+        reorder,
         ..Faults::default()
     });
     let report = bench(&fake, FIFO);

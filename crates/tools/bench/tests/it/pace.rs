@@ -16,7 +16,7 @@ fn a_fixed_rate_is_kept() {
 /// A stall must add to the latency of every request that was scheduled during it, not only of the
 /// requests in flight. In this test, 100 of 400 requests are due during a half-second stall.
 #[test]
-fn a_stall_is_charged_for_every_call_that_it_kept_waiting() {
+fn a_stall_adds_latency_to_every_delayed_request() {
     let stall = Some((Duration::from_millis(500), Duration::from_millis(500)));
     let fake = Fake::start(Faults {
         stall,

@@ -4,7 +4,7 @@ use crate::{arguments, bench};
 const MESSAGES: u64 = 300;
 
 #[test]
-fn failed_entries_alone_are_sent_and_deleted_again() {
+fn only_failed_entries_are_retried() {
     let fail_entry = 7;
     let fake = Fake::start(Faults {
         fail_entry,
@@ -24,10 +24,10 @@ fn failed_entries_alone_are_sent_and_deleted_again() {
 }
 
 #[test]
-fn refused_calls_are_repeated_without_doubles() {
-    let refuse = 5;
+fn rejected_requests_are_retried_without_duplicates() {
+    let unavailable = 5;
     let fake = Fake::start(Faults {
-        refuse,
+        unavailable,
         ..Faults::default()
     });
     let line = format!("pipeline --messages {MESSAGES} --connections 8 --tolerate-errors");
@@ -40,7 +40,7 @@ fn refused_calls_are_repeated_without_doubles() {
 /// in a standard queue but not in a FIFO queue. Messages from a lost receive response reappear
 /// after their visibility timeout.
 #[test]
-fn lost_answers_are_not_blamed_on_the_server() {
+fn lost_responses_are_not_reported_as_violations() {
     let hang_up = 9;
     let fake = Fake::start(Faults {
         hang_up,
@@ -56,7 +56,7 @@ fn lost_answers_are_not_blamed_on_the_server() {
 }
 
 #[test]
-fn sends_that_are_refused_for_good_end_the_run_instead_of_looping() {
+fn permanently_rejected_sends_are_not_retried() {
     let reject_sends = true;
     let fake = Fake::start(Faults {
         reject_sends,
@@ -68,7 +68,7 @@ fn sends_that_are_refused_for_good_end_the_run_instead_of_looping() {
 }
 
 #[test]
-fn connections_go_to_the_next_endpoint_when_theirs_is_dead() {
+fn connections_fail_over_to_the_next_endpoint() {
     let fake = Fake::start(Faults::default());
     let dead = std::net::TcpListener::bind("127.0.0.1:0")
         .unwrap()
@@ -81,7 +81,7 @@ fn connections_go_to_the_next_endpoint_when_theirs_is_dead() {
 }
 
 #[test]
-fn an_endpoint_that_is_not_there_is_an_error() {
+fn an_unreachable_endpoint_is_an_error() {
     let dead = std::net::TcpListener::bind("127.0.0.1:0")
         .unwrap()
         .local_addr()

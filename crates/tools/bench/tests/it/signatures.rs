@@ -17,7 +17,7 @@ fn signed_requests_are_accepted_with_and_without_a_session_token() {
 }
 
 #[test]
-fn a_wrong_secret_or_none_is_refused_and_told() {
+fn a_wrong_or_missing_signature_is_reported() {
     let fake = Fake::start(Faults::default());
     for wrong in ["--secret-access-key wrong", "--unsigned"] {
         let error = try_bench(&fake, &format!("send --messages 1 {wrong}")).unwrap_err();

@@ -6,7 +6,7 @@ use serde_json::json;
 use squorum_bench::{Error, Outcome, Receiver, Sender, Tag};
 use tokio::time::{Instant, timeout_at};
 
-use crate::servers::{TIMEOUT, WAIT, in_time};
+use crate::servers::{TIMEOUT, WAIT, with_timeout};
 
 pub(crate) struct Publisher {
     pub(super) client: Client,
@@ -19,8 +19,8 @@ impl Sender for Publisher {
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let bodies = tags.iter().map(|tag| tag.body(self.size).into());
         let publishes = bodies.map(|body| self.client.request(self.subject.clone(), body));
-        for answer in join_all(publishes).await {
-            match answer.map(|answer| answer.payload) {
+        for response in join_all(publishes).await {
+            match response.map(|response| response.payload) {
                 // An acknowledgement has the form `{"stream":…, "seq":…}`, and an error has the
                 // form `{"error":…}`.
                 Ok(payload) if payload.starts_with(b"{\"stream\"") => {}
@@ -52,7 +52,7 @@ impl Fetcher {
         // and waits only if there are none. This matches `WaitTimeSeconds` in SQS.
         let request = json!({"batch": batch, "no_wait": true, "expires": WAIT.as_nanos() as u64});
         Ok(Fetcher {
-            inbox: in_time("subscribe", client.subscribe(inbox_subject.clone())).await?,
+            inbox: with_timeout("subscribe", client.subscribe(inbox_subject.clone())).await?,
             request: request.to_string().into(),
             inbox_subject,
             subject,
@@ -68,10 +68,10 @@ impl Receiver for Fetcher {
 
     async fn receive(&mut self, mut each: impl FnMut(Subject, &[u8])) -> Result<(), String> {
         let (subject, inbox) = (self.subject.clone(), self.inbox_subject.clone());
-        let asked = self
+        let requested = self
             .client
             .publish_with_reply(subject, inbox, self.request.clone());
-        asked.await.map_err(|error| format!("fetch: {error}"))?;
+        requested.await.map_err(|error| format!("fetch: {error}"))?;
         let deadline = Instant::now() + TIMEOUT;
         for _ in 0..self.batch {
             let message = timeout_at(deadline, self.inbox.next()).await;

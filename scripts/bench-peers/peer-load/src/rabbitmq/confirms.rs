@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 pub(super) struct Confirms(pub(super) mpsc::Sender<Result<Ack, String>>);
 
 impl Confirms {
-    async fn pass_on(&self, confirm: Result<Ack, String>) {
+    async fn forward(&self, confirm: Result<Ack, String>) {
         // Ignore the error if the publisher has already stopped.
         let _ = self.0.send(confirm).await;
     }
@@ -18,19 +18,25 @@ impl Confirms {
 #[async_trait]
 impl ChannelCallback for Confirms {
     async fn publish_ack(&mut self, _: &Channel, ack: Ack) {
-        self.pass_on(Ok(ack)).await;
+        self.forward(Ok(ack)).await;
     }
 
     async fn publish_nack(&mut self, _: &Channel, _: Nack) {
-        self.pass_on(Err("rejected by the server".to_owned())).await;
+        self.forward(Err("rejected by the server".to_owned())).await;
     }
 
-    async fn publish_return(&mut self, _: &Channel, why: Return, _: BasicProperties, _: Vec<u8>) {
-        self.pass_on(Err(why.to_string())).await;
+    async fn publish_return(
+        &mut self,
+        _: &Channel,
+        reason: Return,
+        _: BasicProperties,
+        _: Vec<u8>,
+    ) {
+        self.forward(Err(reason.to_string())).await;
     }
 
-    async fn close(&mut self, _: &Channel, why: CloseChannel) -> Result<(), Error> {
-        self.pass_on(Err(why.to_string())).await;
+    async fn close(&mut self, _: &Channel, reason: CloseChannel) -> Result<(), Error> {
+        self.forward(Err(reason.to_string())).await;
         Ok(())
     }
 

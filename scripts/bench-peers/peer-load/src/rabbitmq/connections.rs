@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::confirms::Confirms;
-use crate::servers::{Servers, WAIT, in_time};
+use crate::servers::{Servers, WAIT, with_timeout};
 
 /// An AMQP connection with a single channel.
 pub(super) struct Link {
@@ -19,12 +19,12 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) async fn open(servers: &Servers, number: u64) -> Result<Link, Error> {
-        let (host, port) = servers.of_connection(number);
+        let (host, port) = servers.for_connection(number);
         // A new RabbitMQ server accepts this default user on local connections.
         let arguments = OpenConnectionArguments::new(host, *port, "guest", "guest");
-        let connection = in_time("connect", Connection::open(&arguments)).await?;
+        let connection = with_timeout("connect", Connection::open(&arguments)).await?;
         Ok(Link {
-            channel: in_time("connect", connection.open_channel(None)).await?,
+            channel: with_timeout("connect", connection.open_channel(None)).await?,
             _connection: connection,
         })
     }
@@ -43,9 +43,9 @@ pub(crate) struct Publisher {
 impl Publisher {
     pub(super) async fn new(link: Link, queue: &str, workload: &Workload) -> Result<Self, Error> {
         let (sender, confirms) = mpsc::channel(workload.batch as usize);
-        in_time("confirm", link.channel.register_callback(Confirms(sender))).await?;
+        with_timeout("confirm", link.channel.register_callback(Confirms(sender))).await?;
         let select = ConfirmSelectArguments::default();
-        in_time("confirm", link.channel.confirm_select(select)).await?;
+        with_timeout("confirm", link.channel.confirm_select(select)).await?;
         Ok(Publisher {
             link,
             confirms,
@@ -81,7 +81,7 @@ impl Publisher {
 impl Sender for Publisher {
     /// Publishes each message separately and waits for all confirms.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
-        outcome(in_time("publish", self.publish(tags)).await)
+        outcome(with_timeout("publish", self.publish(tags)).await)
     }
 }
 
@@ -95,9 +95,10 @@ pub(crate) struct Consumer {
 impl Consumer {
     pub(super) async fn new(link: Link, queue: &str, workload: &Workload) -> Result<Self, Error> {
         let prefetch = BasicQosArguments::new(0, workload.batch as u16, false);
-        in_time("prefetch", link.channel.basic_qos(prefetch)).await?;
+        with_timeout("prefetch", link.channel.basic_qos(prefetch)).await?;
         let consume = BasicConsumeArguments::new(queue, "");
-        let (_, deliveries) = in_time("consume", link.channel.basic_consume_rx(consume)).await?;
+        let (_, deliveries) =
+            with_timeout("consume", link.channel.basic_consume_rx(consume)).await?;
         Ok(Consumer {
             link,
             deliveries,
@@ -129,7 +130,7 @@ impl Receiver for Consumer {
             return Outcome::Done;
         };
         let all = BasicAckArguments::new(*last, true);
-        outcome(in_time("acknowledge", self.link.channel.basic_ack(all)).await)
+        outcome(with_timeout("acknowledge", self.link.channel.basic_ack(all)).await)
     }
 }
 

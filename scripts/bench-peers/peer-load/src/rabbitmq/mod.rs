@@ -7,7 +7,7 @@ use amqprs::channel::{QueueDeclareArguments, QueueDeleteArguments};
 use squorum_bench::{Backend, Error, Workload};
 
 use self::connections::{Consumer, Link, Publisher};
-use crate::servers::{Servers, in_time};
+use crate::servers::{Servers, with_timeout};
 
 pub(crate) struct RabbitMq {
     servers: Servers,
@@ -26,7 +26,7 @@ impl Backend for RabbitMq {
         let name = "x-queue-type".try_into().expect("the name is short");
         arguments.insert(name, "quorum".into());
         declare.arguments(arguments);
-        in_time("declare", link.channel.queue_declare(declare)).await?;
+        with_timeout("declare", link.channel.queue_declare(declare)).await?;
         let queue = queue.to_owned();
         Ok(RabbitMq { servers, queue })
     }
@@ -44,7 +44,7 @@ impl Backend for RabbitMq {
     async fn delete_queue(self) -> Result<(), Error> {
         let link = Link::open(&self.servers, 0).await?;
         let delete = QueueDeleteArguments::new(&self.queue);
-        in_time("delete", link.channel.queue_delete(delete))
+        with_timeout("delete", link.channel.queue_delete(delete))
             .await
             .map(drop)
     }

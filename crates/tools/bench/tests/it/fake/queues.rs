@@ -3,24 +3,24 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::{Faults, Turn};
+use super::{Faults, Trigger};
 
 /// The queues of the fake server and the actions that operate on them.
 #[derive(Debug)]
 pub(crate) struct Queues {
     faults: Faults,
     by_name: HashMap<String, Queue>,
-    turns: Turns,
+    triggers: Triggers,
 }
 
 #[derive(Debug, Default)]
-struct Turns {
-    lose: Turn,
-    revive: Turn,
-    double: Turn,
-    overtake: Turn,
-    damage: Turn,
-    fail_entry: Turn,
+struct Triggers {
+    lose: Trigger,
+    redeliver_deleted: Trigger,
+    duplicate: Trigger,
+    reorder: Trigger,
+    damage: Trigger,
+    fail_entry: Trigger,
 }
 
 #[derive(Debug, Default)]
@@ -44,7 +44,7 @@ impl Queues {
         Queues {
             faults,
             by_name: HashMap::new(),
-            turns: Turns::default(),
+            triggers: Triggers::default(),
         }
     }
 
@@ -71,20 +71,20 @@ impl Queues {
             return Ok(json!({}));
         }
         let queue = self.by_name.get_mut(&name).ok_or("NonExistentQueue")?;
-        let (faults, turns) = (&self.faults, &mut self.turns);
+        let (faults, triggers) = (&self.faults, &mut self.triggers);
         Ok(match action {
             "CreateQueue" | "GetQueueUrl" => json!({ "QueueUrl": format!("http://fake/0/{name}") }),
-            "SendMessage" => queue.send(faults, turns, body),
-            "SendMessageBatch" => batch(faults, turns, body, |turns, entry| {
-                queue.send(faults, turns, entry);
+            "SendMessage" => queue.send(faults, triggers, body),
+            "SendMessageBatch" => batch(faults, triggers, body, |triggers, entry| {
+                queue.send(faults, triggers, entry);
             }),
-            "ReceiveMessage" => queue.receive(faults, turns, body),
+            "ReceiveMessage" => queue.receive(faults, triggers, body),
             "DeleteMessage" => {
-                queue.delete(faults, turns, body);
+                queue.delete(faults, triggers, body);
                 json!({})
             }
-            "DeleteMessageBatch" => batch(faults, turns, body, |turns, entry| {
-                queue.delete(faults, turns, entry);
+            "DeleteMessageBatch" => batch(faults, triggers, body, |triggers, entry| {
+                queue.delete(faults, triggers, entry);
             }),
             _ => return Err("UnsupportedOperation"),
         })
@@ -93,40 +93,40 @@ impl Queues {
 
 fn batch(
     faults: &Faults,
-    turns: &mut Turns,
+    triggers: &mut Triggers,
     body: &Value,
-    mut perform: impl FnMut(&mut Turns, &Value),
+    mut perform: impl FnMut(&mut Triggers, &Value),
 ) -> Value {
     let (mut successful, mut failed) = (Vec::new(), Vec::new());
     for entry in body["Entries"].as_array().unwrap() {
         let id = &entry["Id"];
-        if turns.fail_entry.comes(faults.fail_entry) {
+        if triggers.fail_entry.fires(faults.fail_entry) {
             failed.push(json!({ "Id": id, "SenderFault": false, "Code": "InternalError" }));
         } else {
-            perform(turns, entry);
+            perform(triggers, entry);
             successful.push(json!({ "Id": id }));
         }
     }
-    let mut answer = json!({ "Successful": successful });
+    let mut response = json!({ "Successful": successful });
     if !failed.is_empty() {
-        answer["Failed"] = failed.into();
+        response["Failed"] = failed.into();
     }
-    answer
+    response
 }
 
 impl Queue {
-    fn send(&mut self, faults: &Faults, turns: &mut Turns, entry: &Value) -> Value {
-        let answer = json!({ "MessageId": "1" });
+    fn send(&mut self, faults: &Faults, triggers: &mut Triggers, entry: &Value) -> Value {
+        let response = json!({ "MessageId": "1" });
         if let Some(id) = entry["MessageDeduplicationId"].as_str()
             && !self.deduplication_ids.insert(id.to_owned())
         {
-            return answer;
+            return response;
         }
-        if turns.lose.comes(faults.lose) {
-            return answer;
+        if triggers.lose.fires(faults.lose) {
+            return response;
         }
         let mut body = entry["MessageBody"].as_str().unwrap().to_owned();
-        if turns.damage.comes(faults.damage) {
+        if triggers.damage.fires(faults.damage) {
             body.pop();
             body.push('?');
         }
@@ -138,33 +138,33 @@ impl Queue {
             hidden_until: None,
         };
         self.messages.insert(self.last_sequence, message);
-        answer
+        response
     }
 
     /// Returns messages in order, skipping groups that have a message in flight.
-    fn receive(&mut self, faults: &Faults, turns: &mut Turns, body: &Value) -> Value {
+    fn receive(&mut self, faults: &Faults, triggers: &mut Triggers, body: &Value) -> Value {
         let max = body["MaxNumberOfMessages"].as_u64().unwrap() as usize;
         let timeout = Duration::from_secs(body["VisibilityTimeout"].as_u64().unwrap());
         let now = Instant::now();
         let mut chosen = self.choose(max, now);
         if let [.., before, last] = chosen[..]
-            && turns.overtake.comes(faults.overtake)
+            && triggers.reorder.fires(faults.reorder)
             && self.messages[&before].group == self.messages[&last].group
         {
             chosen.pop();
             chosen.pop();
             chosen.extend([last, before]);
         }
-        let mut answer = Vec::new();
+        let mut response = Vec::new();
         for sequence in chosen {
             self.last_handle += 1;
-            let is_doubled = turns.double.comes(faults.double);
+            let is_doubled = triggers.duplicate.fires(faults.duplicate);
             let message = self.messages.get_mut(&sequence).unwrap();
             message.handle = self.last_handle;
             message.hidden_until = Some(now + timeout);
             let handle = format!("{sequence}:{}", message.handle);
             let body = &message.body;
-            answer.push(json!({ "MessageId": "1", "Body": body, "ReceiptHandle": handle }));
+            response.push(json!({ "MessageId": "1", "Body": body, "ReceiptHandle": handle }));
             if is_doubled {
                 let copy = message.clone();
                 self.last_sequence += 1;
@@ -176,10 +176,10 @@ impl Queue {
                 self.messages.insert(self.last_sequence, copy);
             }
         }
-        if answer.is_empty() {
+        if response.is_empty() {
             json!({})
         } else {
-            json!({ "Messages": answer })
+            json!({ "Messages": response })
         }
     }
 
@@ -197,13 +197,13 @@ impl Queue {
         free.map(|(sequence, _)| *sequence).take(max).collect()
     }
 
-    fn delete(&mut self, faults: &Faults, turns: &mut Turns, entry: &Value) {
+    fn delete(&mut self, faults: &Faults, triggers: &mut Triggers, entry: &Value) {
         let handle = entry["ReceiptHandle"].as_str().unwrap();
         let sequence = handle.split(':').next().unwrap().parse().unwrap();
         let Some(message) = self.messages.remove(&sequence) else {
             return;
         };
-        if turns.revive.comes(faults.revive) {
+        if triggers.redeliver_deleted.fires(faults.redeliver_deleted) {
             let hidden_until = None;
             self.last_sequence += 1;
             let revived = Message {

@@ -9,9 +9,9 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
 
-use crate::banner::tell_systemd;
-use crate::opening::StateStore;
+use crate::banner::notify_systemd;
 use crate::output;
+use crate::storage::StateStore;
 
 /// Installs the signal handlers. The returned value becomes `true` on the first SIGTERM or SIGINT.
 pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
@@ -28,7 +28,7 @@ pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
             _ = terminate.recv() => {}
             _ = interrupt.recv() => {}
         }
-        tell_systemd(&[NotifyState::Stopping]);
+        notify_systemd(&[NotifyState::Stopping]);
         stop.send_replace(true);
         // The receivers still see the value after this task drops the sender.
     });
@@ -45,7 +45,7 @@ pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
 /// The future waits for a signal or for the node's removal from the cluster. After a signal, it
 /// first transfers leadership of all Raft groups to other nodes, so that clients see no
 /// interruption. The returned receiver reports whether the node was removed.
-pub(crate) fn hand_over(
+pub(crate) fn transfer_leadership_on_stop(
     node: Node<StateStore>,
     stop: watch::Receiver<bool>,
     raft: &Runtime,
@@ -54,7 +54,7 @@ pub(crate) fn hand_over(
     oneshot::Receiver<Option<Expulsion>>,
 ) {
     let (sender, expulsion) = oneshot::channel();
-    let hand_over = raft.spawn(async move {
+    let transfer = raft.spawn(async move {
         let expulsion = tokio::select! {
             () = stopped(stop) => None,
             expulsion = node.expelled() => Some(expulsion),
@@ -70,21 +70,21 @@ pub(crate) fn hand_over(
         }
         expulsion
     });
-    let handed_over = async move {
-        let _ = sender.send(hand_over.await.ok().flatten());
+    let transferred = async move {
+        let _ = sender.send(transfer.await.ok().flatten());
     };
-    (handed_over, expulsion)
+    (transferred, expulsion)
 }
 
 /// Reports why the node stopped. Returns an error if the operator needs to take action.
-pub(crate) fn take_leave(
+pub(crate) fn report_exit(
     expulsion: Option<Expulsion>,
     data_directory: &Path,
 ) -> anyhow::Result<()> {
     match expulsion {
         None => Ok(()),
         Some(Expulsion::Left) => {
-            output::greet(
+            output::print(
                 "This node has left the cluster. You can now delete its data directory.\n",
             );
             Ok(())

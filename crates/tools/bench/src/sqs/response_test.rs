@@ -52,7 +52,7 @@ fn bodies_end_by_length_chunk_or_close() {
 }
 
 #[test]
-fn heads_say_whether_the_connection_lasts() {
+fn headers_determine_whether_the_connection_closes() {
     for (head, closes) in [
         ("HTTP/1.1 200 OK\r\nContent-Length: 0", false),
         (
@@ -75,7 +75,7 @@ fn heads_say_whether_the_connection_lasts() {
 }
 
 #[test]
-fn nonsense_is_refused() {
+fn malformed_responses_are_rejected() {
     for head in ["nonsense", "HTTP/1.1 200 OK\r\nContent-Length: many"] {
         assert!(Head::parse(format!("{head}\r\n\r\n").as_bytes()).is_err());
     }
@@ -91,7 +91,7 @@ fn nonsense_is_refused() {
 }
 
 #[test]
-fn an_interim_answer_has_no_body() {
+fn an_interim_response_has_no_body() {
     let head = Head::parse(b"HTTP/1.1 100 Continue\r\n\r\n")
         .unwrap()
         .unwrap();

@@ -15,14 +15,14 @@ const NAME: &str = "starts";
 ///
 /// The file is overwritten in place, which works even on a full disk. If the write still fails, the
 /// previous incarnation is returned. Peers already know that incarnation and will accept it.
-pub(crate) fn count_start(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
+pub(crate) fn next_incarnation(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
     let last = read(directory);
-    let start = Incarnation {
+    let incarnation = Incarnation {
         count: last.map_or_else(first_count, |last| last.count + 1),
         number: entropy.next_u64(),
     };
-    match write(directory, start) {
-        Ok(()) => Some(start),
+    match write(directory, incarnation) {
+        Ok(()) => Some(incarnation),
         Err(error) => {
             tracing::warn!(%error, "could not store the node's new incarnation; reusing the previous one");
             last
@@ -44,7 +44,7 @@ fn read(directory: &Path) -> Option<Incarnation> {
     text.lines().next()?.parse().ok()
 }
 
-fn write(directory: &Path, start: Incarnation) -> io::Result<()> {
+fn write(directory: &Path, incarnation: Incarnation) -> io::Result<()> {
     let path = directory.join(NAME);
     let is_new = !path.exists();
     // The record fits in one sector, so a power failure leaves either the old or the new value.
@@ -54,7 +54,7 @@ fn write(directory: &Path, start: Incarnation) -> io::Result<()> {
         .create(true)
         .truncate(false)
         .open(&path)?;
-    file.write_all(format!("{start}\n").as_bytes())?;
+    file.write_all(format!("{incarnation}\n").as_bytes())?;
     file.sync_data()?;
     if is_new {
         File::open(directory)?.sync_all()?;
@@ -70,20 +70,20 @@ mod tests {
     use crate::entropy::SystemEntropy;
 
     #[test]
-    fn every_start_counts_one_more_also_after_the_file_was_lost() {
+    fn the_boot_count_increases_even_if_the_file_is_lost() {
         let directory = tempfile::tempdir().unwrap();
-        let count = || count_start(directory.path(), &SystemEntropy).unwrap();
+        let count = || next_incarnation(directory.path(), &SystemEntropy).unwrap();
         let (first, second) = (count(), count());
         assert_eq!(second.count, first.count + 1);
         assert_ne!(second.number, first.number);
         assert_eq!(read(directory.path()), Some(second));
-        for damage in ["", "what is this? It is longer than what was here before"] {
-            fs::write(directory.path().join(NAME), damage).unwrap();
+        for corruption in ["", "what is this? It is longer than what was here before"] {
+            fs::write(directory.path().join(NAME), corruption).unwrap();
             let (again, next) = (count(), count());
             assert!(again.count >= first.count && next.count == again.count + 1);
         }
         assert_eq!(
-            count_start(&directory.path().join("nowhere"), &SystemEntropy),
+            next_incarnation(&directory.path().join("nowhere"), &SystemEntropy),
             None
         );
     }

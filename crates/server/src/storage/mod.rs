@@ -17,7 +17,7 @@ use squorum_peer::Dialer;
 use squorum_types::Entropy;
 use tokio::sync::watch;
 
-use self::fault::{Fault, Next, is_no_space, next, pause};
+use self::fault::{Fault, Recovery, is_no_space, recovery, retry_delay};
 pub(crate) use self::parts::{Opened, StateStore};
 use crate::configuration::Configuration;
 use crate::data_directory::DataDirectory;
@@ -34,10 +34,10 @@ pub(crate) async fn open(
     dialer: &Arc<dyn Dialer>,
     progress: &watch::Sender<Option<String>>,
 ) -> anyhow::Result<Opened> {
-    let (mut attempts, mut may_start_anew) = (0, false);
+    let (mut attempts, mut may_quarantine) = (0, false);
     loop {
         let (settings, entropy) = (configuration.clone(), Arc::clone(entropy));
-        let opening = move || parts::open(&settings, &*entropy, may_start_anew);
+        let opening = move || parts::open(&settings, &*entropy, may_quarantine);
         let error = match tokio::task::spawn_blocking(opening).await? {
             Ok(opened) => return Ok(opened),
             Err(error) => error,
@@ -47,26 +47,28 @@ pub(crate) async fn open(
             continue;
         }
         attempts += 1;
-        let answer = match (
-            next(Fault::of(&error), attempts),
+        let peer_check = match (
+            recovery(Fault::classify(&error), attempts),
             others(configuration, dialer),
         ) {
-            (Next::End, _) | (Next::AskOthers, None) => return Err(error),
-            (Next::TryAgain, _) => Err("retrying because the error may be temporary".to_owned()),
-            (Next::AskOthers, Some(others)) => others.serve_without_it().await.map_err(waiting),
+            (Recovery::Exit, _) | (Recovery::CheckPeers, None) => return Err(error),
+            (Recovery::Retry, _) => Err("retrying because the error may be temporary".to_owned()),
+            (Recovery::CheckPeers, Some(others)) => {
+                others.serve_without_it().await.map_err(waiting_message)
+            }
         };
-        let was_allowed = std::mem::replace(&mut may_start_anew, answer.is_ok());
-        if may_start_anew && !was_allowed {
+        let was_allowed = std::mem::replace(&mut may_quarantine, peer_check.is_ok());
+        if may_quarantine && !was_allowed {
             // Retry immediately. The next attempt quarantines the data if it still cannot be
             // opened.
             continue;
         }
         let error = error.chain().take(2).map(ToString::to_string);
-        let words: Vec<_> = error.chain(answer.err()).collect();
-        let words = words.join(": ");
-        tracing::warn!("{words}");
-        progress.send_replace(Some(words));
-        tokio::time::sleep(pause(attempts)).await;
+        let message: Vec<_> = error.chain(peer_check.err()).collect();
+        let message = message.join(": ");
+        tracing::warn!("{message}");
+        progress.send_replace(Some(message));
+        tokio::time::sleep(retry_delay(attempts)).await;
     }
 }
 
@@ -76,7 +78,7 @@ async fn make_space(
     error: &anyhow::Error,
     progress: &watch::Sender<Option<String>>,
 ) {
-    if Ballast::of(&configuration.data_dir).release(1) > 0 {
+    if Ballast::classify(&configuration.data_dir).release(1) > 0 {
         return;
     }
     let reason =
@@ -90,17 +92,17 @@ async fn make_space(
 /// Returns a client for the other members, or `None` if there are no other seeds or the node ID
 /// cannot be read.
 fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<OtherMembers> {
-    if !configuration.names_others() {
+    if !configuration.has_other_seeds() {
         return None;
     }
     let directory = DataDirectory::open(&configuration.data_dir).ok()?;
-    let node = directory.known_node_id().ok()??;
+    let node = directory.stored_node_id().ok()??;
     let (seeds, address) = (&configuration.seeds, configuration.advertise.clone());
     Some(OtherMembers::new(node, address, seeds, Arc::clone(dialer)))
 }
 
 /// Returns a message that explains why the node is waiting and what the operator can do.
-fn waiting(reason: String) -> String {
+fn waiting_message(reason: String) -> String {
     format!(
         "this node will keep its data and retry until a majority of the other members is \
          available; start those members or repair this node's disk ({reason})"

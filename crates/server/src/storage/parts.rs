@@ -11,10 +11,10 @@ use squorum_types::{Entropy, NodeId};
 use super::fault::Fault;
 use super::recent_writes::RecentWrites;
 use crate::configuration::Configuration;
-use crate::damage::check_if_noted;
+use crate::corruption::verify_if_marked;
 use crate::data_directory::DataDirectory;
 use crate::failure::fatal;
-use crate::start_count::count_start;
+use crate::incarnation::next_incarnation;
 
 pub(crate) type StateStore = Buffered<RocksStore>;
 
@@ -36,22 +36,22 @@ pub(crate) struct Opened {
 pub(super) fn open(
     configuration: &Configuration,
     entropy: &dyn Entropy,
-    may_start_anew: bool,
+    may_quarantine: bool,
 ) -> anyhow::Result<Opened> {
     let directory = DataDirectory::open(&configuration.data_dir)?;
     let mut replaces = directory.replaced()?;
     let (log, store) = match (
         log_and_store(configuration, &directory),
-        directory.known_node_id()?,
+        directory.stored_node_id()?,
     ) {
-        (Err(error), Some(node)) if may_start_anew && Fault::of(&error).is_some() => {
+        (Err(error), Some(node)) if may_quarantine && Fault::classify(&error).is_some() => {
             tracing::error!(
                 error = format!("{error:#}"), %node,
                 "this node has lost acknowledged data, but the other members are \
                  available; quarantining its data in the `lost` directory and rejoining \
                  the cluster with a new ID"
             );
-            directory.set_aside(node)?;
+            directory.quarantine(node)?;
             replaces = Some(node);
             log_and_store(configuration, &directory)?
         }
@@ -74,7 +74,7 @@ pub(super) fn open(
         scratch,
         node,
         replaces,
-        start: count_start(directory.path(), entropy),
+        start: next_incarnation(directory.path(), entropy),
     })
 }
 
@@ -114,8 +114,8 @@ fn log_and_store(
     };
     let store = RocksStore::open(&directory.state(), &options);
     let store = store.map_err(anyhow::Error::from).and_then(|store| {
-        if configuration.names_others() {
-            check_if_noted(&store, directory.path())?;
+        if configuration.has_other_seeds() {
+            verify_if_marked(&store, directory.path())?;
         }
         Ok(store)
     });

@@ -14,21 +14,21 @@ use squorum_store_rocksdb::{Damage, RocksStore};
 
 use crate::failure::fatal;
 
-const NOTE: &str = "check-state";
+const MARKER: &str = "check-state";
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Monitors the state store for corruption.
 #[derive(Clone, Debug)]
-pub(crate) struct DamageWatch {
-    damage: Damage,
-    note: PathBuf,
+pub(crate) struct CorruptionMonitor {
+    corruption: Damage,
+    marker: PathBuf,
 }
 
-impl DamageWatch {
-    pub(crate) fn new(store: &RocksStore, data_directory: &Path) -> DamageWatch {
-        DamageWatch {
-            damage: store.damage(),
-            note: data_directory.join(NOTE),
+impl CorruptionMonitor {
+    pub(crate) fn new(store: &RocksStore, data_directory: &Path) -> CorruptionMonitor {
+        CorruptionMonitor {
+            corruption: store.damage(),
+            marker: data_directory.join(MARKER),
         }
     }
 
@@ -36,9 +36,9 @@ impl DamageWatch {
     pub(crate) async fn run(self) {
         loop {
             tokio::time::sleep(INTERVAL).await;
-            if let Some(damage) = self.damage.first() {
-                self.leave_note();
-                fatal(damage);
+            if let Some(corruption) = self.corruption.first() {
+                self.write_marker();
+                fatal(corruption);
             }
         }
     }
@@ -46,11 +46,11 @@ impl DamageWatch {
     /// Writes the marker file if corruption has been detected.
     ///
     /// Call this before the process exits for any reason other than a signal.
-    pub(crate) fn leave_note(&self) {
-        let Some(damage) = self.damage.first() else {
+    pub(crate) fn write_marker(&self) {
+        let Some(corruption) = self.corruption.first() else {
             return;
         };
-        if let Err(error) = fs::write(&self.note, format!("{damage}\n")) {
+        if let Err(error) = fs::write(&self.marker, format!("{corruption}\n")) {
             tracing::warn!(%error, "could not record that the state store is corrupt, so the next start will not \
                  verify it");
         }
@@ -58,14 +58,14 @@ impl DamageWatch {
 }
 
 /// Verifies the whole state store if the previous run left a corruption marker.
-pub(crate) fn check_if_noted(store: &RocksStore, data_directory: &Path) -> anyhow::Result<()> {
-    let note = data_directory.join(NOTE);
-    if !note.exists() {
+pub(crate) fn verify_if_marked(store: &RocksStore, data_directory: &Path) -> anyhow::Result<()> {
+    let marker = data_directory.join(MARKER);
+    if !marker.exists() {
         return Ok(());
     }
     tracing::warn!("verifying the whole state store because the previous run found corrupt data");
     store.check()?;
-    match fs::remove_file(&note) {
+    match fs::remove_file(&marker) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
         _ => Ok(File::open(data_directory)?.sync_all()?),
     }

@@ -10,8 +10,8 @@ use squorum_store::StoreError;
 
 /// Number of attempts to read the data before it is treated as lost. The delays between these
 /// attempts add up to 15 seconds.
-const READS_MIN: u32 = 5;
-const PAUSE_MAX: Duration = Duration::from_secs(15);
+const READ_ATTEMPTS: u32 = 5;
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
 /// The error codes that file systems return for unreadable sectors and corrupt metadata.
 const UNREADABLE: [Errno; 3] = [Errno::IO, Errno::UCLEAN, Errno::BADMSG];
 
@@ -22,28 +22,28 @@ pub(super) enum Fault {
     /// is down.
     Unreadable,
     /// The data is corrupt or truncated.
-    Damaged,
+    Corrupt,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Next {
+pub(super) enum Recovery {
     /// Exit with the error.
-    End,
-    TryAgain,
+    Exit,
+    Retry,
     /// Check whether the other members can serve requests without this node.
-    AskOthers,
+    CheckPeers,
 }
 
 impl Fault {
     /// Classifies an error. Returns `None` if it is not a storage fault, in which case the error
     /// message is reported to the operator as is.
-    pub(super) fn of(error: &anyhow::Error) -> Option<Fault> {
+    pub(super) fn classify(error: &anyhow::Error) -> Option<Fault> {
         let log = error.downcast_ref::<OpenError>();
         let store = error.downcast_ref::<StoreError>();
         if log.is_some_and(OpenError::is_amnesia)
             || matches!(store, Some(StoreError::Corruption(_)))
         {
-            return Some(Fault::Damaged);
+            return Some(Fault::Corrupt);
         }
         let mut causes = error
             .chain()
@@ -67,18 +67,18 @@ pub(super) fn is_no_space(error: &anyhow::Error) -> bool {
 }
 
 /// Returns the action to take after `attempts` failed attempts.
-pub(super) fn next(fault: Option<Fault>, attempts: u32) -> Next {
+pub(super) fn recovery(fault: Option<Fault>, attempts: u32) -> Recovery {
     match fault {
-        None => Next::End,
-        Some(Fault::Unreadable) if attempts < READS_MIN => Next::TryAgain,
-        Some(_) => Next::AskOthers,
+        None => Recovery::Exit,
+        Some(Fault::Unreadable) if attempts < READ_ATTEMPTS => Recovery::Retry,
+        Some(_) => Recovery::CheckPeers,
     }
 }
 
 /// Returns the delay before the next attempt, which grows exponentially up to a limit.
-pub(super) fn pause(attempts: u32) -> Duration {
+pub(super) fn retry_delay(attempts: u32) -> Duration {
     let seconds = 1 << attempts.saturating_sub(1).min(8);
-    Duration::from_secs(seconds).min(PAUSE_MAX)
+    Duration::from_secs(seconds).min(RETRY_DELAY_MAX)
 }
 
 #[cfg(test)]
@@ -88,8 +88,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_others_may_have_is_asked_of_them() {
-        let fault = |error: anyhow::Error| Fault::of(&error.context("cannot open it"));
+    fn only_corruption_and_read_errors_are_storage_faults() {
+        let fault = |error: anyhow::Error| Fault::classify(&error.context("cannot open it"));
         let reading = |errno: Errno| OpenError::Io {
             action: "reading",
             path: "log/marker".to_owned(),
@@ -100,11 +100,11 @@ mod tests {
         assert_eq!(fault(OpenError::Locked.into()), None);
         assert_eq!(
             fault(OpenError::Marker { what: "missing" }.into()),
-            Some(Fault::Damaged)
+            Some(Fault::Corrupt)
         );
         assert_eq!(
             fault(StoreError::Corruption(String::new()).into()),
-            Some(Fault::Damaged)
+            Some(Fault::Corrupt)
         );
         assert_eq!(
             fault(StoreError::Device(String::new()).into()),
@@ -115,13 +115,19 @@ mod tests {
     }
 
     #[test]
-    fn reading_is_tried_for_a_while_and_damage_stays() {
-        assert_eq!(next(None, 1), Next::End);
-        assert_eq!(next(Some(Fault::Damaged), 1), Next::AskOthers);
-        assert_eq!(next(Some(Fault::Unreadable), READS_MIN - 1), Next::TryAgain);
-        assert_eq!(next(Some(Fault::Unreadable), READS_MIN), Next::AskOthers);
-        let tried: Duration = (1..READS_MIN).map(pause).sum();
+    fn read_errors_are_retried_but_corruption_is_not() {
+        assert_eq!(recovery(None, 1), Recovery::Exit);
+        assert_eq!(recovery(Some(Fault::Corrupt), 1), Recovery::CheckPeers);
+        assert_eq!(
+            recovery(Some(Fault::Unreadable), READ_ATTEMPTS - 1),
+            Recovery::Retry
+        );
+        assert_eq!(
+            recovery(Some(Fault::Unreadable), READ_ATTEMPTS),
+            Recovery::CheckPeers
+        );
+        let tried: Duration = (1..READ_ATTEMPTS).map(retry_delay).sum();
         assert_eq!(tried, Duration::from_secs(15));
-        assert_eq!(pause(u32::MAX), PAUSE_MAX);
+        assert_eq!(retry_delay(u32::MAX), RETRY_DELAY_MAX);
     }
 }

@@ -4,13 +4,13 @@ use httparse::{InvalidChunkSize, Status};
 const HEADERS_MAX: usize = 64;
 
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct Response {
     pub(crate) status: u16,
     pub(crate) body: Bytes,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum AnswerError {
+pub(crate) enum ResponseError {
     #[error("invalid status line or header: {0}")]
     Head(#[from] httparse::Error),
     #[error("invalid Content-Length header")]
@@ -19,9 +19,9 @@ pub(crate) enum AnswerError {
     ChunkSize,
 }
 
-impl From<InvalidChunkSize> for AnswerError {
-    fn from(_: InvalidChunkSize) -> AnswerError {
-        AnswerError::ChunkSize
+impl From<InvalidChunkSize> for ResponseError {
+    fn from(_: InvalidChunkSize) -> ResponseError {
+        ResponseError::ChunkSize
     }
 }
 
@@ -44,7 +44,7 @@ enum Framing {
 
 impl Head {
     /// Parses the status line and headers. Returns `None` if they are incomplete.
-    pub(crate) fn parse(received: &[u8]) -> Result<Option<Head>, AnswerError> {
+    pub(crate) fn parse(received: &[u8]) -> Result<Option<Head>, ResponseError> {
         let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
         let mut response = httparse::Response::new(&mut headers);
         let Status::Complete(bytes) = response.parse(received)? else {
@@ -66,8 +66,8 @@ impl Head {
                     .eq_ignore_ascii_case(value.as_bytes())
             };
             if header.name.eq_ignore_ascii_case("content-length") {
-                let value = str::from_utf8(header.value).map_err(|_| AnswerError::Length)?;
-                let length = value.trim().parse().map_err(|_| AnswerError::Length)?;
+                let value = str::from_utf8(header.value).map_err(|_| ResponseError::Length)?;
+                let length = value.trim().parse().map_err(|_| ResponseError::Length)?;
                 if framing == Framing::UntilClose {
                     framing = Framing::Length(length);
                 }
@@ -96,7 +96,7 @@ impl Head {
         &self,
         received: &mut BytesMut,
         is_end: bool,
-    ) -> Result<Option<Bytes>, AnswerError> {
+    ) -> Result<Option<Bytes>, ResponseError> {
         match self.framing {
             Framing::Length(length) if received.len() < length => Ok(None),
             Framing::Length(length) => Ok(Some(received.split_to(length).freeze())),
@@ -110,7 +110,7 @@ impl Head {
 ///
 /// Every call starts again from the first chunk. This is cheap because responses are small and
 /// usually arrive in one read.
-fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, AnswerError> {
+fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, ResponseError> {
     let mut body = BytesMut::new();
     let mut rest: &[u8] = received;
     loop {
@@ -118,7 +118,7 @@ fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, AnswerError> {
             return Ok(None);
         };
         rest = &rest[head_bytes..];
-        let size = usize::try_from(size).map_err(|_| AnswerError::ChunkSize)?;
+        let size = usize::try_from(size).map_err(|_| ResponseError::ChunkSize)?;
         if size == 0 {
             break;
         }
@@ -148,5 +148,5 @@ fn end_of_trailers(text: &[u8]) -> Option<usize> {
 }
 
 #[cfg(test)]
-#[path = "answer_test.rs"]
+#[path = "response_test.rs"]
 mod tests;

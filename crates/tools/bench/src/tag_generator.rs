@@ -5,7 +5,7 @@ use crate::tag::Tag;
 /// A producer owns the message numbers and the groups that are congruent to its index modulo the
 /// number of producers. Within a group, messages are therefore sent in the order of their numbers.
 #[derive(Debug)]
-pub(crate) struct Lane {
+pub(crate) struct TagGenerator {
     run: u32,
     index: u64,
     producers: u64,
@@ -14,7 +14,7 @@ pub(crate) struct Lane {
     limit: u64,
 }
 
-impl Lane {
+impl TagGenerator {
     /// Creates the tag generator for the producer `index`.
     ///
     /// `groups` and `messages` are totals across all producers. `groups` is 0 for a standard queue,
@@ -25,9 +25,9 @@ impl Lane {
         producers: u64,
         groups: u64,
         messages: Option<u64>,
-    ) -> Lane {
+    ) -> TagGenerator {
         let share = |total: u64| total.saturating_sub(index).div_ceil(producers);
-        Lane {
+        TagGenerator {
             run,
             index,
             producers,
@@ -62,13 +62,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lanes_share_numbers_and_groups_without_overlap() {
+    fn producers_share_numbers_and_groups_without_overlap() {
         let (mut numbers, mut groups) = (Vec::new(), Vec::new());
         for index in 0..3 {
-            let mut lane = Lane::new(1, index, 3, 7, Some(100));
+            let mut generator = TagGenerator::new(1, index, 3, 7, Some(100));
             let mut tags = Vec::new();
             loop {
-                lane.next(10, &mut tags);
+                generator.next(10, &mut tags);
                 if tags.is_empty() {
                     break;
                 }

@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn memtables_pay_for_what_the_buffer_grows_by() {
+    fn memtables_shrink_as_the_buffer_grows() {
         for (all, spill, memtables) in [(16, 1, 16), (128, 8, 128), (256, 40, 160), (512, 96, 248)]
         {
             let shares = RecentWrites::within(all * MIB);
