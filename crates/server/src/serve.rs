@@ -136,20 +136,9 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let pipeline = Pipeline::new(Arc::clone(gateway.local_denials()), audit.clone());
     let pipeline = Arc::new(pipeline.with_options(configuration.pipeline_options()?));
     owner.set(directory.new_owner_token(&*entropy)?);
-    let (ingress, shared_pipeline) = (
-        ingress(configuration.ingress.clone())?,
-        Arc::clone(&pipeline),
-    );
-    let limits = configuration.sqs_port_limits();
-    let server = Server::bind(
-        ingress,
-        limits,
-        public_url,
-        gateway,
-        shared_pipeline,
-        entropy,
-    )
-    .await;
+    let ingress = ingress(configuration.ingress.clone())?;
+    let (limits, shared) = (configuration.sqs_port_limits(), Arc::clone(&pipeline));
+    let server = Server::bind(ingress, limits, public_url, gateway, shared, entropy).await;
     let server = server.context("--listen")?;
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
@@ -213,7 +202,7 @@ async fn start(
     let keys = RootKeys::at_startup(keys, &store).await?;
     let options = NodeOptions {
         master_keys: master_keys::open(&configuration)?,
-        kms: master_keys::service(&configuration)?,
+        kms: master_keys::kms_options(&configuration)?,
         encryption: links.encryption,
         data_directory: Some(configuration.data_dir.clone()),
         bootstrap_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),

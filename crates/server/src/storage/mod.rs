@@ -78,7 +78,7 @@ async fn make_space(
     error: &anyhow::Error,
     progress: &watch::Sender<Option<String>>,
 ) {
-    if Ballast::classify(&configuration.data_dir).release(1) > 0 {
+    if Ballast::of(&configuration.data_dir).release(1) > 0 {
         return;
     }
     let reason =

@@ -337,7 +337,7 @@ impl Arguments {
     }
 
     /// Returns the number of producers. Each message group has a single producer so that its order
-    /// is well defined, which limits the producers to the number of groups.
+    /// is unambiguous, which limits the producers to the number of groups.
     fn producer_count(&self, mode: Mode, groups: u64) -> u64 {
         let producers = match mode {
             Mode::Send | Mode::Drain => self.producers.unwrap_or(self.connections),
