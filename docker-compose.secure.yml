@@ -1,11 +1,13 @@
-# What a cluster that is founded closed has beside docker-compose.yml: the first access keys, certificates and a
-# master key. `make cluster SECURE=1` makes them, and scripts/compose adds this file for as long as they are there.
+# Adds authentication, TLS and encryption at rest to docker-compose.yml.
+#
+# `make cluster SECURE=1` generates the root access keys, the certificates and a master key.
+# scripts/compose includes this file whenever those credentials exist.
 
 x-environment: &environment
   SQUORUM_ROOT_CREDENTIALS_FILE: /run/secrets/root-credentials
   SQUORUM_MASTER_KEY_FILE: /etc/squorum/master-keys
   SQUORUM_REQUIRE_TLS: "true"
-  # For commands in the containers, the check of their health among them.
+  # These two variables are used by commands that run in the containers, including the health check.
   SQUORUM_ADMIN: https://localhost:9325
   SQUORUM_CA: /etc/squorum/tls/ca.pem
 

@@ -1,11 +1,11 @@
-# Three nodes that form a cluster. `make cluster` builds the image and starts them.
+# A three-node cluster. Run `make cluster` to build the image and start it.
 #
-# Clients in containers join the network `clients` and use the one name http://squorum:9324, which
-# has the addresses of all three nodes; clients on this host use http://localhost:9324, 9334 or 9344.
-# What the nodes say to each other goes through the network `peers`, which leads nowhere else.
+# Clients on this host connect to http://localhost:9324, 9334 or 9344. Clients in containers join
+# the `clients` network and connect to http://squorum:9324, which resolves to all three nodes.
+# Traffic between nodes uses the isolated `peers` network.
 #
-# To run another cluster beside this one, give it a project name (COMPOSE_PROJECT_NAME), subnets and
-# ports of its own by the variables below.
+# To run a second cluster on the same host, set COMPOSE_PROJECT_NAME and choose different subnets
+# and ports with the variables below.
 
 x-node: &node
   image: ${SQUORUM_IMAGE:-squorum}
@@ -14,11 +14,11 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # A node ends itself when its disk fails or hangs; see docs/operations.md.
+  # A node exits when its disk fails or hangs. See docs/operate/disks.md.
   restart: unless-stopped
-  # SIGTERM hands the node's leaderships over before it ends.
+  # On SIGTERM, a node transfers leadership to the other nodes before it exits.
   stop_grace_period: 30s
-  # The sum of the budgets in docs/operations.md, with room for what the kernel caches.
+  # The memory budget from docs/deploy/sizing.md, plus some headroom for the page cache.
   mem_limit: 1g
   pids_limit: 512
   logging:
@@ -31,8 +31,9 @@ x-node: &node
     retries: 3
     start_period: 60s
 
-# Nodes know each other by their addresses on `peers`: a service's name would mean its address on
-# `clients` too, and an engine forgets names of a container that is cut off or dead for a while.
+# Nodes use fixed IP addresses on the `peers` network instead of service names. A service name would
+# also resolve to an address on `clients`, and Docker stops resolving the name of a container that
+# is stopped or disconnected.
 x-environment: &environment
   SQUORUM_SEEDS: "${SQUORUM_PEERS_SUBNET:-172.30.26}.11:9326,\
     ${SQUORUM_PEERS_SUBNET:-172.30.26}.12:9326,\

@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 TARGET = Path.home() / ".cache/squorum/target"
-SUMMARY = "A highly available message queue that speaks Amazon SQS"
+SUMMARY = "A replicated message queue with the Amazon SQS and SNS APIs"
 LICENSE = "Apache-2.0"
 
 
