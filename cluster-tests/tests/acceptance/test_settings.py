@@ -37,7 +37,7 @@ def test_mistyped_variables_are_named(make_node):
     node: Node = make_node()
     node.environment = {"SQUORUM_SEED": "10.0.0.2:9326", "SQUORUM_PORT": "tcp://10.0.0.3:9324"}
     node.start()
-    [line] = [line for line in node.log_tail().splitlines() if "does not know" in line]
+    [line] = [line for line in node.log_tail().splitlines() if "unknown environment" in line]
     assert 'names="SQUORUM_SEED"' in line
 
 
@@ -59,7 +59,7 @@ def test_seeds_that_come_too_late_are_a_finding(make_node):
 def test_where_each_setting_comes_from(tmp_path):
     file = tmp_path / "squorum.toml"
     file.write_text('seeds = "a:9326,b:9326"\nadvertise = "a:9326"\nshards = 3\n')
-    assert config("check", str(file)).stdout == f"{file} can be used.\n"
+    assert config("check", str(file)).stdout == f"{file} is valid.\n"
     shown = config(
         *("show", "--listen", "localhost:1234", "--config", str(file)),
         SQUORUM_SHARDS="5",

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.timeout(900)
 
 # From the start on: it tries for a while, then waits for others.
 READY_DEADLINE_SECONDS = 300.0
-PUT_AWAY = re.compile("had promised to keep")
+PUT_AWAY = re.compile("lost acknowledged data.*quarantining")
 BODIES = {f"message {number}" for number in range(30)}
 
 
@@ -137,7 +137,7 @@ def test_damage_that_shows_when_a_message_is_read_ends_in_a_new_member(cluster):
     queue, node = send(cluster), cluster.nodes[1]
     former = identity(node)
     node.expected_errors.append(PUT_AWAY)
-    node.expected_errors.append(re.compile("cannot go on"))
+    node.expected_errors.append(re.compile("aborting because of a fatal error"))
     assert node.stop() == 0
     assert damage_rows(node, b"message ") > 0
     node.spawn()

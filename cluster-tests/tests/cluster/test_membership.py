@@ -97,7 +97,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     cluster.nodes[1].spawn()
     code, said = ended(cluster.nodes[1])
     assert code == 1, said
-    assert "never a member again" in said
+    assert "cannot rejoin with its old ID" in said
     use(cluster, "without-ghost", 0, 2)
 
 
@@ -128,7 +128,7 @@ def test_a_node_behind_its_marker_comes_back_by_itself(cluster):
     for segment in backup.iterdir():
         if segment.name != "marker":
             shutil.copy2(segment, log / segment.name)
-    restored.expected_errors.append(re.compile("had promised to keep"))
+    restored.expected_errors.append(re.compile("lost acknowledged data.*quarantining"))
     restored.start()
     assert ids_of(cluster, 1) != lost
     for node in cluster.nodes:

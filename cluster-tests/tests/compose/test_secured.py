@@ -57,12 +57,12 @@ def test_cluster_that_was_founded_open_is_not_called_closed(tmp_path, image):
         cluster.start()
         assert "AWS_ACCESS_KEY_ID=anything" in cluster.start_output
         secured = {**cluster.environment, "SECURE": "1"}
-        with pytest.raises(NodeFailed, match="founded open"):
+        with pytest.raises(NodeFailed, match="authentication disabled"):
             docker.run(start, **secured)
         # How its containers close it.
         assert "aws_secret_access_key" in cluster.compose(
             "exec", "-T", "node1", "squorum", "secure"
         )
         cluster.down()
-        with pytest.raises(NodeFailed, match="founded open"):
+        with pytest.raises(NodeFailed, match="authentication disabled"):
             docker.run(start, **secured)

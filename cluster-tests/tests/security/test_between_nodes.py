@@ -66,7 +66,7 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     directory = node.environment.pop("SQUORUM_CLUSTER_TLS_DIRECTORY")
     node.spawn()
     assert node.process.wait(DEADLINE_SECONDS) == 1
-    assert "--cluster-tls-directory is needed" in node.log_tail()
+    assert "--cluster-tls-directory is required" in node.log_tail()
     keys.use_cluster_certificate(node, tmp_path / "foreign", "node2")
     node.spawn()
     deadline = time.monotonic() + DEADLINE_SECONDS

@@ -116,7 +116,7 @@ def test_a_failed_reload_is_retried(make_node, tmp_path, openssl):
         (tmp_path / name).symlink_to(f"..data/{name}")
     (tmp_path / "..data").symlink_to("old")
     node = start_with(make_node, tmp_path / "cert.pem", tmp_path / "key.pem")
-    node.expected_errors.append(re.compile("the new certificate is bad.* begins on"))
+    node.expected_errors.append(re.compile("could not reload the TLS certificate.* begins on"))
 
     (tmp_path / "index").touch()
     (tmp_path / "ca.cnf").write_text(
@@ -200,7 +200,7 @@ def test_a_version_1_certificate_is_named(tmp_path):
         (PAIR, "cannot read cert.pem"),
         ('cluster-tls-directory = "tls"', "cannot read tls/node.pem"),
         ('master-key-file = "keys"', "cannot read keys"),
-        ('root-credentials-file = "root"', "root is of no use"),
+        ('root-credentials-file = "root"', "cannot use --root-credentials-file root"),
         ('data-dir = "squorum.toml/data"', "squorum.toml is not a directory"),
         ('audit-log = "."', "is a directory"),
     ],

@@ -169,7 +169,7 @@ def test_a_founded_cluster_ignores_another_file(own_node, tmp_path):
     assert own_node.stop() == 0
     found_with(own_node, tmp_path, ROOT)
     own_node.start()
-    wait_for_log(own_node, "the cluster was founded without these root credentials")
+    wait_for_log(own_node, "the cluster was bootstrapped without these keys")
     client.of_service("sqs", own_node.endpoint, ANY).list_queues()
 
 
@@ -185,4 +185,4 @@ def test_no_node_starts_with_a_file_of_no_use(make_node, tmp_path, text):
     node.environment["SQUORUM_ROOT_CREDENTIALS_FILE"] = str(file)
     node.spawn()
     assert node.process.wait(DEADLINE_SECONDS) == 1
-    assert f"--root-credentials-file {file} is of no use" in node.log_tail()
+    assert f"cannot use --root-credentials-file {file}" in node.log_tail()

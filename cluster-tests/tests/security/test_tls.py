@@ -144,7 +144,7 @@ def test_a_new_certificate_is_taken_without_a_restart(node, certificates):
     make_certificates(certificates, "node1", "127.0.0.1", "localhost", "sqs.test")
     new = key.read_bytes()
     key.write_bytes(good)
-    node.expected_errors.append(re.compile("the new certificate is bad"))
+    node.expected_errors.append(re.compile("could not reload the TLS certificate"))
     node.process.send_signal(signal.SIGHUP)
     wait_for(lambda: node.metric("squorum_tls_certificate_failed_reads") == 1)
     assert sqs.list_queues()
@@ -173,8 +173,8 @@ def names_in_certificate(node: Node, ca) -> list[str]:
 @pytest.mark.parametrize(
     ("settings", "told"),
     [
-        ({"SQUORUM_TLS_CERTIFICATE": "node.pem"}, "tls-certificate and tls-key are needed both"),
-        ({"SQUORUM_REQUIRE_TLS": "true"}, "require-tls needs tls-certificate"),
+        ({"SQUORUM_TLS_CERTIFICATE": "node.pem"}, "tls-certificate and tls-key must be set together"),
+        ({"SQUORUM_REQUIRE_TLS": "true"}, "require-tls needs either tls-certificate"),
         (
             {"SQUORUM_TLS_CERTIFICATE": "nothing.pem", "SQUORUM_TLS_KEY": "node-key.pem"},
             "cannot read nothing.pem",
