@@ -1,14 +1,15 @@
-# The commands of the project; `make help` lists them.
+# Development commands. Run `make help` to list them.
 #
-# Build, lint and tests share one profile (release), one selection of packages (the workspace) and
-# one target directory, so that every crate is compiled once. scripts/cargo selects the RocksDB library.
+# Builds, lints and tests use the same profile (release), the same packages (the whole workspace)
+# and the same target directory, so every crate is compiled only once. scripts/cargo selects the
+# RocksDB library.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := help
 
-# Outside the checkout, so that every checkout of a machine shares what was compiled.
+# These directories are outside the checkout so that all checkouts on a machine share build output.
 export CARGO_TARGET_DIR ?= $(HOME)/.cache/squorum/target
 export SQUORUM_VENV ?= $(HOME)/.cache/squorum/venv
 export SQUORUM_BINARY ?= $(CARGO_TARGET_DIR)/release/squorum
@@ -19,30 +20,30 @@ PYTHON := $(SQUORUM_VENV)/bin/python
 PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/api/aws/codegen $(wildcard crates/*/*/mutants/run crates/*/*/tests/mutants/run)
 RUST_CLIENT := cluster-tests/clients/rust/Cargo.toml
 PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
-# Arguments of `squorum serve` for `make run`, of `squorum bench` for `make bench`.
+# Extra arguments for the command that a target runs, such as `squorum serve` for `make run`.
 ARGS ?=
-# How many nodes `make bench` measures.
+# The number of nodes that `make bench` starts.
 NODES ?= 1
 # The areas that `make test-long` runs, separated by spaces. The default is all of them.
 AREA ?=
 export PYTEST_ARGS ?=
 
 .PHONY: help
-help: ## list the commands
+help: ## list the available targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 20
 
 .PHONY: run
-run: build ## build and serve one node on http://localhost:9324 (ARGS="--data-dir …")
+run: build ## build and run a single node at http://localhost:9324 (ARGS="--data-dir …")
 	@exec env -u SQUORUM_BINARY -u SQUORUM_VENV "$(SQUORUM_BINARY)" serve $(ARGS)
 
 .PHONY: cluster
-cluster: build ## start three nodes in containers, with Docker if need be (SECURE=1: with access keys, TLS and a master key)
+cluster: build ## run three nodes in Docker, installing it if needed (SECURE=1 adds authentication, TLS and encryption at rest)
 	@scripts/start-docker-engine
 	@scripts/build-image
 	@scripts/start-cluster
 
 .PHONY: cluster-down
-cluster-down: ## stop the three nodes and remove their containers; their data stays
+cluster-down: ## stop the three nodes and remove their containers, but keep their data
 	@scripts/compose down
 
 .PHONY: cluster-destroy
@@ -50,82 +51,88 @@ cluster-destroy: ## stop the three nodes and delete their data
 	@scripts/compose down --volumes
 
 .PHONY: build
-build: ## install what the build needs and build the release binaries
+build: ## install the build dependencies and build the release binary
 	@scripts/install-build-tools
 	scripts/cargo build $(SELECTION) --bin squorum
 
 .PHONY: package
-package: ## build packages into dist/: Debian, pip, image, tarball (with their own binary; about an hour)
+package: ## build the Debian package, wheel, image and tarball in dist/ (a separate build of about an hour)
 	@scripts/install-build-tools
 	@scripts/build-distribution
 	@SQUORUM_BINARY=$(CARGO_TARGET_DIR)/distribution/squorum python3 scripts/package dist
 
 .PHONY: test-quick
-test-quick: ## run the unit tests and the API's acceptance tests, which need neither root nor Docker
+test-quick: ## run the unit tests and API acceptance tests (needs neither root nor Docker)
 	@python3 scripts/tiers quick $(AREA)
 
 .PHONY: test
-test: ## run a short form of every kind of test
+test: ## run a short version of every test suite
 	@python3 scripts/tiers standard $(AREA)
 
 .PHONY: test-long
-test-long: ## run every campaign at full size and every client, which takes hours (AREA=disks for one area)
+test-long: ## run every test suite at full size and with every client, which takes hours (AREA=disks runs one area)
 	@python3 scripts/tiers long $(AREA)
 
 .PHONY: test-clients
-test-clients: build ## run every client of docs/develop/clients.md against open nodes, and over TLS against closed ones
+test-clients: build ## test every client in docs/develop/clients.md, both with and without authentication and TLS
 	@scripts/install-test-tools
 	@scripts/install-clients --all
 	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client $(PYTEST_ARGS)
 	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client --squorum-secured --squorum-encrypted $(PYTEST_ARGS)
 
+.PHONY: reference
+reference: ## regenerate the pages in docs/reference that are derived from the Rust source
+	@scripts/install-build-tools
+	@scripts/install-tool cargo-nextest
+	SQUORUM_WRITE_DOCS=1 scripts/cargo nextest run $(SELECTION) -E 'test(reference_is_current)'
+
 .PHONY: reliability
 reliability: export SQUORUM_LONG := 1
 reliability: export SQUORUM_REPORT_DIR := $(CURDIR)/docs/evidence/reliability
-reliability: build ## run the rows of docs/evidence/reliability.md at full size and keep the runs (an hour)
+reliability: build ## run the tests in docs/evidence/reliability.md at full size and save the results (about an hour)
 	@scripts/install-test-tools
 	@scripts/install-released
 	$(PYTHON) -m pytest cluster-tests --squorum-measured $(PYTEST_ARGS) || status=$$?; \
 	$(MAKE) reliability-page; exit $${status:-0}
 
 .PHONY: reliability-page
-reliability-page: ## write docs/evidence/reliability.md from the runs kept in docs/evidence/reliability
+reliability-page: ## regenerate docs/evidence/reliability.md from the results in docs/evidence/reliability
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.reliability
 
 .PHONY: compare-servers
-compare-servers: build ## the same calls to moto, ministack, LocalStack and a node (ARGS=--write keeps what differs)
+compare-servers: build ## compare Squorum's responses with moto, ministack and LocalStack (ARGS=--write saves the differences)
 	@scripts/install-test-tools
 	@scripts/install-peer-servers
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.differential $(ARGS)
 
 .PHONY: compatibility-page
-compatibility-page: ## write docs/reference/sqs-compatibility.md from the code, the tests and the comparison
+compatibility-page: ## regenerate docs/reference/sqs-compatibility.md from the code, the tests and the comparison
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.compatibility
 
 .PHONY: failover-picture
-failover-picture: build ## draw docs/evidence/failover.svg: what `squorum bench` sees of a node's death
+failover-picture: build ## regenerate docs/evidence/failover.svg by killing a node during `squorum bench`
 	@scripts/install-test-tools
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.failover_picture docs/evidence/failover.svg
 
 .PHONY: simulation
-simulation: ## simulate clusters by seed (ARGS="--layer queues --seed 7 --trace" for one)
+simulation: ## run the deterministic simulation (ARGS="--layer queues --seed 7 --trace" runs one seed)
 	@scripts/install-build-tools
 	@scripts/simulate $(ARGS)
 
 .PHONY: fuzz
-fuzz: ## fuzz what reads requests, a minute a target (SQUORUM_LONG=1: half an hour)
+fuzz: ## fuzz the request parsers for one minute each (30 minutes with SQUORUM_LONG=1)
 	@scripts/install-build-tools
 	@scripts/fuzz $(ARGS)
 
 .PHONY: bench
-bench: build ## measure send and pipeline, batch 1 and 10, on fresh nodes (NODES=3 ARGS="--size 100")
+bench: build ## benchmark the send and pipeline modes on temporary nodes, in batches of 1 and 10 (NODES=3 ARGS="--size 100")
 	@scripts/with-nodes $(NODES) squorum bench send pipeline --batch 1,10 $(ARGS)
 
 .PHONY: verify
-verify: lint clippy ## run `make lint` and `make clippy`; changes no file
+verify: lint clippy ## run `make lint` and `make clippy` without changing any files
 
 .PHONY: lint
-lint: ## check formats, Python lints and types, workflows, dependencies and licences
+lint: ## check formatting, Python lints and types, CI workflows, dependencies and licenses
 	cargo fmt --all --check
 	cargo fmt --manifest-path $(RUST_CLIENT) --check
 	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST) --check
@@ -133,18 +140,18 @@ lint: ## check formats, Python lints and types, workflows, dependencies and lice
 	$(SQUORUM_VENV)/bin/ruff format --check $(PYTHON_SOURCES)
 	$(SQUORUM_VENV)/bin/ruff check $(PYTHON_SOURCES)
 	@if command -v actionlint >/dev/null; then echo actionlint; actionlint .github/workflows/*.yml; \
-	else echo "Skipped the check of the workflows: install actionlint or micromamba."; fi
+	else echo "Skipped the workflow check. Install actionlint or micromamba to enable it."; fi
 	cargo deny --locked check bans licenses sources
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 
 .PHONY: clippy
-clippy: ## check the Rust lints
+clippy: ## run Clippy on the workspace
 	@scripts/install-build-tools
 	scripts/cargo clippy $(SELECTION) --all-targets -- -D warnings
 
 .PHONY: fix
-fix: ## write what `make verify` would complain about, as far as tools can
+fix: ## format the code and apply automatic lint fixes
 	@scripts/install-build-tools
 	@scripts/install-verify-tools
 	scripts/cargo clippy $(SELECTION) --all-targets --fix --allow-dirty --allow-staged

@@ -1,4 +1,4 @@
-"""docs/reference/configuration.md has every setting with its default, and files that can be used."""
+"""Checks the defaults and the example files in docs/reference/configuration.md."""
 
 import re
 import subprocess
@@ -7,15 +7,24 @@ import textwrap
 import pytest
 
 from squorum_tests.nodes.node import binary
-from squorum_tests.programs.documents import INDENT, shown
 from squorum_tests.repository import ROOT
 
-PAGE = "docs/reference/configuration.md"
-# What `squorum config show` says where the page has words.
+PAGE = ROOT / "docs/reference/configuration.md"
+# Settings whose default the page describes in words, because it depends on the machine or on
+# another setting.
 IN_WORDS = {"name", "advertise", "memtable-mib", "checkpoint-mib"}
+# The ways in which the page says that a setting is unset. `squorum config show` prints "-".
+UNSET = {"", "unlimited", "all regions"}
 
 
-def run(command: str, directory) -> str:
+def fenced_blocks(language: str) -> list[str]:
+    return re.findall(rf"^```{language}\n(.*?)^```$", PAGE.read_text(), re.MULTILINE | re.DOTALL)
+
+
+def run_documented(beginning: str, directory) -> str:
+    """Runs the page's only command that starts with `beginning` and returns its output."""
+    lines = [line for block in fenced_blocks("sh") for line in block.splitlines()]
+    (command,) = [line for line in lines if line.startswith(beginning)]
     arguments = [binary("squorum", "SQUORUM_BINARY"), *command.split()[1:]]
     done = subprocess.run(arguments, cwd=directory, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
@@ -24,21 +33,21 @@ def run(command: str, directory) -> str:
 
 @pytest.mark.documented("squorum config show")
 def test_settings_and_defaults(tmp_path):
-    lines = run(shown(PAGE, "squorum config show"), tmp_path).splitlines()[1:]
+    lines = run_documented("squorum config show", tmp_path).splitlines()[1:]
     defaults = {key: value for key, value, *_ in map(str.split, lines)}
-    rows = re.findall(r"^\| `([a-z-]+)` \| (.*?) \|", (ROOT / PAGE).read_text(), re.MULTILINE)
-    listed = {key: value.strip("`").replace("–", "-") for key, value in rows}
+    row = r"^\| `([a-z-]+)` \| `SQUORUM_\w+` \| (.*?) \|"
+    rows = re.findall(row, PAGE.read_text(), re.MULTILINE)
+    listed = {key: "-" if value in UNSET else value.strip("`") for key, value in rows}
     del listed["config"]
     assert listed.keys() == defaults.keys()
-    no_flag = {key: "-" if value == "false" else value for key, value in defaults.items()}
-    assert {key: no_flag[key] for key in listed if listed[key] != no_flag[key]}.keys() <= IN_WORDS
+    assert {key for key in listed if listed[key] != defaults[key]} <= IN_WORDS
 
 
 @pytest.mark.documented("squorum config check")
 def test_files(tmp_path):
-    lines = rf"(?:^{INDENT}[a-z-]+ = .*\n)+"
-    files = re.findall(lines, (ROOT / PAGE).read_text(), re.MULTILINE)
+    files = fenced_blocks("toml")
     assert files
-    for file in files:
-        (tmp_path / "squorum.toml").write_text(textwrap.dedent(file))
-        assert "can be used" in run(shown(PAGE, "squorum config check"), tmp_path)
+    indented = re.findall(r"(?:^    [a-z-]+ = .*\n)+", PAGE.read_text(), re.MULTILINE)
+    for file in [*files, *map(textwrap.dedent, indented)]:
+        (tmp_path / "squorum.toml").write_text(file)
+        assert "is valid" in run_documented("squorum config check", tmp_path)

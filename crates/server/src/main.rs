@@ -19,6 +19,8 @@ mod master_keys;
 mod named_files;
 mod open_files;
 mod output;
+#[cfg(test)]
+mod reference;
 mod root_keys;
 mod sandbox;
 mod serve;
@@ -38,6 +40,7 @@ use crate::configuration::ServeArguments;
 /// A replicated message queue with the Amazon SQS and SNS APIs
 #[derive(Debug, Parser)]
 #[command(name = "squorum", version)]
+#[command(after_help = "Run `squorum <COMMAND> --help` for more information on a command.")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
