@@ -173,7 +173,10 @@ def names_in_certificate(node: Node, ca) -> list[str]:
 @pytest.mark.parametrize(
     ("settings", "told"),
     [
-        ({"SQUORUM_TLS_CERTIFICATE": "node.pem"}, "tls-certificate and tls-key must be set together"),
+        (
+            {"SQUORUM_TLS_CERTIFICATE": "node.pem"},
+            "tls-certificate and tls-key must be set together",
+        ),
         ({"SQUORUM_REQUIRE_TLS": "true"}, "require-tls needs either tls-certificate"),
         (
             {"SQUORUM_TLS_CERTIFICATE": "nothing.pem", "SQUORUM_TLS_KEY": "node-key.pem"},
