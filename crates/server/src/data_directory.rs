@@ -1,17 +1,17 @@
-//! The data directory: the node's identity and where its parts lie.
+//! The layout of the data directory and the node identity that is stored in it.
 //!
-//! | name | what |
+//! | Name | Contents |
 //! |---|---|
-//! | `node-id` | the node's id, minted once |
-//! | `starts` | how often the node was started, see [`start_count`](crate::start_count) |
-//! | `log/` | the write-ahead log of all groups; its lock is the directory's |
-//! | `state/` | the applied state |
-//! | `ballast/` | space that is held back for a full disk, see [`Ballast`](squorum_node::Ballast) |
-//! | `check-state` | damage was found in the state, see [`damage`](crate::damage) |
-//! | `scratch/` | files under construction, emptied at every start |
-//! | `replaces` | the id that the node had before it lost what it had promised to keep |
-//! | `owner-token` | proves to the admin port that its bearer can read this directory; another one at each start |
-//! | `lost/` | what that node left; removed once the cluster is whole without it |
+//! | `node-id` | The node ID, generated on the first start |
+//! | `starts` | The node's current [incarnation](crate::incarnation) |
+//! | `log/` | The write-ahead log of all Raft groups. Its lock protects the whole directory |
+//! | `state/` | The state store |
+//! | `ballast/` | Space reserved for when the disk is full. See [`Ballast`](squorum_node::Ballast) |
+//! | `check-state` | A marker for [corruption](crate::corruption) in the state store |
+//! | `scratch/` | Temporary files, deleted on every start |
+//! | `replaces` | The ID that the node had before it lost acknowledged data |
+//! | `owner-token` | Proves to the admin API that a client can read this directory. Regenerated on every start |
+//! | `lost/` | Quarantined data of the previous ID, deleted once the node has rejoined |
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -49,7 +49,7 @@ impl DataDirectory {
         self.path.join("state")
     }
 
-    /// Empties the scratch directory. Only for whoever holds the log's lock.
+    /// Empties the scratch directory and returns its path. The caller must hold the log's lock.
     pub(crate) fn clean_scratch(&self) -> anyhow::Result<PathBuf> {
         let scratch = self.path.join("scratch");
         match fs::remove_dir_all(&scratch) {
@@ -60,22 +60,24 @@ impl DataDirectory {
         Ok(scratch)
     }
 
-    /// Puts away everything of a node that has lost what it had promised to keep, so that it comes back
-    /// as a new one. Only for whoever has found out that the log cannot be used.
-    pub(crate) fn set_aside(&self, lost: NodeId) -> anyhow::Result<()> {
-        let aside = self.path.join("lost").join(lost.to_string());
-        let put_away = || -> io::Result<()> {
-            // First of all: whatever happens next, this id is not used again.
+    /// Moves the log and the state store to `lost/` and discards the node ID, so that the node
+    /// rejoins the cluster as a new member.
+    ///
+    /// Call this only after the log or the state store has been found to be unusable.
+    pub(crate) fn quarantine(&self, lost: NodeId) -> anyhow::Result<()> {
+        let destination = self.path.join("lost").join(lost.to_string());
+        let move_data = || -> io::Result<()> {
+            // Record the old ID first, so that it is never reused even if a later step fails.
             self.write_node_id("replaces", lost)?;
-            fs::create_dir_all(&aside)?;
+            fs::create_dir_all(&destination)?;
             for part in [self.log(), self.state()] {
                 if let Some(name) = part.file_name().filter(|_| part.exists()) {
-                    fs::rename(&part, aside.join(name))?;
+                    fs::rename(&part, destination.join(name))?;
                 }
             }
-            // The moves must be durable before `node-id` goes: while it is there, the next start
-            // repeats them.
-            for directory in [&aside, &self.path.join("lost"), &self.path] {
+            // The renames must be durable before `node-id` is deleted. As long as that file exists,
+            // the next start repeats the quarantine.
+            for directory in [&destination, &self.path.join("lost"), &self.path] {
                 File::open(directory)?.sync_all()?;
             }
             if self.path.join("node-id").exists() {
@@ -83,23 +85,25 @@ impl DataDirectory {
             }
             File::open(&self.path)?.sync_all()
         };
-        put_away().with_context(|| format!("cannot put away {}", self.path.display()))
+        move_data()
+            .with_context(|| format!("cannot quarantine the data in {}", self.path.display()))
     }
 
-    /// The id that the node had before, if its data was put away. Finishes putting it away if a crash
-    /// came in between.
+    /// Returns the node's previous ID if its data was quarantined.
+    ///
+    /// If a crash interrupted the quarantine, this method completes it first.
     pub(crate) fn replaced(&self) -> anyhow::Result<Option<NodeId>> {
         let Some(lost) = self.read_node_id("replaces")? else {
             return Ok(None);
         };
         if self.read_node_id("node-id")? == Some(lost) {
-            self.set_aside(lost)?;
+            self.quarantine(lost)?;
         }
         Ok(Some(lost))
     }
 
-    /// The cluster is whole again: what was put away is of no use any more.
-    pub(crate) fn forget_replaced(&self) -> io::Result<()> {
+    /// Deletes the quarantined data. Called once the node has rejoined the cluster.
+    pub(crate) fn delete_quarantined(&self) -> io::Result<()> {
         for remove in [
             fs::remove_dir_all(self.path.join("lost")),
             fs::remove_file(self.path.join("replaces")),
@@ -112,19 +116,20 @@ impl DataDirectory {
         Ok(())
     }
 
-    /// The node's id; minted when the directory has none. Only for whoever holds the log's lock.
+    /// Returns the node ID, generating and storing one if necessary. The caller must hold the log's
+    /// lock.
     pub(crate) fn node_id(&self, entropy: &dyn Entropy) -> anyhow::Result<NodeId> {
-        if let Some(id) = self.known_node_id()? {
+        if let Some(id) = self.stored_node_id()? {
             return Ok(id);
         }
         let id = NodeId(entropy.next_u64());
         let written = self.write_node_id("node-id", id);
-        written.with_context(|| format!("cannot write the id in {}", self.path.display()))?;
+        written.with_context(|| format!("cannot write the node ID to {}", self.path.display()))?;
         Ok(id)
     }
 
-    /// `None` if the directory has none yet.
-    pub(crate) fn known_node_id(&self) -> anyhow::Result<Option<NodeId>> {
+    /// Returns the stored node ID, or `None` if the directory does not have one yet.
+    pub(crate) fn stored_node_id(&self) -> anyhow::Result<Option<NodeId>> {
         self.read_node_id("node-id")
     }
 
@@ -133,15 +138,15 @@ impl DataDirectory {
         match fs::read_to_string(&file) {
             Ok(text) => match u64::from_str_radix(text.trim(), 16) {
                 Ok(id) => Ok(Some(NodeId(id))),
-                Err(_) => bail!("{} does not hold a node id", file.display()),
+                Err(_) => bail!("{} does not contain a valid node ID", file.display()),
             },
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error).with_context(|| format!("cannot read {}", file.display())),
         }
     }
 
-    /// Makes a token that only whoever may read the directory can read. Only for whoever holds the log's
-    /// lock.
+    /// Generates a new owner token and stores it in a file that only the node's user can read. The
+    /// caller must hold the log's lock.
     pub(crate) fn new_owner_token(&self, entropy: &dyn Entropy) -> anyhow::Result<String> {
         let mut random = [0; 32];
         entropy.fill(&mut random);
@@ -174,7 +179,7 @@ impl DataDirectory {
         Ok(token)
     }
 
-    /// Writes a file that is durable and whole, or none.
+    /// Writes a node ID to the file `name` atomically and durably.
     fn write_node_id(&self, name: &str, id: NodeId) -> io::Result<()> {
         let new = self.path.join(format!("{name}.new"));
         let mut writer = File::create(&new)?;
@@ -199,9 +204,9 @@ mod tests {
         }
     }
 
-    /// Whatever was done of it before a crash, the next start finishes.
+    /// The next start completes the quarantine, regardless of the step at which the node crashed.
     #[test]
-    fn what_a_lost_node_left_is_put_away_and_its_id_is_not_used_again() {
+    fn quarantine_moves_the_data_and_never_reuses_the_node_id() {
         let lost = NodeId(0x0707_0707_0707_0707);
         for crash_after in 0..4 {
             let temporary = tempfile::tempdir().unwrap();
@@ -212,25 +217,27 @@ mod tests {
                 fs::write(part.join("file"), "").unwrap();
             }
             assert_eq!(directory.replaced().unwrap(), None);
-            let aside = directory.path().join("lost").join(lost.to_string());
+            let destination = directory.path().join("lost").join(lost.to_string());
             if crash_after < 3 {
                 directory.write_node_id("replaces", lost).unwrap();
             }
             if (1..3).contains(&crash_after) {
-                fs::create_dir_all(&aside).unwrap();
-                fs::rename(directory.log(), aside.join("log")).unwrap();
+                fs::create_dir_all(&destination).unwrap();
+                fs::rename(directory.log(), destination.join("log")).unwrap();
             }
             if crash_after == 2 {
-                fs::rename(directory.state(), aside.join("state")).unwrap();
+                fs::rename(directory.state(), destination.join("state")).unwrap();
             }
             if crash_after == 3 {
-                directory.set_aside(lost).unwrap();
+                directory.quarantine(lost).unwrap();
             }
             assert_eq!(directory.replaced().unwrap(), Some(lost));
-            assert_eq!(directory.known_node_id().unwrap(), None);
+            assert_eq!(directory.stored_node_id().unwrap(), None);
             assert!(!directory.log().exists() && !directory.state().exists());
-            assert!(aside.join("log/file").exists() && aside.join("state/file").exists());
-            directory.forget_replaced().unwrap();
+            assert!(
+                destination.join("log/file").exists() && destination.join("state/file").exists()
+            );
+            directory.delete_quarantined().unwrap();
             assert_eq!(directory.replaced().unwrap(), None);
             assert!(!directory.path().join("lost").exists());
         }

@@ -1,4 +1,4 @@
-//! TLS with clients, on the SQS port and the admin port.
+//! TLS for client connections to the SQS port and the admin port.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use squorum_tls::{ServedCertificate, server_config};
 use crate::changed_files;
 use crate::configuration::Configuration;
 
-/// Reads the certificate that clients are shown, if there is one, and goes on to follow its files.
+/// Loads the server certificate, if one is configured, and reloads it whenever its files change.
 pub(crate) fn open(
     configuration: &Configuration,
 ) -> anyhow::Result<Option<Arc<ServedCertificate>>> {
@@ -17,20 +17,20 @@ pub(crate) fn open(
     };
     let certificate = ServedCertificate::open(files.clone())?;
     let (reloaded, counted) = (Arc::clone(&certificate), Arc::clone(&certificate));
-    changed_files::follow(
+    changed_files::watch(
         vec![files.certificate.clone(), files.key.clone()],
         move || reloaded.read_again(),
         |_| false,
         move |error| {
             counted.count_failed_read();
-            tracing::error!(%error, "the new certificate is bad; serving the previous one and retrying");
+            tracing::error!(%error, "could not reload the TLS certificate; serving the previous one and retrying");
         },
     )?;
     Ok(Some(certificate))
 }
 
-/// The same port with TLS.
-pub(crate) fn served(
+/// Applies the TLS and trusted proxy settings to `ingress`.
+pub(crate) fn configure(
     ingress: Ingress,
     configuration: &Configuration,
     certificate: Option<&Arc<ServedCertificate>>,

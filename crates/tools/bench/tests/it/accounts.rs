@@ -21,13 +21,16 @@ fn a_good_server_passes_in_every_mode() {
             assert_eq!((report.received, report.deleted), (consumed, consumed));
             assert_eq!(report.lost, (mode != "send").then_some(0));
             assert_eq!(report.end_to_end_ms.is_some(), mode != "send");
-            assert!(fake.queue_names().is_empty(), "the queue goes with the run");
+            assert!(
+                fake.queue_names().is_empty(),
+                "the temporary queue should be deleted"
+            );
         }
     }
 }
 
 #[test]
-fn a_run_by_time_waits_for_what_is_outstanding() {
+fn a_timed_run_waits_for_outstanding_messages() {
     let fake = Fake::start(Faults::default());
     let line = "pipeline --duration 300ms --warm-up 100ms --connections 6 --backlog-max 50";
     let report = bench(&fake, line);
@@ -36,7 +39,10 @@ fn a_run_by_time_waits_for_what_is_outstanding() {
         report.sent > 0 && report.deleted == report.sent,
         "{report:?}"
     );
-    assert!(report.messages < report.sent, "the warm-up does not count");
+    assert!(
+        report.messages < report.sent,
+        "messages sent during the warm-up should not be counted"
+    );
 }
 
 #[test]
@@ -57,14 +63,14 @@ fn a_named_queue_is_kept_and_drained_by_another_run() {
         assert_eq!(
             (report.deleted, report.duplicates),
             (600, 0),
-            "two runs are told apart"
+            "messages from different runs are not duplicates"
         );
         assert!(report.passed(), "{report:?}");
     }
 }
 
 #[test]
-fn a_drain_misses_what_it_was_told_to_expect() {
+fn a_drain_reports_missing_messages_as_lost() {
     let fake = Fake::start(Faults::default());
     bench(&fake, "send --queue q --messages 50");
     let report = bench(&fake, "drain --queue q --messages 60 --idle 500ms");
@@ -76,12 +82,12 @@ fn a_drain_misses_what_it_was_told_to_expect() {
     assert_eq!(
         (report.lost, report.passed()),
         (None, true),
-        "nothing was expected"
+        "no message count was given"
     );
 }
 
 #[test]
-fn messages_of_others_are_not_taken_for_own() {
+fn foreign_messages_are_counted_separately() {
     let fake = Fake::start(Faults::default());
     bench(&fake, "send --queue q --messages 20");
     let report = bench(&fake, "pipeline --queue q --messages 30");
@@ -111,7 +117,7 @@ fn several_runs_give_several_reports() {
 }
 
 #[test]
-fn the_cpu_of_server_processes_is_counted_and_a_missing_one_is_told() {
+fn server_cpu_is_reported_unless_a_process_is_missing() {
     let fake = Fake::start(Faults::default());
     let own = std::process::id();
     let line = format!("send --duration 300ms --server-pids {own}");

@@ -6,7 +6,7 @@ use serde_json::json;
 use squorum_bench::{Error, Outcome, Receiver, Sender, Tag};
 use tokio::time::{Instant, timeout_at};
 
-use crate::servers::{TIMEOUT, WAIT, in_time};
+use crate::servers::{TIMEOUT, WAIT, with_timeout};
 
 pub(crate) struct Publisher {
     pub(super) client: Client,
@@ -15,13 +15,14 @@ pub(crate) struct Publisher {
 }
 
 impl Sender for Publisher {
-    /// A batch is so many publishes, all awaited.
+    /// Publishes each message separately and waits for all acknowledgements.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let bodies = tags.iter().map(|tag| tag.body(self.size).into());
         let publishes = bodies.map(|body| self.client.request(self.subject.clone(), body));
-        for answer in join_all(publishes).await {
-            match answer.map(|answer| answer.payload) {
-                // An acknowledgement is `{"stream":…, "seq":…}`, a refusal `{"error":…}`.
+        for response in join_all(publishes).await {
+            match response.map(|response| response.payload) {
+                // An acknowledgement has the form `{"stream":…, "seq":…}`, and an error has the
+                // form `{"error":…}`.
                 Ok(payload) if payload.starts_with(b"{\"stream\"") => {}
                 failure => {
                     let reason = format!("publish: {failure:?}");
@@ -35,7 +36,8 @@ impl Sender for Publisher {
 
 pub(crate) struct Fetcher {
     client: Client,
-    /// One subscription for all fetches: nothing is subscribed and unsubscribed in between.
+    /// The subscription on which all fetches receive messages. Reusing it avoids subscribing once
+    /// per fetch.
     inbox: Subscriber,
     inbox_subject: Subject,
     subject: Subject,
@@ -46,11 +48,11 @@ pub(crate) struct Fetcher {
 impl Fetcher {
     pub(super) async fn new(client: Client, subject: Subject, batch: u64) -> Result<Self, Error> {
         let inbox_subject = Subject::from(client.new_inbox());
-        // With both, the server answers with what is there, and waits only when nothing is: what
-        // WaitTimeSeconds does in SQS.
+        // With both `no_wait` and `expires`, the server returns the available messages immediately
+        // and waits only if there are none. This matches `WaitTimeSeconds` in SQS.
         let request = json!({"batch": batch, "no_wait": true, "expires": WAIT.as_nanos() as u64});
         Ok(Fetcher {
-            inbox: in_time("subscribe", client.subscribe(inbox_subject.clone())).await?,
+            inbox: with_timeout("subscribe", client.subscribe(inbox_subject.clone())).await?,
             request: request.to_string().into(),
             inbox_subject,
             subject,
@@ -61,19 +63,19 @@ impl Fetcher {
 }
 
 impl Receiver for Fetcher {
-    /// Where the message is acknowledged.
+    /// The subject to which the acknowledgement is sent.
     type Handle = Subject;
 
     async fn receive(&mut self, mut each: impl FnMut(Subject, &[u8])) -> Result<(), String> {
         let (subject, inbox) = (self.subject.clone(), self.inbox_subject.clone());
-        let asked = self
+        let requested = self
             .client
             .publish_with_reply(subject, inbox, self.request.clone());
-        asked.await.map_err(|error| format!("fetch: {error}"))?;
+        requested.await.map_err(|error| format!("fetch: {error}"))?;
         let deadline = Instant::now() + TIMEOUT;
         for _ in 0..self.batch {
             let message = timeout_at(deadline, self.inbox.next()).await;
-            let message = message.ok().flatten().ok_or("fetch: no answer")?;
+            let message = message.ok().flatten().ok_or("fetch: timed out")?;
             match (message.status, message.reply) {
                 (None, Some(reply)) => each(reply, &message.payload),
                 (Some(StatusCode::TIMEOUT | StatusCode::NOT_FOUND), _) => break,
@@ -83,7 +85,7 @@ impl Receiver for Fetcher {
         Ok(())
     }
 
-    /// Awaits the server's answer to each acknowledgement.
+    /// Acknowledges each message and waits for the server to confirm.
     async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a Subject>) -> Outcome {
         let requests = handles.map(|reply| self.client.request(reply.clone(), "+ACK".into()));
         match join_all(requests).await.into_iter().find_map(Result::err) {

@@ -9,9 +9,9 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::confirms::Confirms;
-use crate::servers::{Servers, WAIT, in_time};
+use crate::servers::{Servers, WAIT, with_timeout};
 
-/// A connection with one channel.
+/// An AMQP connection with a single channel.
 pub(super) struct Link {
     pub(super) channel: Channel,
     _connection: Connection,
@@ -19,12 +19,12 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) async fn open(servers: &Servers, number: u64) -> Result<Link, Error> {
-        let (host, port) = servers.of_connection(number);
-        // The user that a fresh server has for its own machine.
+        let (host, port) = servers.for_connection(number);
+        // A new RabbitMQ server accepts this default user on local connections.
         let arguments = OpenConnectionArguments::new(host, *port, "guest", "guest");
-        let connection = in_time("connect", Connection::open(&arguments)).await?;
+        let connection = with_timeout("connect", Connection::open(&arguments)).await?;
         Ok(Link {
-            channel: in_time("connect", connection.open_channel(None)).await?,
+            channel: with_timeout("connect", connection.open_channel(None)).await?,
             _connection: connection,
         })
     }
@@ -35,16 +35,17 @@ pub(crate) struct Publisher {
     confirms: mpsc::Receiver<Result<Ack, String>>,
     arguments: BasicPublishArguments,
     size: usize,
-    /// The server numbers a channel's publishes from 1.
+    /// The delivery tag of the last publish. The server numbers the publishes on a channel starting
+    /// at 1.
     published: u64,
 }
 
 impl Publisher {
     pub(super) async fn new(link: Link, queue: &str, workload: &Workload) -> Result<Self, Error> {
         let (sender, confirms) = mpsc::channel(workload.batch as usize);
-        in_time("confirm", link.channel.register_callback(Confirms(sender))).await?;
+        with_timeout("confirm", link.channel.register_callback(Confirms(sender))).await?;
         let select = ConfirmSelectArguments::default();
-        in_time("confirm", link.channel.confirm_select(select)).await?;
+        with_timeout("confirm", link.channel.confirm_select(select)).await?;
         Ok(Publisher {
             link,
             confirms,
@@ -78,15 +79,15 @@ impl Publisher {
 }
 
 impl Sender for Publisher {
-    /// A batch is so many publishes, all confirmed.
+    /// Publishes each message separately and waits for all confirms.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
-        outcome(in_time("publish", self.publish(tags)).await)
+        outcome(with_timeout("publish", self.publish(tags)).await)
     }
 }
 
 pub(crate) struct Consumer {
     link: Link,
-    /// The server pushes no more than a batch before it has acknowledgements.
+    /// The messages that the server has pushed. At most one batch is unacknowledged at any time.
     deliveries: mpsc::UnboundedReceiver<ConsumerMessage>,
     batch: usize,
 }
@@ -94,9 +95,10 @@ pub(crate) struct Consumer {
 impl Consumer {
     pub(super) async fn new(link: Link, queue: &str, workload: &Workload) -> Result<Self, Error> {
         let prefetch = BasicQosArguments::new(0, workload.batch as u16, false);
-        in_time("prefetch", link.channel.basic_qos(prefetch)).await?;
+        with_timeout("prefetch", link.channel.basic_qos(prefetch)).await?;
         let consume = BasicConsumeArguments::new(queue, "");
-        let (_, deliveries) = in_time("consume", link.channel.basic_consume_rx(consume)).await?;
+        let (_, deliveries) =
+            with_timeout("consume", link.channel.basic_consume_rx(consume)).await?;
         Ok(Consumer {
             link,
             deliveries,
@@ -122,13 +124,13 @@ impl Receiver for Consumer {
         Ok(())
     }
 
-    /// One acknowledgement covers all. AMQP has no answer to it.
+    /// Acknowledges all messages with one cumulative acknowledgement, which AMQP does not confirm.
     async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a u64>) -> Outcome {
         let Some(last) = handles.last() else {
             return Outcome::Done;
         };
         let all = BasicAckArguments::new(*last, true);
-        outcome(in_time("acknowledge", self.link.channel.basic_ack(all)).await)
+        outcome(with_timeout("acknowledge", self.link.channel.basic_ack(all)).await)
     }
 }
 

@@ -4,33 +4,33 @@ use httparse::{InvalidChunkSize, Status};
 const HEADERS_MAX: usize = 64;
 
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct Response {
     pub(crate) status: u16,
     pub(crate) body: Bytes,
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum AnswerError {
-    #[error("head: {0}")]
+pub(crate) enum ResponseError {
+    #[error("invalid status line or header: {0}")]
     Head(#[from] httparse::Error),
-    #[error("not a content length")]
+    #[error("invalid Content-Length header")]
     Length,
-    #[error("not a chunk size")]
+    #[error("invalid chunk size")]
     ChunkSize,
 }
 
-impl From<InvalidChunkSize> for AnswerError {
-    fn from(_: InvalidChunkSize) -> AnswerError {
-        AnswerError::ChunkSize
+impl From<InvalidChunkSize> for ResponseError {
+    fn from(_: InvalidChunkSize) -> ResponseError {
+        ResponseError::ChunkSize
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) status: u16,
-    /// The length of the head itself.
+    /// Length of the status line and headers, in bytes.
     pub(crate) bytes: usize,
-    /// The server closes the connection behind this answer.
+    /// Whether the server will close the connection after this response.
     pub(crate) closes: bool,
     framing: Framing,
 }
@@ -43,8 +43,8 @@ enum Framing {
 }
 
 impl Head {
-    /// `None` until all of the head is there.
-    pub(crate) fn parse(received: &[u8]) -> Result<Option<Head>, AnswerError> {
+    /// Parses the status line and headers. Returns `None` if they are incomplete.
+    pub(crate) fn parse(received: &[u8]) -> Result<Option<Head>, ResponseError> {
         let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
         let mut response = httparse::Response::new(&mut headers);
         let Status::Complete(bytes) = response.parse(received)? else {
@@ -66,8 +66,8 @@ impl Head {
                     .eq_ignore_ascii_case(value.as_bytes())
             };
             if header.name.eq_ignore_ascii_case("content-length") {
-                let value = str::from_utf8(header.value).map_err(|_| AnswerError::Length)?;
-                let length = value.trim().parse().map_err(|_| AnswerError::Length)?;
+                let value = str::from_utf8(header.value).map_err(|_| ResponseError::Length)?;
+                let length = value.trim().parse().map_err(|_| ResponseError::Length)?;
                 if framing == Framing::UntilClose {
                     framing = Framing::Length(length);
                 }
@@ -85,17 +85,18 @@ impl Head {
         }))
     }
 
-    /// An answer before the answer, such as 100 Continue.
+    /// Returns `true` for an informational response, such as 100 Continue.
     pub(crate) fn is_interim(&self) -> bool {
         self.status < 200
     }
 
-    /// Takes the body from what came behind the head; `None` until all of it is there.
+    /// Removes the body from `received`, which holds the bytes after the headers. Returns `None` if
+    /// the body is incomplete.
     pub(crate) fn take_body(
         &self,
         received: &mut BytesMut,
         is_end: bool,
-    ) -> Result<Option<Bytes>, AnswerError> {
+    ) -> Result<Option<Bytes>, ResponseError> {
         match self.framing {
             Framing::Length(length) if received.len() < length => Ok(None),
             Framing::Length(length) => Ok(Some(received.split_to(length).freeze())),
@@ -105,8 +106,11 @@ impl Head {
     }
 }
 
-/// Looks at all chunks again whenever more came: answers are small and mostly come as a whole.
-fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, AnswerError> {
+/// Decodes a chunked body, or returns `None` if it is incomplete.
+///
+/// Every call starts again from the first chunk. This is cheap because responses are small and
+/// usually arrive in one read.
+fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, ResponseError> {
     let mut body = BytesMut::new();
     let mut rest: &[u8] = received;
     loop {
@@ -114,7 +118,7 @@ fn take_chunks(received: &mut BytesMut) -> Result<Option<Bytes>, AnswerError> {
             return Ok(None);
         };
         rest = &rest[head_bytes..];
-        let size = usize::try_from(size).map_err(|_| AnswerError::ChunkSize)?;
+        let size = usize::try_from(size).map_err(|_| ResponseError::ChunkSize)?;
         if size == 0 {
             break;
         }
@@ -144,5 +148,5 @@ fn end_of_trailers(text: &[u8]) -> Option<usize> {
 }
 
 #[cfg(test)]
-#[path = "answer_test.rs"]
+#[path = "response_test.rs"]
 mod tests;

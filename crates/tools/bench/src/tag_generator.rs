@@ -1,9 +1,11 @@
 use crate::tag::Tag;
 
-/// The numbers and groups of one producer: numbers ≡ index (mod producers), groups likewise, so
-/// that a group's order is the order of its numbers.
+/// Generates the message tags for one producer.
+///
+/// A producer owns the message numbers and the groups that are congruent to its index modulo the
+/// number of producers. Within a group, messages are therefore sent in the order of their numbers.
 #[derive(Debug)]
-pub(crate) struct Lane {
+pub(crate) struct TagGenerator {
     run: u32,
     index: u64,
     producers: u64,
@@ -12,18 +14,20 @@ pub(crate) struct Lane {
     limit: u64,
 }
 
-impl Lane {
-    /// `groups` and `messages` are those of all producers together: no groups in a standard queue,
-    /// no limit when time is the limit.
+impl TagGenerator {
+    /// Creates the tag generator for the producer `index`.
+    ///
+    /// `groups` and `messages` are totals across all producers. `groups` is 0 for a standard queue,
+    /// and `messages` is `None` for a timed run.
     pub(crate) fn new(
         run: u32,
         index: u64,
         producers: u64,
         groups: u64,
         messages: Option<u64>,
-    ) -> Lane {
+    ) -> TagGenerator {
         let share = |total: u64| total.saturating_sub(index).div_ceil(producers);
-        Lane {
+        TagGenerator {
             run,
             index,
             producers,
@@ -33,7 +37,8 @@ impl Lane {
         }
     }
 
-    /// The next `batch` tags; fewer at the end, none when all are sent.
+    /// Replaces the contents of `tags` with up to `batch` new tags. `tags` is left empty once all
+    /// messages have been sent.
     pub(crate) fn next(&mut self, batch: u64, tags: &mut Vec<Tag>) {
         tags.clear();
         while (tags.len() as u64) < batch && self.sent < self.limit {
@@ -57,13 +62,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lanes_share_numbers_and_groups_without_overlap() {
+    fn producers_share_numbers_and_groups_without_overlap() {
         let (mut numbers, mut groups) = (Vec::new(), Vec::new());
         for index in 0..3 {
-            let mut lane = Lane::new(1, index, 3, 7, Some(100));
+            let mut generator = TagGenerator::new(1, index, 3, 7, Some(100));
             let mut tags = Vec::new();
             loop {
-                lane.next(10, &mut tags);
+                generator.next(10, &mut tags);
                 if tags.is_empty() {
                     break;
                 }

@@ -1,0 +1,72 @@
+//! Handles corruption in the state store that is detected while the node is running.
+//!
+//! When a read finds corrupt data, the process writes a marker file and exits. On the next start,
+//! the marker causes the whole store to be verified before it is used, and
+//! [`storage`](crate::storage) handles any corruption that this finds. A single-node cluster has no
+//! other replica to recover from, so it keeps running and serves the data that is still readable.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use squorum_store_rocksdb::{Damage, RocksStore};
+
+use crate::failure::fatal;
+
+const MARKER: &str = "check-state";
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Monitors the state store for corruption.
+#[derive(Clone, Debug)]
+pub(crate) struct CorruptionMonitor {
+    corruption: Damage,
+    marker: PathBuf,
+}
+
+impl CorruptionMonitor {
+    pub(crate) fn new(store: &RocksStore, data_directory: &Path) -> CorruptionMonitor {
+        CorruptionMonitor {
+            corruption: store.damage(),
+            marker: data_directory.join(MARKER),
+        }
+    }
+
+    /// Polls the state store and aborts the process once corruption has been detected.
+    pub(crate) async fn run(self) {
+        loop {
+            tokio::time::sleep(INTERVAL).await;
+            if let Some(corruption) = self.corruption.first() {
+                self.write_marker();
+                fatal(corruption);
+            }
+        }
+    }
+
+    /// Writes the marker file if corruption has been detected.
+    ///
+    /// Call this before the process exits for any reason other than a signal.
+    pub(crate) fn write_marker(&self) {
+        let Some(corruption) = self.corruption.first() else {
+            return;
+        };
+        if let Err(error) = fs::write(&self.marker, format!("{corruption}\n")) {
+            tracing::warn!(%error, "could not record that the state store is corrupt, so the next start will not \
+                 verify it");
+        }
+    }
+}
+
+/// Verifies the whole state store if the previous run left a corruption marker.
+pub(crate) fn verify_if_marked(store: &RocksStore, data_directory: &Path) -> anyhow::Result<()> {
+    let marker = data_directory.join(MARKER);
+    if !marker.exists() {
+        return Ok(());
+    }
+    tracing::warn!("verifying the whole state store because the previous run found corrupt data");
+    store.check()?;
+    match fs::remove_file(&marker) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+        _ => Ok(File::open(data_directory)?.sync_all()?),
+    }
+}
