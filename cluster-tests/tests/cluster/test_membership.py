@@ -80,7 +80,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     use(cluster, "meanwhile", 0, 2)
 
     assert "is alive" in refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
-    assert "no member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
+    assert "not a member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
     assert "does not wait" in refused(cluster, 0, "node", "add", "00000000000000aa")
     said = given(cluster, 2, "node", "replace", lost)
     assert f"node {new} is a member" in said
@@ -89,7 +89,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     wait_until_equal(cluster.nodes[0])
     use(cluster, "after", 0, 1, 2)
     # Given again it says the same.
-    assert "no member" in refused(cluster, 0, "node", "replace", lost)
+    assert "not a member" in refused(cluster, 0, "node", "replace", lost)
 
     cluster.kill(1)
     shutil.move(cluster.nodes[1].data_dir, cluster.nodes[1].directory / "new")

@@ -1,13 +1,15 @@
-//! Limits the connections from one client address.
+//! Limits the number of connections per client address.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Maximum number of connections of one address that stay open to receive their rejection.
+/// Maximum number of over-limit connections per address that are kept open long enough to receive
+/// an error response.
 const REJECTED_MAX: usize = 32;
 
-/// Returns the address under which a client is counted. One IPv6 host can use a whole /64 network.
+/// Returns the address against which a client's connections are counted. IPv6 addresses are
+/// truncated to their /64 prefix, because a single host can use the whole network.
 pub fn client_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -15,20 +17,20 @@ pub fn client_network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// The table has at most one entry for each open connection.
+/// Per-address connection counts. The table never has more entries than there are open connections.
 #[derive(Debug)]
 pub(crate) struct AddressLimit {
     connections_max: usize,
-    /// Connections by network, and by whether they are rejected.
+    /// Number of connections, keyed by client network and by whether they are over the limit.
     counts: Mutex<HashMap<(IpAddr, bool), usize>>,
 }
 
-/// Counts a connection until it is dropped.
+/// A guard that counts one connection against its address until the guard is dropped.
 #[derive(Debug)]
 pub(crate) struct Admission {
     limit: Arc<AddressLimit>,
     network: IpAddr,
-    /// True if the connection is over the limit, and only receives an error.
+    /// Whether the connection exceeds the limit and will only receive an error response.
     pub(crate) is_rejected: bool,
 }
 
@@ -44,7 +46,8 @@ impl AddressLimit {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns `None` if the connection must be closed without a response.
+    /// Counts a new connection from `network`. Returns `None` if the connection must be closed
+    /// without a response.
     pub(crate) fn admit(self: &Arc<Self>, network: IpAddr) -> Option<Admission> {
         let mut counts = self.counts();
         let count = |is_rejected| counts.get(&(network, is_rejected)).copied().unwrap_or(0);

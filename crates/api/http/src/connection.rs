@@ -1,4 +1,4 @@
-//! One connection from accept to close.
+//! Serves the HTTP requests of a single connection.
 
 use std::convert::Infallible;
 use std::future::poll_fn;
@@ -30,12 +30,12 @@ use super::request_body::{self, RequestBody, RequestBodyError};
 use super::response_body::{NoRoom, ResponseBody};
 use super::shared::Shared;
 
-/// The age limit of a connection when `connection_time_max` is `None`.
+/// The maximum age of a connection when `connection_time_max` is `None`.
 const FOREVER: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
-/// Answers requests.
+/// Produces responses to HTTP requests.
 pub trait Handler: Send + Sync + 'static {
-    /// The server drops the future when the client has gone.
+    /// Handles one request. The server drops the returned future if the client disconnects.
     fn respond(
         &self,
         request: Request<Incoming>,
@@ -43,21 +43,21 @@ pub trait Handler: Send + Sync + 'static {
     ) -> impl Future<Output = Response<ResponseBody>> + Send;
 }
 
-/// The two ends of a connection, whoever speaks through it.
+/// The socket addresses of a TCP connection. `client` may be the address of a proxy.
 #[derive(Clone, Copy, Debug)]
 pub struct Peers {
     pub client: SocketAddr,
     pub local: SocketAddr,
 }
 
-/// An open connection, for whoever handles its requests.
+/// A handle to an open connection, which is passed to the [`Handler`] with each request.
 #[derive(Debug)]
 pub struct Connection {
     shared: Arc<Shared>,
     exchange: Arc<Exchange>,
     peers: Peers,
     source: Source,
-    /// True if the current request comes from an address that has too many connections.
+    /// Whether the current request comes from an address that has too many connections.
     is_over_limit: AtomicBool,
 }
 
@@ -82,18 +82,21 @@ impl Connection {
         self.peers
     }
 
-    /// Where a request of this connection comes from; `headers` are the request's.
+    /// Returns the origin of the request that has the given headers.
     pub fn origin(&self, headers: &HeaderMap) -> Origin {
         self.source.origin(headers, &self.shared.ingress)
     }
 
-    /// Whether a request from there is to be refused because it can be read and changed on its way.
+    /// Returns `true` if the server requires TLS and the request arrived unencrypted. The handler
+    /// must reject such a request.
     pub fn refuses(&self, origin: &Origin) -> bool {
         self.shared.ingress.requires_tls && !origin.is_secure
     }
 
-    /// Reads a request's whole body. Call this once per request, even if no body is expected: until it
-    /// returns, the deadlines for slow clients apply.
+    /// Reads the entire body of a request.
+    ///
+    /// Call this method once per request, even if no body is expected. The timeouts for slow
+    /// clients continue to apply until it returns.
     pub async fn read_body(&self, body: Incoming) -> Result<RequestBody, RequestBodyError> {
         self.exchange.wait_for_body(self.body_timeout(&body));
         let (shared, exchange) = (&*self.shared, &*self.exchange);
@@ -108,16 +111,20 @@ impl Connection {
         read
     }
 
-    /// Delays the response to a rejected client, whose body must have been dropped. The connection
-    /// can be evicted meanwhile, so that rejected clients cannot fill the port.
+    /// Delays the response to a rejected request. The caller must drop the request body first.
+    ///
+    /// The connection can be evicted during the delay, so rejected clients cannot use up all
+    /// connection slots.
     pub async fn delay(&self, duration: Duration) {
         self.exchange.delay();
         tokio::time::sleep(duration).await;
     }
 
-    /// A response's body, to be made after the rest of the response. `on_taken` runs when the kernel
-    /// has taken the whole body. It is dropped without running if the connection ends before that, or
-    /// if the body finds no room.
+    /// Creates a response body. Call this method after the rest of the response has been built.
+    ///
+    /// `on_sent` runs once the whole body has been written to the socket. The callback is dropped
+    /// without running if the connection closes first, or if there is not enough memory for the
+    /// body.
     pub fn body(&self, bytes: Bytes, on_taken: Option<OnTaken>) -> Result<ResponseBody, NoRoom> {
         let (pool, mut lease) = (&self.shared.memory.responses, Lease::default());
         if bytes.len() > SMALL_BYTES && !pool.try_grow(&mut lease, bytes.len()) {
@@ -130,7 +137,7 @@ impl Connection {
         Ok(ResponseBody::new(bytes, outgoing, exchange))
     }
 
-    /// Counts a request that a trusted proxy forwards as a connection of its client.
+    /// Counts a request from a trusted proxy against the connection limit of the original client.
     fn admit_forwarded(&self, headers: &HeaderMap) -> Option<Admission> {
         let limit = self.shared.address_limit.as_ref()?;
         if self.source.client_network().is_some() {
@@ -146,8 +153,8 @@ impl Connection {
         admission
     }
 
-    /// Ends keep-alive if the connection holds something that others need. Unlike an eviction, this
-    /// cannot coincide with the client's next request.
+    /// Disables keep-alive if the connection holds resources that other clients need. Unlike an
+    /// eviction, closing the connection this way cannot race with the client's next request.
     fn finish(&self, response: &mut Response<ResponseBody>) {
         if response.status().is_success() {
             self.exchange.set_established();
@@ -166,13 +173,14 @@ impl Connection {
         let bytes = body.size_hint().exact();
         let bytes = bytes.unwrap_or(limits.body_bytes_max as u64).min(bytes_max);
         let transfer = Duration::from_secs(bytes / limits.body_bytes_per_second_min.max(1));
-        // The stream's timer may be set for the head's deadline; it must not ring too late.
+        // The stream's timer may still be set to the header deadline, so the body deadline must not
+        // be earlier.
         limits.body_timeout.max(limits.head_timeout) + transfer
     }
 }
 
-/// Serves a connection until either side ends it. When `shutdown` turns true, the request under way
-/// is the last.
+/// Serves a connection until either side closes it. Once `shutdown` becomes true, the current
+/// request is completed and no further requests are read.
 pub(crate) async fn serve<H: Handler>(
     handler: Arc<H>,
     connection: Connection,
@@ -192,8 +200,8 @@ pub(crate) async fn serve<H: Handler>(
             Ok::<_, Infallible>(response)
         }
     });
-    // A client that closes its half has hung up: hyper then drops the request under way. The
-    // stream's deadlines stand in for hyper's head timeout, which would cut idle connections too.
+    // Treat a half-close as a disconnect, so that hyper cancels the pending request. The stream's
+    // deadlines replace hyper's header timeout, which would also close idle connections.
     let http = http1::Builder::new()
         .half_close(false)
         .header_read_timeout(None)
@@ -212,18 +220,19 @@ pub(crate) async fn serve<H: Handler>(
         }
     };
     if let Err(error) = result {
-        tracing::debug!(%error, client = %peers.client, "connection ended");
+        tracing::debug!(%error, client = %peers.client, "connection closed with an error");
     }
 }
 
-/// This is never inlined, so that profiles can attribute all work for requests to one function.
+/// Polls the connection. This function is never inlined, so that profilers can attribute all
+/// request handling to it.
 #[inline(never)]
 fn poll_requests<F: Future>(connection: Pin<&mut F>, cx: &mut Context<'_>) -> Poll<F::Output> {
-    // Without this, the call could become a jump, which profilers do not see as a call.
+    // Prevent tail-call optimization, which would hide this call from profilers.
     std::hint::black_box(connection.poll(cx))
 }
 
-/// Returns when a shutdown has begun, or when nobody can begin one any more.
+/// Waits until shutdown begins or the sender is dropped.
 pub(crate) async fn begun(shutdown: &mut watch::Receiver<bool>) {
     let _ = shutdown.wait_for(|begun| *begun).await;
 }

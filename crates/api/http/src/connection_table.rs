@@ -1,4 +1,4 @@
-//! The open connections of a port.
+//! Tracks the open connections of a server.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,12 +12,13 @@ use super::exchange::Exchange;
 
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionTable {
-    // Held for an insertion, a removal or a copy. The key is the address of the value.
+    // The lock is held only to insert, remove or copy entries. Each key is the memory address of
+    // its value.
     open: Mutex<HashMap<usize, Arc<Exchange>>>,
     is_crowded: AtomicBool,
 }
 
-/// Keeps a connection in the table until it is dropped.
+/// A guard that removes its connection from the table when dropped.
 #[derive(Debug)]
 pub(crate) struct Slot {
     table: Arc<ConnectionTable>,
@@ -40,7 +41,7 @@ impl ConnectionTable {
         Slot { table, exchange }
     }
 
-    /// Returns true while a new connection waits for a slot.
+    /// Returns `true` while a new connection is waiting for a slot.
     pub(crate) fn is_crowded(&self) -> bool {
         self.is_crowded.load(Ordering::Relaxed)
     }
@@ -49,7 +50,7 @@ impl ConnectionTable {
         self.is_crowded.store(is_crowded, Ordering::Relaxed);
     }
 
-    /// Asks waiting connections to close, so that up to `amount` of a resource becomes free.
+    /// Signals waiting connections to close, in order to free up to `amount` of `resource`.
     pub(crate) fn evict(&self, resource: Resource, amount: usize, limits: &Limits) {
         let open: Vec<_> = self.open().values().cloned().collect();
         let now = Instant::now();

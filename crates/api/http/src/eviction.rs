@@ -1,8 +1,9 @@
-//! Chooses the connections to close when a port is out of connection slots or buffer memory.
+//! Chooses the connections to close when a server runs out of connection slots or buffer memory.
 //!
-//! Timeouts alone cannot protect a port, because a client can reconnect as often as it times out.
-//! A connection that waits for its client therefore keeps its resources only while no other
-//! connection needs them. The network that holds the most loses its connections first.
+//! Timeouts alone cannot protect a server, because a client can reconnect every time it times out.
+//! A connection that is waiting for its client therefore keeps its resources only as long as no
+//! other connection needs them. Connections are evicted first from the client network that holds
+//! the most resources.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -10,10 +11,11 @@ use std::net::IpAddr;
 
 use tokio::time::Instant;
 
-/// A network that holds more than this fraction of all that waiting connections hold is a flood.
+/// A client network is treated as a flood if it holds more than `1 / FLOOD_DIVISOR` of the
+/// resources of all waiting connections.
 const FLOOD_DIVISOR: usize = 8;
 
-/// The resource for which a connection is closed.
+/// A resource that can be reclaimed by closing a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Resource {
     Slot,
@@ -21,22 +23,25 @@ pub(crate) enum Resource {
     ResponseMemory,
 }
 
-/// A connection that holds some of a scarce resource while it waits.
+/// A waiting connection that could be evicted to free a resource.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
-    /// `None` for a trusted proxy, which speaks for many clients.
+    /// The client's network, or `None` for a trusted proxy, which serves many clients.
     pub(crate) network: Option<IpAddr>,
     /// The number of slots or bytes that closing the connection frees.
     pub(crate) amount: usize,
     pub(crate) waiting_since: Instant,
-    /// True if the connection has waited for longer than its grace period.
+    /// Whether the connection has been waiting for longer than its grace period.
     pub(crate) is_overdue: bool,
-    /// True once a request of the connection has succeeded.
+    /// Whether at least one request on the connection has succeeded.
     pub(crate) is_established: bool,
 }
 
-/// Returns the connections to close in order to free `amount`. They may free less: no connection
-/// is closed within its grace period, or while a flood that holds more is within its own.
+/// Returns the connections to close in order to free `amount`.
+///
+/// The result may free less than requested. A connection is never closed during its grace period.
+/// It is also spared while a flooding network that holds more resources has connections in their
+/// grace period.
 pub(crate) fn choose<T>(mut all: Vec<(Candidate, T)>, amount: usize) -> Vec<(Candidate, T)> {
     let mut held = HashMap::<IpAddr, usize>::new();
     for (candidate, _) in &all {
@@ -70,7 +75,8 @@ mod tests {
 
     use super::*;
 
-    /// Each row is a host (0 for a trusted proxy), an amount and the two flags. Earlier rows are older.
+    /// Returns the indexes of the evicted rows. Each row contains a host number (0 for a trusted
+    /// proxy), an amount, `is_overdue` and `is_established`. Earlier rows have waited longer.
     fn chosen(rows: &[(u8, usize, bool, bool)], amount: usize) -> Vec<u64> {
         let start = Instant::now();
         let candidates = rows.iter().zip(0..).map(|(row, index)| {

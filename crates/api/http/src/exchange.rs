@@ -1,18 +1,21 @@
-//! What the two ends of a connection tell each other: the [handler](super::Handler), which knows requests and
-//! responses, and the [stream](super::guarded_stream::GuardedStream), which knows bytes and time. hyper stands
-//! between them and hides each from the other.
+//! Per-connection state that is shared between the [handler](super::Handler) and the
+//! [stream](super::guarded_stream::GuardedStream).
 //!
-//! The handler says in which phase the connection is, and the stream derives from it how long it may wait for the
-//! client. The handler hands over what is to be done once the client has a response, and the stream does it once
-//! the kernel has taken the whole response.
+//! The handler works with requests and responses, while the stream works with bytes and timers.
+//! hyper sits between the two, so they cannot communicate directly.
+//!
+//! The handler sets the connection's phase, which determines how long the stream waits for the
+//! client. The handler can also register a callback, which the stream runs once the whole response
+//! has been written to the socket.
 //!
 //! Invariants:
 //!
-//! 1. A response counts as taken after hyper has flushed, which hyper does only with an empty buffer,
-//!    and after the kernel has taken at least as many bytes as the response has, counted from when it
-//!    was handed over.
-//! 2. What waits for a response that is never taken is dropped with the connection.
-//! 3. No [`OnTaken`] and no destructor runs under the lock.
+//! 1. A response is considered sent when two conditions hold. First, hyper has flushed the stream,
+//!    which it does only when its buffer is empty. Second, the number of bytes written since the
+//!    response was queued is at least the size of its body.
+//! 2. If a response is never sent, its callback and its memory lease are dropped with the
+//!    connection.
+//! 3. Neither [`OnSent`] callbacks nor destructors run while the lock is held.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -27,38 +30,38 @@ use super::eviction::{Candidate, Resource};
 use super::limits::{Limits, SMALL_BYTES};
 use super::memory::Lease;
 
-/// Until one of its requests has succeeded, a connection keeps its slot for this fraction of the
-/// grace period.
+/// Divides the eviction grace period for connections that have not completed a successful request
+/// yet.
 const NEW_CONNECTION_GRACE_DIVISOR: u32 = 4;
-/// A request that is being handled, such as a padded long poll, keeps a large body for this many
-/// grace periods.
+/// Multiplies the eviction grace period for a request that holds a large body while it is being
+/// handled, such as a padded long poll.
 const HANDLING_GRACE_FACTOR: u32 = 3;
 
-/// What a connection waits for.
+/// The stage of request processing that a connection is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// The first byte of a request.
+    /// Waiting for the first byte of a request.
     Idle,
-    /// The rest of its head.
+    /// Reading the request line and headers.
     Head,
-    /// Its body.
+    /// Reading the request body.
     Body,
-    /// The handler.
+    /// Waiting for the handler to produce a response.
     Handling,
-    /// The end of a delay that the handler imposes on a rejected client.
+    /// Delaying the response to a rejected request.
     Delayed,
-    /// The kernel to take the response.
+    /// Writing the response to the socket.
     Answering,
 }
 
-/// Runs when the kernel has taken the whole response.
+/// A callback that runs once the whole response has been written to the socket.
 pub type OnTaken = Box<dyn FnOnce() + Send>;
 
-/// A response on its way out.
+/// The resources of a response that has not been completely sent yet.
 #[derive(Default)]
 pub(super) struct Outgoing {
     pub(super) on_taken: Option<OnTaken>,
-    /// The response's share of the memory for large ones.
+    /// The memory leased for the response body. Small responses have an empty lease.
     pub(super) lease: Lease,
 }
 
@@ -76,31 +79,35 @@ pub(super) struct Exchange {
     idle_timeout: Duration,
     head_timeout: Duration,
     is_established: AtomicBool,
-    /// Set if the connection uses memory that it could not lease, and must end after its response.
+    /// Whether the connection uses memory that it could not lease. If so, it is closed after the
+    /// current response.
     is_overdrawn: AtomicBool,
-    /// Set together with `State::eviction`, so that polling for it takes no lock.
+    /// Set together with `State::eviction`, so that checking for an eviction does not require the
+    /// lock.
     is_eviction_requested: AtomicBool,
 }
 
 #[derive(Debug)]
 struct State {
     phase: Phase,
-    /// Until when the client must have sent what the phase waits for.
+    /// The time by which the client must send the data that the current phase requires.
     deadline: Option<Instant>,
-    /// Bytes of this connection that the kernel took.
+    /// Total number of bytes written to the socket.
     written_bytes: u64,
     outgoing: Vec<(Outgoing, u64)>,
     network: Option<IpAddr>,
-    /// When the connection became idle, when its request began, or when a large body was complete.
+    /// The start of the current wait. It is reset when the connection becomes idle, when a request
+    /// begins, and when a large body has been read.
     since: Instant,
-    /// When the kernel first refused bytes of the responses that are not flushed yet.
+    /// The time at which a write first blocked since the last flush.
     blocked_since: Option<Instant>,
     head_bytes: usize,
-    /// The sizes of the connection's leases.
+    /// The sizes of the connection's memory leases, in bytes.
     body_bytes: usize,
     read_buffer_bytes: usize,
     write_buffer_bytes: usize,
-    /// The resource for which the connection should close, and the wait for which it was chosen.
+    /// A pending eviction, consisting of the resource to free and the start of the wait for which
+    /// the connection was chosen.
     eviction: Option<(Resource, Instant)>,
     task: Option<Waker>,
 }
@@ -144,24 +151,26 @@ impl Exchange {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // Every change below is complete whatever panicked.
+        // Poisoning can be ignored, because a panic cannot leave the state partially updated.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    // The server's side.
+    // Methods called by the server.
 
     pub(super) fn set_network(&self, network: Option<IpAddr>) {
         self.state().network = network;
     }
 
-    /// Starts the wait for the first request, after the PROXY header and the TLS handshake.
+    /// Starts the idle timeout for the first request. Called after the PROXY header and the TLS
+    /// handshake.
     pub(super) fn open(&self, idle_timeout: Duration) {
         let mut state = self.state();
         state.since = Instant::now();
         state.deadline = Some(state.since + idle_timeout);
     }
 
-    /// Returns `None` if the connection holds none of the resource, or does not wait for its client.
+    /// Describes this connection as a candidate for eviction. Returns `None` if the connection
+    /// holds none of `resource`, or if it is exempt because it is busy.
     pub(super) fn candidate(
         &self,
         resource: Resource,
@@ -197,7 +206,8 @@ impl Exchange {
         })
     }
 
-    /// Asks the connection to close if it is still in the wait that began at `waiting_since`.
+    /// Signals the connection to close, provided that it is still in the wait that began at
+    /// `waiting_since`.
     pub(super) fn evict(&self, resource: Resource, waiting_since: Instant) {
         let mut state = self.state();
         state.eviction = Some((resource, waiting_since));
@@ -209,8 +219,10 @@ impl Exchange {
         }
     }
 
-    /// Returns when the connection is evicted. The connection's own task must poll this after its
-    /// IO, so that a request that has just arrived is served.
+    /// Waits until the connection is evicted.
+    ///
+    /// The connection's task must poll its I/O before it polls this future, so that a request that
+    /// has just arrived is still served.
     pub(super) async fn evicted(&self, limits: &Limits) -> Resource {
         let task = std::future::poll_fn(|cx| Poll::Ready(cx.waker().clone())).await;
         self.state().task = Some(task);
@@ -232,7 +244,7 @@ impl Exchange {
         std::future::poll_fn(poll).await
     }
 
-    // The handler's side.
+    // Methods called on behalf of the handler.
 
     pub(super) fn set_established(&self) {
         self.is_established.store(true, Ordering::Relaxed);
@@ -274,21 +286,22 @@ impl Exchange {
         state.deadline = None;
     }
 
-    /// A response's body of `bytes` has just gone into hyper's buffer.
+    /// Records that a response body of length `bytes` has been placed in hyper's write buffer.
     pub(super) fn hand_over(&self, outgoing: Outgoing, bytes: u64) {
         let mut state = self.state();
         let written_bytes_min = state.written_bytes + bytes;
         state.outgoing.push((outgoing, written_bytes_min));
     }
 
-    // The stream's side.
+    // Methods called by the stream.
 
     pub(super) fn phase_and_deadline(&self) -> (Phase, Option<Instant>) {
         let state = self.state();
         (state.phase, state.deadline)
     }
 
-    /// Records a read. Returns how many bytes of an incomplete head were already in hyper's buffer.
+    /// Records a read. Returns the number of header bytes that hyper had already buffered for this
+    /// request, or 0 if the headers are complete.
     pub(super) fn received(&self, bytes: usize) -> usize {
         let mut state = self.state();
         if state.phase == Phase::Idle {
@@ -310,8 +323,8 @@ impl Exchange {
         self.is_overdrawn.store(true, Ordering::Relaxed);
     }
 
-    /// Records that the kernel does not take `bytes`. Returns how many of them have no lease as
-    /// part of a large response.
+    /// Records that a write of `bytes` has blocked. Returns the number of bytes that need a lease,
+    /// which is 0 if a large response already has one.
     pub(super) fn blocked(&self, bytes: usize) -> usize {
         let mut state = self.state();
         state.blocked_since.get_or_insert_with(Instant::now);
@@ -327,8 +340,8 @@ impl Exchange {
         self.state().written_bytes += bytes as u64;
     }
 
-    /// Notes that hyper has nothing more to write. If the connection is idle from now on, returns its
-    /// deadline.
+    /// Records that hyper has flushed its buffer, and runs the callbacks of completed responses.
+    /// Returns the idle deadline if the connection has become idle.
     pub(super) fn flushed(&self) -> Option<Instant> {
         let mut state = self.state();
         (state.blocked_since, state.write_buffer_bytes) = (None, 0);
@@ -378,9 +391,9 @@ mod tests {
         exchange.hand_over(outgoing(), 100);
         exchange.wrote(99);
         exchange.flushed();
-        assert_eq!(taken.load(Ordering::SeqCst), 0, "a byte is missing");
+        assert_eq!(taken.load(Ordering::SeqCst), 0, "the last byte has not been written");
         exchange.wrote(1);
-        assert_eq!(taken.load(Ordering::SeqCst), 0, "not flushed");
+        assert_eq!(taken.load(Ordering::SeqCst), 0, "the stream has not been flushed");
         exchange.flushed();
         assert_eq!(taken.load(Ordering::SeqCst), 1);
         exchange.hand_over(outgoing(), 100);

@@ -1,4 +1,4 @@
-//! What proxies write into the heads of requests about those who sent them.
+//! Parses the `X-Forwarded-For` and `X-Forwarded-Proto` headers.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -9,10 +9,11 @@ use super::ingress::Ingress;
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
-/// Who sent a request that came from `proxy`, which is trusted.
+/// Returns the address of the client that sent a request through the trusted proxy at `proxy`.
 ///
-/// Each proxy appends whom it has the request from, so that the last entry is `proxy`'s, and the one before
-/// it counts only if the last names a trusted proxy. Where one names nobody, the request is its own.
+/// Each proxy appends the address from which it received the request, so the list is read from
+/// right to left. The result is the first address that is not a trusted proxy. If an entry is
+/// missing or invalid, the request is attributed to the proxy that should have written it.
 pub(crate) fn client(headers: &HeaderMap, proxy: IpAddr, ingress: &Ingress) -> IpAddr {
     let values = headers.get_all(FORWARDED_FOR).iter().rev();
     let entries = values.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));
@@ -27,8 +28,10 @@ pub(crate) fn client(headers: &HeaderMap, proxy: IpAddr, ingress: &Ingress) -> I
     client
 }
 
-/// Whether the client's connection was encrypted, if a proxy says anything about it. Where several do, all must
-/// say so: some append to what the client wrote itself.
+/// Returns whether the client used HTTPS, or `None` if there is no `X-Forwarded-Proto` header.
+///
+/// Every listed value must be `https`, because some proxies append to a value that the client
+/// supplied.
 pub(crate) fn is_secure(headers: &HeaderMap) -> Option<bool> {
     let values = headers.get_all(FORWARDED_PROTO).iter();
     let mut schemes = values
@@ -38,7 +41,8 @@ pub(crate) fn is_secure(headers: &HeaderMap) -> Option<bool> {
     Some(schemes.all(|scheme| scheme.trim_ascii().eq_ignore_ascii_case(b"https")))
 }
 
-/// Some proxies write a port as well, or an IPv6 address in brackets.
+/// Parses an `X-Forwarded-For` entry. Some proxies include a port or enclose an IPv6 address in
+/// brackets.
 fn address(entry: &[u8]) -> Option<IpAddr> {
     let text = str::from_utf8(entry).ok()?.trim();
     let bracketed = text

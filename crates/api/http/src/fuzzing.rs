@@ -1,10 +1,14 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that
-//! were kept.
+//! The body of the fuzz target in `fuzz/`. A unit test also runs it on the saved corpus.
 
 use crate::proxy_header::read;
 
-/// What a connection begins with. Panics unless the reader of PROXY headers waits for every byte of a header
-/// and looks at none behind it; true if there was one.
+/// Parses `input` as the start of a connection, and returns `true` if it begins with a valid PROXY
+/// header.
+///
+/// # Panics
+///
+/// Panics if the parser finishes before it has the whole header, or if its result depends on any
+/// bytes after the header.
 pub fn proxy_header(input: &[u8]) -> bool {
     let Ok(Some((header, length))) = read(input) else {
         return false;
@@ -35,6 +39,6 @@ mod tests {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             whole += u64::from(super::proxy_header(&input));
         }
-        assert!(whole > 10, "{whole} whole headers");
+        assert!(whole > 10, "only {whole} inputs contain a complete header");
     }
 }

@@ -11,27 +11,31 @@ use super::limits::BUFFER_BYTES_MAX;
 use super::memory::Lease;
 use super::shared::Shared;
 
-/// A read buffer of this size is part of the fixed cost of a connection, and needs no lease.
+/// Size of the read buffer that every connection can use without a lease.
 const READ_BUFFER_BYTES_FREE: usize = 16 * 1024;
 
-/// A connection's stream that gives up on clients that are too slow for the
-/// [phase](super::exchange::Phase) they are in, and tells the [`Exchange`] what the kernel took. It also
-/// leases the memory for hyper's buffers, whose sizes follow from the reads and writes.
+/// A stream wrapper that enforces timeouts and memory limits.
 ///
-/// One timer serves all deadlines. It is set only while the stream is not ready and only moved when
-/// it must ring earlier; when it rings too early it is set again. The handler can change the phase
-/// without a further read, so no deadline that it sets may come before that of the head.
+/// The stream times out if the client is too slow for the current [phase](super::exchange::Phase),
+/// and reports completed writes to the [`Exchange`]. It also leases memory for hyper's buffers,
+/// whose sizes it infers from the reads and writes.
+///
+/// A single timer serves all deadlines. The timer is armed only when the stream is not ready, and
+/// it is rescheduled only for an earlier deadline. If it fires before the current deadline, it is
+/// armed again. The handler can change the phase without triggering another read, so it must never
+/// set a deadline that is earlier than the header deadline.
 #[derive(Debug)]
 pub(super) struct GuardedStream<IO> {
     stream: IO,
     exchange: Arc<Exchange>,
     timer: Option<Pin<Box<Sleep>>>,
     shared: Arc<Shared>,
-    /// hyper may keep an enlarged read buffer, so this lease lasts as long as the connection.
+    /// The lease for the read buffer. It lasts as long as the connection, because hyper may never
+    /// shrink the buffer.
     read_buffer: Lease,
     read_buffer_bytes: usize,
     write_buffer: Option<Lease>,
-    /// Until when the kernel must take some byte; set while it takes none.
+    /// The time by which a blocked write must make progress, or `None` if no write is blocked.
     write_deadline: Option<Instant>,
 }
 
@@ -53,8 +57,10 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         }
     }
 
-    /// Leases memory for a read buffer that holds `bytes`. Without memory, a long head fails, and
-    /// a body is read but the connection is not kept alive.
+    /// Leases memory for a read buffer of `bytes`.
+    ///
+    /// If no memory is available while reading headers, the read fails. While reading a body, the
+    /// read continues, but the connection is closed after the response.
     #[cold]
     fn grow_read_buffer(&mut self, bytes: usize, is_head: bool) -> io::Result<()> {
         let pool = &self.shared.memory.requests;
@@ -71,7 +77,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         Ok(())
     }
 
-    /// Leases memory for `bytes` that the kernel does not take.
+    /// Leases memory for `bytes` of output that could not be written to the socket yet.
     #[cold]
     fn grow_write_buffer(&mut self, bytes: usize) -> io::Result<()> {
         let bytes = self.exchange.blocked(bytes);
@@ -87,7 +93,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         io::ErrorKind::OutOfMemory.into()
     }
 
-    /// Ready once `deadline` has passed; wakes the task then.
+    /// Returns `Ready` if `deadline` has passed. Otherwise, arranges for the task to be woken at
+    /// the deadline.
     fn poll_deadline(&mut self, cx: &mut Context<'_>, deadline: Instant) -> Poll<()> {
         let timer = self
             .timer
@@ -103,7 +110,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         Poll::Ready(())
     }
 
-    /// Notes the `result` of a write; fails if the kernel has taken no byte for too long.
+    /// Records the result of a write. Fails if the socket has accepted no data for longer than the
+    /// write timeout.
     fn after_write(
         &mut self,
         cx: &mut Context<'_>,
@@ -118,7 +126,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         Poll::Ready(Ok(bytes))
     }
 
-    /// Fails a write that has been pending for too long. TLS also writes when it flushes or shuts down.
+    /// Applies the write timeout to a pending operation. Flushes and shutdowns need the timeout
+    /// too, because TLS writes data during both.
     fn in_time<T>(
         &mut self,
         cx: &mut Context<'_>,
@@ -158,13 +167,14 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncRead for GuardedStream<IO> {
             }
             Poll::Pending => {
                 let (phase, deadline) = self.exchange.phase_and_deadline();
-                // A write that is stuck has its own deadline and, maybe, the timer.
+                // A blocked write has its own deadline and may be using the timer.
                 let (Some(deadline), None) = (deadline, self.write_deadline) else {
                     return Poll::Pending;
                 };
                 ready!(self.poll_deadline(cx, deadline));
                 match phase {
-                    // No request is under way: the stream ends as if the client had closed it.
+                    // No request is pending, so report end-of-file as if the client had closed the
+                    // connection.
                     Phase::Idle => Poll::Ready(Ok(())),
                     _ => Poll::Ready(Err(io::ErrorKind::TimedOut.into())),
                 }
@@ -196,13 +206,14 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
         self.stream.is_write_vectored()
     }
 
-    /// hyper calls this only when its own buffer is empty.
+    /// Flushes the stream. hyper calls this method only when its own buffer is empty.
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let result = Pin::new(&mut self.stream).poll_flush(cx);
         ready!(self.in_time(cx, result))?;
         self.write_buffer = None;
         if let Some(deadline) = self.exchange.flushed() {
-            // hyper has asked for the next request already, and does not ask again by itself.
+            // Arm the idle timer now, because hyper has already polled for the next request and
+            // will not poll again until it is woken.
             let _ = self.poll_deadline(cx, deadline);
         }
         Poll::Ready(Ok(()))
@@ -246,7 +257,7 @@ mod tests {
             shutdown_grace: never,
         };
         let shared = Shared::new(Ingress::default(), limits);
-        // It buffers as TLS does.
+        // `BufWriter` buffers output in the same way as a TLS stream.
         let mut stream = GuardedStream::new(BufWriter::new(server), exchange, shared);
         stream.write_all(b"tail").await?;
         assert!(timeout(never, stream.flush()).await?.is_err());

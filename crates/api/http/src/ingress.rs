@@ -6,21 +6,23 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use tokio_rustls::TlsAcceptor;
 
-/// Whether an endpoint can have the name: 1 to 63 letters, digits and hyphens.
+/// Returns `true` if `name` is a valid endpoint name, which consists of 1 to 63 letters, digits and
+/// hyphens.
 pub fn is_endpoint_name(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     (1..=63).contains(&name.len()) && name.bytes().all(is_allowed)
 }
 
-/// An address to listen on, and what is known of everybody who comes that way.
+/// An address to listen on, and the properties of all connections that arrive there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listener {
     pub address: SocketAddr,
-    /// The endpoint that requests come through.
+    /// The name of the endpoint that this listener represents.
     pub name: Option<Arc<str>>,
-    /// The network that the endpoint belongs to.
+    /// The name of the network that the endpoint belongs to.
     pub network: Option<Arc<str>>,
-    /// Every connection begins with a header of the PROXY protocol, version 1 or 2, or is closed.
+    /// Whether every connection must begin with a PROXY protocol header (version 1 or 2).
+    /// Connections without one are closed.
     pub demands_proxy_header: bool,
 }
 
@@ -35,20 +37,22 @@ impl From<SocketAddr> for Listener {
     }
 }
 
-/// Where a [`Server`](super::Server) listens, and whom it believes about where requests come from.
+/// The listeners of a [`Server`](super::Server), with its TLS and proxy settings.
 ///
-/// A plain address becomes one that believes nobody.
+/// Converting a `SocketAddr` yields a single listener that trusts no proxies.
 #[derive(Clone, Default)]
 pub struct Ingress {
     pub listeners: Vec<Listener>,
-    /// Their `X-Forwarded-For` and `X-Forwarded-Proto` count. If there are any, PROXY headers are taken from
-    /// them alone; otherwise from everybody who reaches a listener that demands one.
+    /// The proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` headers are trusted.
+    ///
+    /// If the list is not empty, PROXY headers are accepted only from these addresses. Otherwise, a
+    /// listener that requires PROXY headers accepts them from any address.
     pub trusted_proxies: Vec<IpNet>,
-    /// The networks of endpoints that load balancers name in PROXY headers.
+    /// Maps the endpoint IDs that load balancers send in PROXY headers to network names.
     pub networks: BTreeMap<Arc<str>, Arc<str>>,
-    /// Speaks TLS with clients that begin with it. `None`: plain HTTP alone.
+    /// The acceptor for clients that start a TLS handshake. If `None`, only plain HTTP is served.
     pub tls: Option<TlsAcceptor>,
-    /// Handlers are to refuse requests that came over plain HTTP.
+    /// Whether handlers must reject requests that arrive over plain HTTP.
     pub requires_tls: bool,
 }
 
@@ -62,13 +66,14 @@ impl From<SocketAddr> for Ingress {
 }
 
 impl Ingress {
-    /// `address` is never an IPv4 address in IPv6's clothes, which no IPv4 network would contain.
+    /// Returns `true` if `address` belongs to a trusted proxy. The address must be canonical,
+    /// because an IPv4-mapped IPv6 address does not match any IPv4 network.
     pub(crate) fn trusts(&self, address: IpAddr) -> bool {
         let mut networks = self.trusted_proxies.iter();
         networks.any(|network| network.contains(&address))
     }
 
-    /// Whether PROXY headers from there count.
+    /// Returns `true` if PROXY headers from `address` are accepted.
     pub(crate) fn takes_proxy_headers_of(&self, address: IpAddr) -> bool {
         self.trusted_proxies.is_empty() || self.trusts(address)
     }

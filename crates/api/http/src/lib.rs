@@ -1,25 +1,28 @@
-//! HTTP/1 servers that no client can exhaust or hold up: the SQS port and the admin port.
+//! An HTTP/1 server with bounded resource use, for the SQS port and the admin port.
+//!
+//! Slow or malicious clients cannot exhaust the server's resources or block other clients. The
+//! modules are layered as follows:
 //!
 //! ```text
-//! server          accepts connections, as many as there is room for; ends them in good order
+//! server          accepts connections up to a limit and shuts them down gracefully
 //!    │
-//! proxy_header    what a load balancer says about a connection before its first request
+//! proxy_header    reads the PROXY protocol header that a load balancer sends
 //!    │
-//! stream          TLS or not
+//! stream          detects TLS and performs the handshake
 //!    │
-//! connection      one of them: hyper between a handler and a stream
+//! connection      runs hyper for one connection and calls the handler
 //!    │
-//! exchange        what the handler and the stream tell each other: phases, deadlines, responses that
-//!    │            the client has
-//! guarded_stream  bytes, and time: gives up on clients that are too slow
+//! exchange        holds the state that the handler and the stream share
+//!    │
+//! guarded_stream  enforces timeouts and accounts for buffer memory
 //! ```
 //!
-//! A [`Handler`] answers requests. It reads a request's body and writes a response's through the
-//! [`Connection`], which bounds the memory for both. The connection also knows the [`Origin`] of a request, as
-//! far as the [`Ingress`] lets others say it.
+//! A [`Handler`] produces the responses. It reads request bodies and creates response bodies
+//! through the [`Connection`], which limits the memory for both. The connection also determines the
+//! [`Origin`] of each request, using information from the proxies that the [`Ingress`] trusts.
 //!
-//! When connection slots or buffer memory run out, the server closes connections that wait for their
-//! clients (`eviction`).
+//! When connection slots or buffer memory run out, the server closes connections that are waiting
+//! for their clients. See the `eviction` module.
 
 mod address_limit;
 mod connection;

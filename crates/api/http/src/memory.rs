@@ -1,7 +1,7 @@
-//! The memory that all connections of a port share for their buffers.
+//! Memory pools for the buffers of all connections of a server.
 //!
-//! Memory is leased for bytes that exist, not for bytes that a client has only announced. A part of
-//! each pool is reserved for small buffers, so that large ones cannot starve ordinary requests.
+//! Memory is leased for data that has arrived, not for the length that a client declares. Part of
+//! each pool is reserved for small buffers, so that large buffers cannot starve ordinary requests.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,7 +13,7 @@ use super::limits::{BUFFER_BYTES_MAX, Limits, SMALL_BYTES};
 
 /// Maximum time for which a request body waits for memory.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The reserve of a pool is this fraction of it, and so is the headroom for responses.
+/// Divisor that determines the size of a pool's reserve and of the headroom for responses.
 const FRACTION: usize = 8;
 
 #[derive(Debug)]
@@ -26,11 +26,12 @@ pub(crate) struct Memory {
 impl Memory {
     pub(crate) fn new(limits: &Limits) -> Memory {
         let shortage = Arc::new(Notify::new());
-        // The largest body must fit beside the read buffer of its connection.
+        // The pool must be able to hold the largest body together with its connection's read
+        // buffer.
         let request_bytes_min = limits.body_bytes_max + BUFFER_BYTES_MAX;
         let requests = Pool::new(limits.request_bytes_max, request_bytes_min, &shortage);
         let mut responses = Pool::new(limits.response_bytes_max, 1, &shortage);
-        // A response cannot wait for memory, so some is freed before it is needed.
+        // A response cannot wait for memory, so eviction starts before the pool is empty.
         responses.headroom_bytes = responses.general_bytes / FRACTION;
         Memory {
             requests,
@@ -39,7 +40,7 @@ impl Memory {
         }
     }
 
-    /// Returns when a pool may have a [deficit](Pool::take_deficit).
+    /// Waits until a pool may have a [deficit](Pool::take_deficit).
     pub(crate) async fn shortage(&self) {
         self.shortage.notified().await;
     }
@@ -51,14 +52,14 @@ pub(crate) struct Pool {
     reserve: Arc<Semaphore>,
     general_bytes: usize,
     headroom_bytes: usize,
-    /// The sum of what waiting requests need.
+    /// Total number of bytes that waiting requests need.
     wanted_bytes: AtomicUsize,
-    /// The largest amount that was unavailable since the deficit was last taken.
+    /// The size of the largest failed allocation since the last call to `take_deficit`.
     missed_bytes: AtomicUsize,
     shortage: Arc<Notify>,
 }
 
-/// Memory of one pool. Dropping the lease returns it.
+/// Memory that has been leased from a pool. Dropping the lease returns the memory.
 #[derive(Debug, Default)]
 pub(crate) struct Lease {
     general: Option<OwnedSemaphorePermit>,
@@ -98,12 +99,13 @@ impl Pool {
         }
     }
 
-    /// Returns true if half of the pool would remain free after `bytes` were leased.
+    /// Returns `true` if at least half of the pool would remain free after leasing `bytes`.
     pub(crate) fn can_spare(&self, bytes: usize) -> bool {
         self.general.available_permits() >= self.general_bytes / 2 + bytes
     }
 
-    /// Grows `lease` to `bytes` without the reserve. A buffer that exceeds the pool takes all of it.
+    /// Tries to grow `lease` to `bytes` without using the reserve. A request for more than the
+    /// pool's capacity leases the entire pool.
     pub(crate) fn try_grow(&self, lease: &mut Lease, bytes: usize) -> bool {
         let missing = lease.missing(bytes.min(self.general_bytes));
         let Ok(permit) = Arc::clone(&self.general).try_acquire_many_owned(missing) else {
@@ -127,7 +129,8 @@ impl Pool {
         }
     }
 
-    /// Grows `lease` to `bytes`, and waits if necessary. Returns false after a timeout.
+    /// Grows `lease` to `bytes`, waiting for memory if necessary. Returns `false` if the wait times
+    /// out.
     pub(crate) async fn grow(&self, lease: &mut Lease, bytes: usize) -> bool {
         self.try_grow(lease, bytes) || Box::pin(self.wait(lease, bytes)).await
     }
@@ -145,7 +148,8 @@ impl Pool {
         permit.map(|permit| merge(held, permit)).is_some()
     }
 
-    /// Returns how many bytes should be freed now.
+    /// Returns the number of bytes that eviction should free, and resets the record of failed
+    /// allocations.
     pub(crate) fn take_deficit(&self) -> usize {
         let missed = self.missed_bytes.swap(0, Ordering::Relaxed);
         let needed = missed.max(self.wanted_bytes.load(Ordering::Relaxed));
@@ -154,7 +158,7 @@ impl Pool {
     }
 }
 
-/// Counts a waiting request in the deficit until it is dropped.
+/// A guard that includes a waiting request in the pool's deficit until the guard is dropped.
 struct Wanted<'a>(&'a Pool, usize);
 
 impl<'a> Wanted<'a> {

@@ -1,4 +1,4 @@
-//! Counts how often a port has enforced its limits.
+//! Counters for the evictions and rejections that the server's limits cause.
 
 use squorum_types::measure::Counter;
 
@@ -12,13 +12,13 @@ pub(crate) struct Metrics {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LimitCounts {
-    /// Waiting connections that were closed to admit new ones.
+    /// Number of waiting connections that were closed to admit new connections.
     pub evicted_for_slots: u64,
-    /// Waiting connections that were closed to free buffer memory.
+    /// Number of waiting connections that were closed to free buffer memory.
     pub evicted_for_memory: u64,
-    /// Connections and proxied requests over the limit of their address.
+    /// Number of connections and proxied requests that exceeded the per-address limit.
     pub rejected_by_address: u64,
-    /// Requests and responses for which there was no buffer memory.
+    /// Number of requests and responses that failed for lack of buffer memory.
     pub rejected_for_memory: u64,
 }
 

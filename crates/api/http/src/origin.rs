@@ -14,21 +14,22 @@ use super::ingress::{Ingress, Listener};
 use super::proxy_header::{self, ProxyHeader, ProxyHeaderError};
 use super::stream::Stream;
 
-/// Where a request comes from, as far as this side can trust what it is told.
+/// The origin of a request, determined from the socket and from trusted proxies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// Never an IPv4 address in the form of an IPv6 one.
+    /// The client's address. IPv4-mapped IPv6 addresses are converted to IPv4.
     pub address: IpAddr,
-    /// The name of the listener that it came through, or of the endpoint that a trusted load balancer names.
+    /// The endpoint ID that a trusted load balancer reported, or else the name of the listener.
     pub endpoint: Option<Arc<str>>,
-    /// The network that the endpoint belongs to.
+    /// The name of the network that the endpoint belongs to.
     pub network: Option<Arc<str>>,
     /// Whether the client's connection was encrypted.
     pub is_secure: bool,
 }
 
 impl Origin {
-    /// Returns the origin of a plain connection that passed no proxy or named endpoint.
+    /// Returns the origin of an unencrypted connection that did not pass through a proxy or a named
+    /// endpoint.
     pub fn direct(address: IpAddr) -> Origin {
         Origin {
             address,
@@ -39,17 +40,17 @@ impl Origin {
     }
 }
 
-/// What is known of all requests of a connection.
+/// The origin information that applies to every request on a connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
     origin: Origin,
-    /// Whether a trusted proxy is at the other end, which may forward requests of others.
+    /// Whether the peer is a trusted proxy, which may forward requests for other clients.
     is_trusted_proxy: bool,
 }
 
 impl Source {
-    /// Who is at the other end of a new connection from `address`. Takes the PROXY header from it, if the
-    /// listener demands one, for which the other end has `header_timeout`.
+    /// Identifies the peer of a new connection from `address`. If the listener requires a PROXY
+    /// header, waits up to `header_timeout` for the header and consumes it.
     pub(crate) async fn of(
         stream: &mut TcpStream,
         address: IpAddr,
@@ -68,7 +69,7 @@ impl Source {
         Ok(source.behind(header, ingress))
     }
 
-    /// Returns what is known before anything has been read.
+    /// Returns the source as determined by the socket address and the listener alone.
     pub(crate) fn plain(address: IpAddr, listener: &Listener, ingress: &Ingress) -> Source {
         let address = address.to_canonical();
         Source {
@@ -82,11 +83,12 @@ impl Source {
         }
     }
 
-    /// What the header of a load balancer makes of it, which this is.
+    /// Updates the source with the information in a load balancer's PROXY header.
     fn behind(self, header: ProxyHeader, ingress: &Ingress) -> Source {
         match header {
             ProxyHeader::Local => self,
-            // Not the load balancer's own requests, so that their heads are not to be believed.
+            // The requests come from an unknown client rather than from the load balancer, so their
+            // forwarding headers cannot be trusted.
             ProxyHeader::Unknown => Source {
                 is_trusted_proxy: false,
                 ..self
@@ -112,18 +114,19 @@ impl Source {
         }
     }
 
-    /// The same once it is known whether this connection is encrypted, whatever one before it was.
+    /// Marks the source as secure if `stream` uses TLS. A source that the PROXY header marked as
+    /// secure remains secure.
     pub(crate) fn over(mut self, stream: &Stream) -> Source {
         self.origin.is_secure |= stream.is_encrypted();
         self
     }
 
-    /// Returns the network under which the connection is counted, or `None` for a trusted proxy.
+    /// Returns the network against which the connection is counted, or `None` for a trusted proxy.
     pub(crate) fn client_network(&self) -> Option<IpAddr> {
         (!self.is_trusted_proxy).then(|| client_network(self.origin.address))
     }
 
-    /// Returns the network of the client for which a trusted proxy forwards a request.
+    /// Returns the network of the original client, if the request was forwarded by a trusted proxy.
     pub(crate) fn forwarded_network(
         &self,
         headers: &HeaderMap,
@@ -134,7 +137,7 @@ impl Source {
         (!ingress.trusts(client)).then(|| client_network(client))
     }
 
-    /// Where a request with these headers comes from.
+    /// Returns the origin of the request that has the given headers.
     pub(crate) fn origin(&self, headers: &HeaderMap, ingress: &Ingress) -> Origin {
         let mut origin = self.origin.clone();
         if self.is_trusted_proxy {

@@ -1,4 +1,4 @@
-//! Reads request bodies whole, and leases their memory as the bytes arrive.
+//! Reads request bodies into memory, leasing the memory as the data arrives.
 
 use std::error::Error;
 use std::io;
@@ -13,31 +13,31 @@ use super::limits::{BUFFER_BYTES_MAX, SMALL_BYTES};
 use super::memory::Lease;
 use super::shared::Shared;
 
-/// A body, and the lease of its memory.
+/// A request body and the lease for its memory.
 #[derive(Debug, Default)]
 pub struct RequestBody {
     pub bytes: Bytes,
     pub(super) lease: Lease,
 }
 
-/// Why a body cannot be had.
+/// An error that occurred while reading a request body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum RequestBodyError {
-    /// The client has gone or sent what is no body.
-    #[error("the body is incomplete")]
+    /// The client disconnected or sent a malformed body.
+    #[error("the request body is incomplete")]
     Broken,
-    /// It did not arrive in time. Nobody knows whose fault that is: a process that was stopped for a
-    /// while finds every deadline over.
-    #[error("the body came too slowly")]
+    /// The body did not arrive in time. This is not necessarily the client's fault, because all
+    /// deadlines also expire if the server process is suspended.
+    #[error("timed out reading the request body")]
     Late,
-    /// The body has at least this many bytes.
-    #[error("the body has {0} bytes or more")]
+    /// The body exceeds the size limit. The value is a lower bound on its size in bytes.
+    #[error("the request body is too large (at least {0} bytes)")]
     TooLarge(usize),
-    /// No memory for it now.
-    #[error("no memory is left for the body")]
+    /// No buffer memory is currently available for the body.
+    #[error("not enough memory is available for the request body")]
     NoShare,
-    /// The client's address has more connections than this limit.
-    #[error("the address has more than {0} connections")]
+    /// The client's address has more connections than the given limit.
+    #[error("the client address has more than {0} open connections")]
     TooManyConnections(usize),
 }
 
@@ -70,14 +70,15 @@ pub(super) async fn read(
             return Err(RequestBodyError::TooLarge(length));
         }
         if length > collected.capacity() {
-            // The declared length saves copies, but it is trusted only while memory is plentiful.
+            // Allocating the declared length up front avoids copies, but is safe only while memory
+            // is plentiful.
             let capacity = match declared {
                 Some(declared) if length == declared || pool.can_spare(declared) => declared,
                 _ => length
                     .next_power_of_two()
                     .min(declared.unwrap_or(bytes_max)),
             };
-            // A read buffer that has no lease of its own is counted with the body.
+            // If the read buffer could not get its own lease, charge it to the body.
             let unleased = match capacity > SMALL_BYTES && exchange.is_overdrawn() {
                 true => BUFFER_BYTES_MAX,
                 false => 0,
@@ -109,8 +110,8 @@ fn broken(error: &hyper::Error) -> RequestBodyError {
     }
 }
 
-/// Reads on without keeping anything: a client that is still sending when it is answered and cut
-/// off would not see the answer.
+/// Reads and discards the rest of a body. If the connection were closed while the client is still
+/// sending, the client would not receive the response.
 pub(super) async fn discard(
     mut body: Incoming,
     mut length: usize,

@@ -9,8 +9,10 @@ use thiserror::Error;
 
 use super::exchange::{Exchange, Outgoing};
 
-/// A response's body in one piece. When hyper takes the piece, the [`Exchange`] gets `outgoing`; if
-/// hyper never does, `outgoing` is dropped.
+/// A response body that consists of a single buffer.
+///
+/// When hyper polls the buffer, `outgoing` is passed to the [`Exchange`]. If hyper never polls it,
+/// `outgoing` is dropped.
 #[derive(Debug)]
 pub struct ResponseBody {
     bytes: Bytes,
@@ -18,9 +20,9 @@ pub struct ResponseBody {
     exchange: Arc<Exchange>,
 }
 
-/// Too many bytes of earlier large responses still wait for their clients.
+/// The error returned when unsent responses have used up the memory for large responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("no memory is left for a large response")]
+#[error("not enough memory is available for a large response")]
 pub struct NoRoom;
 
 impl ResponseBody {

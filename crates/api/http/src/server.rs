@@ -1,4 +1,4 @@
-//! Accepts connections, bounds what they may take, ends them in good order.
+//! Accepts connections, enforces resource limits and handles graceful shutdown.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -19,14 +19,16 @@ use super::sockets::{Arrival, BindError, Sockets};
 use super::stream::Stream;
 use super::{Ingress, LimitCounts, Limits};
 
-/// The pause between two searches for connections to evict.
+/// Interval between two scans for connections to evict.
 const EVICTION_INTERVAL: Duration = Duration::from_millis(20);
-/// A search visits every connection, so it frees this fraction of all slots at once.
+/// Each scan tries to free `1 / EVICTED_SLOTS_DIVISOR` of all slots. Slots are freed in batches
+/// because a scan visits every connection.
 const EVICTED_SLOTS_DIVISOR: usize = 64;
-/// The time in which a connection over the limit of its address can receive its rejection.
+/// Time for which a connection that exceeds the per-address limit is kept open to receive an error
+/// response.
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A server that has its ports and serves once it [runs](Server::run).
+/// An HTTP server that is bound to its addresses. Call [`run`](Server::run) to start serving.
 #[derive(Debug)]
 pub struct Server {
     sockets: Sockets,
@@ -34,7 +36,8 @@ pub struct Server {
     shared: Arc<Shared>,
 }
 
-/// Knows a server whether it runs or not.
+/// A handle for inspecting a server's addresses and statistics, whether or not the server is
+/// running.
 #[derive(Clone, Debug)]
 pub struct ServerHandle {
     local_addresses: Arc<[SocketAddr]>,
@@ -42,17 +45,17 @@ pub struct ServerHandle {
 }
 
 impl ServerHandle {
-    /// Where the server listens first of all, with the port that it got.
+    /// Returns the bound address of the first listener, including the assigned port.
     pub fn local_address(&self) -> SocketAddr {
         self.local_addresses[0]
     }
 
-    /// Everywhere that the server listens, in the order of its listeners.
+    /// Returns the bound addresses of all listeners, in the order in which they were configured.
     pub fn local_addresses(&self) -> &[SocketAddr] {
         &self.local_addresses
     }
 
-    /// Maximum number of open connections.
+    /// Returns the maximum number of open connections.
     pub fn connections_max(&self) -> usize {
         self.shared.limits.connections_max
     }
@@ -68,8 +71,10 @@ impl ServerHandle {
 }
 
 impl Server {
-    /// Takes the ports, of which there must be one. Connections queue up in the kernel until
-    /// [`run`](Self::run). The limits are those of all listeners together.
+    /// Binds all listeners. There must be at least one listener, and `limits` applies to all of
+    /// them combined.
+    ///
+    /// Incoming connections wait in the listen backlog until [`run`](Self::run) is called.
     pub async fn bind(ingress: impl Into<Ingress>, limits: Limits) -> Result<Server, BindError> {
         let ingress = ingress.into();
         let sockets = Sockets::bind(&ingress.listeners)?;
@@ -87,8 +92,10 @@ impl Server {
         }
     }
 
-    /// Serves until `shutdown` is ready. Then no connection is accepted any more, requests under way
-    /// have the grace period to end, and what is left is cut off.
+    /// Serves connections until `shutdown` completes.
+    ///
+    /// The server then stops accepting connections and gives pending requests the grace period to
+    /// finish. Any connections that are still open after that are closed.
     pub async fn run<H: Handler>(mut self, handler: Arc<H>, shutdown: impl Future<Output = ()>) {
         let (begin_shutdown, shutdown_begun) = watch::channel(false);
         let (shared, mut connections) = (Arc::clone(&self.shared), JoinSet::new());
@@ -109,16 +116,16 @@ impl Server {
         begin_shutdown.send_replace(true);
         let ended = async { while connections.join_next().await.is_some() {} };
         if timeout(shared.limits.shutdown_grace, ended).await.is_err() {
-            tracing::debug!(count = connections.len(), "cut off connections");
+            tracing::debug!(count = connections.len(), "closing connections that are still open after the shutdown grace period");
             connections.shutdown().await;
         }
     }
 
-    /// Returns the next connection once it has a slot.
+    /// Accepts the next connection and waits until a slot is available for it.
     async fn accept(&mut self, connections: &mut JoinSet<()>) -> (Arrival, Slot) {
         let arrival = loop {
             tokio::select! {
-                // Keeps the set as small as the number of open connections.
+                // Reap finished tasks so that the set does not grow without bound.
                 Some(_) = connections.join_next() => {}
                 arrival = self.sockets.accept() => break arrival,
             }
@@ -161,7 +168,7 @@ async fn reclaim_memory(shared: &Shared) {
     }
 }
 
-/// Serves a connection until it ends or is evicted.
+/// Serves a connection until it is closed or evicted.
 async fn serve<H: Handler>(
     handler: Arc<H>,
     shared: Arc<Shared>,
@@ -187,7 +194,8 @@ async fn serve<H: Handler>(
     }
 }
 
-/// Identifies the client, applies the limit of its address, completes a TLS handshake, and serves.
+/// Identifies the client, applies the per-address limit, completes any TLS handshake, and serves
+/// the connection.
 async fn open_and_serve<H: Handler>(
     handler: Arc<H>,
     shared: &Arc<Shared>,
@@ -200,7 +208,7 @@ async fn open_and_serve<H: Handler>(
         client,
         listener,
     } = arrival;
-    // A response is one write; nothing is gained by waiting for more.
+    // Each response is sent in a single write, so Nagle's algorithm would only add latency.
     let nodelay = stream.set_nodelay(true);
     nodelay.map_err(|error| format!("cannot set TCP_NODELAY: {error}"))?;
     let local = stream.local_addr().unwrap_or(listener.address);
@@ -224,7 +232,7 @@ async fn open_and_serve<H: Handler>(
             shared.metrics.rejected_by_address.increment();
             limits.idle_timeout = REJECTION_TIMEOUT;
         }
-        let admission = admission.map(|it| it.ok_or("the address has too many connections"));
+        let admission = admission.map(|it| it.ok_or("the client address has too many open connections"));
         let admission = admission.transpose()?;
         let stream = Stream::open(stream, ingress.tls.as_ref(), &limits).await;
         let stream = stream.map_err(|error| error.to_string())?;

@@ -1,4 +1,4 @@
-//! The state that all connections of a port share.
+//! State that is shared by all connections of a server.
 
 use std::sync::Arc;
 

@@ -9,12 +9,15 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::ingress::Listener;
 
-/// How long to wait when the process has no file descriptors left.
+/// Delay before retrying after `accept` fails, for example because the process has run out of file
+/// descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
-/// Maximum number of connections that wait to be accepted. Linux lowers it to `net.core.somaxconn`.
+/// Maximum number of connections waiting to be accepted. Linux caps this value at
+/// `net.core.somaxconn`.
 const BACKLOG: u32 = 65_535;
 
-/// Listens on `address` with a backlog that absorbs the reconnecting clients of a failed node.
+/// Listens on `address`. The backlog is large enough for all clients of a failed node to reconnect
+/// at the same time.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = match address {
         SocketAddr::V4(_) => TcpSocket::new_v4()?,
@@ -25,7 +28,7 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-/// Why a server could not get its ports.
+/// An error that occurred while binding a server's listeners.
 #[derive(Debug, thiserror::Error)]
 pub enum BindError {
     #[error("cannot listen on {address}")]
@@ -33,15 +36,15 @@ pub enum BindError {
         address: SocketAddr,
         source: io::Error,
     },
-    #[error("there is no address to listen on")]
+    #[error("no listen address is configured")]
     Nowhere,
 }
 
-/// The sockets of all listeners, which take turns.
+/// The sockets of all listeners, which are polled in round-robin order.
 #[derive(Debug)]
 pub(crate) struct Sockets(Vec<(TcpListener, Arc<Listener>)>);
 
-/// A new connection.
+/// A newly accepted connection.
 #[derive(Debug)]
 pub(crate) struct Arrival {
     pub(crate) stream: TcpStream,
@@ -50,7 +53,8 @@ pub(crate) struct Arrival {
 }
 
 impl Sockets {
-    /// Takes the ports, at least one. Connections queue up in the kernel until they are [accepted](Self::accept).
+    /// Binds the listeners, of which there must be at least one. Incoming connections wait in the
+    /// listen backlog until they are [accepted](Self::accept).
     pub(crate) fn bind(listeners: &[Listener]) -> Result<Sockets, BindError> {
         if listeners.is_empty() {
             return Err(BindError::Nowhere);
@@ -60,7 +64,7 @@ impl Sockets {
             let address = listener.address;
             let failed = |source| BindError::Address { address, source };
             let socket = listen(address).map_err(failed)?;
-            // With the port that it got.
+            // Read the address back, because the kernel assigns a port if port 0 was requested.
             let address = socket.local_addr().map_err(failed)?;
             let listener = Listener {
                 address,
@@ -98,7 +102,7 @@ impl Sockets {
             return Poll::Pending;
         };
         let listener = Arc::clone(&self.0[index].1);
-        // Nobody is kept waiting by a listener that always has another connection.
+        // Rotate the sockets so that a busy listener cannot starve the others.
         self.0.rotate_left(index + 1);
         Poll::Ready(accepted.map(|(stream, client)| Arrival {
             stream,

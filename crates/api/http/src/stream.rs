@@ -1,4 +1,5 @@
-//! A connection's bytes, encrypted or not: both are served on one port, and the first byte tells which it is.
+//! A TCP stream with optional TLS. Both protocols are served on the same port and are distinguished
+//! by the first byte.
 
 use std::io;
 use std::pin::Pin;
@@ -12,7 +13,7 @@ use tokio_rustls::server::TlsStream;
 
 use super::Limits;
 
-/// TLS begins with a record of this type, which begins no method of HTTP.
+/// The record type of a TLS handshake. No HTTP method starts with this byte.
 const HANDSHAKE: u8 = 22;
 
 #[derive(Debug)]
@@ -22,8 +23,8 @@ pub(crate) enum Stream {
 }
 
 impl Stream {
-    /// Waits for the first byte, as long as a connection may be idle, and for the handshake, as long as a head
-    /// may take.
+    /// Detects whether the client uses TLS, and performs the handshake if it does. The first byte
+    /// must arrive within `idle_timeout`, and the handshake must complete within `head_timeout`.
     pub(crate) async fn open(
         stream: TcpStream,
         tls: Option<&TlsAcceptor>,

@@ -1,4 +1,4 @@
-//! Clients that do not go on, and the end of a server.
+//! Tests for stalled clients, the connection limit and server shutdown.
 
 #![allow(clippy::unwrap_used)]
 
@@ -15,7 +15,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-/// Far beyond what anything here takes; only a test that fails waits for so long.
+/// A generous timeout that expires only if a test fails.
 const PATIENCE: Duration = Duration::from_secs(60);
 const NEVER: Duration = Duration::from_secs(86_400);
 const SOON: Duration = Duration::from_millis(50);
@@ -37,12 +37,12 @@ const UNBOUNDED: Limits = Limits {
 };
 const HALF_A_HEAD: &str = "GET / HTTP/1.1\r\nHost:";
 
-/// Answers at once, but for `/slow`.
+/// A handler that responds immediately, except to requests for `/slow`.
 #[derive(Default)]
 struct Slow {
-    /// Says that a slow request has begun.
+    /// Notified when a slow request has started.
     begun: Notify,
-    /// Lets it go on.
+    /// Notified by the test to let a slow request finish.
     go_on: Notify,
 }
 
@@ -57,9 +57,9 @@ impl Handler for Slow {
         let text = if head.uri.path() == "/slow" {
             self.begun.notify_one();
             self.go_on.notified().await;
-            "at last"
+            "delayed"
         } else {
-            "at once"
+            "immediate"
         };
         Response::new(connection.body(text.into(), None).unwrap())
     }
@@ -96,12 +96,12 @@ impl Port {
     }
 }
 
-/// What comes until the other side ends the connection.
+/// Reads from the connection until the server closes it.
 async fn rest_of(mut client: TcpStream) -> String {
     let mut bytes = Vec::new();
     let read = timeout(PATIENCE, client.read_to_end(&mut bytes)).await;
-    // A reset ends it as well.
-    let _ = read.expect("the connection ends");
+    // A connection reset also counts as a close.
+    let _ = read.expect("the server should close the connection");
     String::from_utf8(bytes).unwrap()
 }
 
@@ -125,7 +125,7 @@ async fn a_client_that_does_not_go_on_makes_room_for_others() {
         .await;
         let half = port.say(HALF_A_HEAD).await;
         let whole = port.say("GET / HTTP/1.0\r\n\r\n").await;
-        assert!(rest_of(whole).await.ends_with("at once"), "{limits:?}");
+        assert!(rest_of(whole).await.ends_with("immediate"), "{limits:?}");
         let answer = rest_of(half).await;
         assert!(!answer.starts_with("HTTP/1.1 200"), "{answer}");
     }
@@ -144,10 +144,10 @@ async fn there_are_only_so_many_connections() {
     let begun = timeout(SOON, port.handler.begun.notified());
     assert!(begun.await.is_err());
     port.handler.go_on.notify_one();
-    assert!(rest_of(first).await.ends_with("at last"));
+    assert!(rest_of(first).await.ends_with("delayed"));
     port.handler.begun.notified().await;
     port.handler.go_on.notify_one();
-    assert!(rest_of(second).await.ends_with("at last"));
+    assert!(rest_of(second).await.ends_with("delayed"));
 }
 
 #[tokio::test]
@@ -157,7 +157,7 @@ async fn at_the_end_requests_under_way_are_answered() {
     port.handler.begun.notified().await;
     port.end.send(()).unwrap();
     port.handler.go_on.notify_one();
-    assert!(rest_of(client).await.ends_with("at last"));
+    assert!(rest_of(client).await.ends_with("delayed"));
     timeout(PATIENCE, port.server).await.unwrap().unwrap();
 }
 

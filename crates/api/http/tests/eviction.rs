@@ -1,5 +1,5 @@
-//! Clients that hold connection slots or buffer memory cannot keep others out. No timeout expires in
-//! these tests, so only an eviction can let the other client in.
+//! Tests that clients that hold connection slots or buffer memory cannot lock out other clients. No
+//! timeout expires in these tests, so only an eviction can free a resource.
 
 #![allow(clippy::unwrap_used)]
 
@@ -202,7 +202,7 @@ async fn every_kind_of_stalled_request_gives_up_its_memory() {
         for _ in 0..count {
             holders.push(port.send_from(2, &holder).await);
         }
-        // The first request may overtake the holders.
+        // The first request may reach the server before the stalled requests do.
         let evicting = async {
             while port.0.limit_counts().evicted_for_memory == 0 {
                 sleep(LIMITS.eviction_grace).await;

@@ -1,4 +1,4 @@
-//! Connections through several listeners, and behind load balancers that speak the PROXY protocol.
+//! Tests for multiple listeners and for load balancers that use the PROXY protocol.
 
 #![allow(clippy::unwrap_used)]
 
@@ -14,7 +14,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// Far beyond what anything here takes; only a test that fails waits for so long.
+/// A generous timeout that expires only if a test fails.
 const PATIENCE: Duration = Duration::from_secs(60);
 const NEVER: Duration = Duration::from_secs(86_400);
 const LIMITS: Limits = Limits {
@@ -35,7 +35,7 @@ const LIMITS: Limits = Limits {
 };
 const REQUEST: &[u8] = b"GET / HTTP/1.0\r\n\r\n";
 
-/// Answers where a request comes from.
+/// A handler that responds with the origin of the request.
 struct Echo;
 
 impl Handler for Echo {
@@ -52,7 +52,8 @@ impl Handler for Echo {
     }
 }
 
-/// A plain listener and one that demands PROXY headers, of one server for one connection.
+/// Starts a server that allows one connection. Returns the addresses of a plain listener and of a
+/// listener that requires PROXY headers.
 async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
     let listener = |name: &str| Listener {
         name: Some(name.into()),
@@ -73,20 +74,20 @@ async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
     addresses
 }
 
-/// The answer's body for `parts`, each sent in a packet of its own, or whatever else comes until the connection
-/// ends.
+/// Sends each of `parts` in a separate packet and reads until the connection closes. Returns the
+/// body of a successful response, or otherwise everything that was received.
 async fn answer(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> String {
     let mut client = TcpStream::connect(address).await.unwrap();
     client.set_nodelay(true).unwrap();
     for part in parts {
-        // The other side may have hung up.
+        // The server may have closed the connection already.
         let _ = client.write_all(part).await;
         tokio::task::yield_now().await;
     }
     let mut bytes = Vec::new();
     let read = timeout(PATIENCE, client.read_to_end(&mut bytes)).await;
-    // A reset ends it as well.
-    let _ = read.expect("the connection ends");
+    // A connection reset also counts as a close.
+    let _ = read.expect("the server should close the connection");
     let text = String::from_utf8(bytes).unwrap();
     match text.split_once("\r\n\r\n") {
         Some((head, body)) if head.contains(" 200 ") => body.to_owned(),
@@ -144,7 +145,7 @@ async fn without_its_header_a_connection_is_closed() {
             bytes.escape_ascii()
         );
     }
-    // The only connection is free again, and headers mean nothing where none is demanded.
+    // The only connection slot is free again. A plain listener does not interpret PROXY headers.
     assert_eq!(answer(plain, [REQUEST]).await, "127.0.0.1 plain");
     let header = [&version_1(), REQUEST].concat();
     let rejected = answer(plain, [header.as_slice()]).await;

@@ -1,4 +1,4 @@
-//! TLS and plain HTTP on one port.
+//! Tests for serving TLS and plain HTTP on the same port.
 
 #![allow(clippy::unwrap_used)]
 
@@ -40,10 +40,11 @@ const LIMITS: Limits = Limits {
     connection_time_max: None,
     shutdown_grace: PATIENCE,
 };
-/// More than the buffers of both ends hold.
+/// A body size that exceeds the combined socket buffers of the client and the server.
 const BODY_BYTES: usize = 32 << 20;
 
-/// Says how a request came, and when its response is taken.
+/// A handler that reports whether a request was encrypted, and signals when its response has been
+/// sent.
 struct Telling(mpsc::UnboundedSender<()>);
 
 impl Handler for Telling {
@@ -158,7 +159,7 @@ async fn a_response_is_taken_when_all_of_it_is_on_its_way() {
 async fn who_does_not_go_on_with_a_handshake_is_cut_off() {
     let served = serve(false).await;
     let mut stream = TcpStream::connect(served.address).await.unwrap();
-    // The head of a record whose rest never comes.
+    // Send the start of a TLS record, but never the rest.
     stream.write_all(&[22, 3, 1, 2, 0, 1]).await.unwrap();
     let mut byte = [0];
     let ended = timeout(PATIENCE, stream.read(&mut byte)).await.unwrap();

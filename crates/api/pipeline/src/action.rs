@@ -1,9 +1,9 @@
-//! The declaration that every action and admin route must supply.
+//! Access control and audit settings, which every API action and admin route must declare.
 
-/// Declares what an action requires of its caller and how it is audited.
+/// The permission and signature that an action requires, and its audit category.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Action<'a> {
-    /// The service in the scope of a signature, such as `sqs`.
+    /// The service name in the credential scope of a signature, such as `sqs`.
     pub service: &'static str,
     /// The `eventName` in the audit log. It is empty until the request has been routed.
     pub name: &'a str,
@@ -27,11 +27,11 @@ pub enum Permission {
 pub enum Signature {
     /// An unsigned request is authorized as the anonymous principal.
     Optional,
-    /// Like `Optional`, for an action that people open as a link from a message.
+    /// Like `Optional`, but for an action that users invoke by opening a link in a message.
     Link,
-    /// Required once authentication is on.
+    /// A signature is required if authentication is enabled.
     Required,
-    /// Required, and authorized, as soon as the cluster has root keys.
+    /// A signature is required, and policies are enforced, as soon as the cluster has root keys.
     RequiredOncePrepared,
     /// Like `RequiredOncePrepared`, but the action is unavailable until the cluster has root keys.
     AlwaysRequired,
@@ -44,7 +44,7 @@ pub enum Category {
     Write,
     /// Reads a resource's configuration. Always audited.
     Read,
-    /// Shows messages without receiving them. Always audited.
+    /// Returns messages without receiving them. Always audited.
     Peek,
     /// Sends, receives or deletes messages. Audited only when denied.
     Messages,

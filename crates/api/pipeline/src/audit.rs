@@ -13,8 +13,8 @@ use crate::{Action, Authentication, Category, Denial, Outcome, Request, Requeste
 /// Maximum number of resources in one event. A move task can involve many queues.
 const RESOURCES_MAX: usize = 16;
 
-/// Writes a request's event when it is dropped, so that the request is also audited if its client
-/// disconnects.
+/// A guard that writes a request's audit event when dropped. This ensures that the request is
+/// audited even if the client disconnects.
 pub(crate) struct Audit<'a> {
     pub(crate) log: &'a AuditLog,
     pub(crate) clock: &'a dyn Clock,
@@ -22,7 +22,7 @@ pub(crate) struct Audit<'a> {
     pub(crate) event: Mutex<AuditEvent>,
 }
 
-/// The facts that the steps of the pipeline have established so far.
+/// The information that has been collected so far for a request's audit event.
 pub(crate) struct AuditEvent {
     requester: Requester,
     account: String,
@@ -31,16 +31,18 @@ pub(crate) struct AuditEvent {
     name: String,
     category: Category,
     resources: Vec<squorum_audit::Resource>,
-    /// True if the request was rejected for who made it, which is always audited.
+    /// Whether the request failed authentication or authorization. Such requests are always
+    /// audited.
     is_rejected: bool,
-    /// `None` while there is no response, and `Some(None)` after a success.
+    /// The error code and message. The value is `None` until there is a response, and `Some(None)`
+    /// if the request succeeded.
     outcome: Option<Option<(&'static str, String)>>,
     pub(crate) parameters: Option<Value>,
     pub(crate) response: Option<Value>,
     pub(crate) denial: Option<Box<Denial>>,
 }
 
-/// Supplies the time and the id of an event.
+/// Supplies the timestamp and the ID of an audit event.
 pub(crate) trait Clock: Sync {
     fn stamp(&self) -> (Timestamp, MessageId);
 }
@@ -84,7 +86,7 @@ impl AuditEvent {
         if self.resources.iter().any(|known| known.arn == resource.arn) {
             return;
         }
-        // The last place always holds the latest resource, which is the one that a denial names.
+        // Always keep the most recent resource, because a denial refers to that resource.
         self.resources.truncate(RESOURCES_MAX - 1);
         let owner = resource.arn.split(':').nth(4);
         self.resources.push(squorum_audit::Resource {

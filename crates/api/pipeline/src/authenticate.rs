@@ -1,4 +1,4 @@
-//! Determines who makes a request.
+//! Verifies the credentials of a request.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,11 +16,13 @@ use crate::{AccessError, Pipeline, Request, Requester};
 pub enum Authentication {
     /// The request is not authenticated, and no policy applies to it.
     None,
-    /// The port has verified the token in the node's data directory. No policy applies.
+    /// The caller presented the token from the node's data directory, and the port has verified it.
+    /// No policy applies.
     Owner,
     /// AWS Signature Version 4, scoped to one of these services.
     Signature(&'static [&'static str]),
-    /// An access key id and its secret, for metrics scrapers, which cannot sign requests.
+    /// An access key ID and its secret. This method exists for metrics scrapers, which cannot sign
+    /// requests.
     Secret(Box<(String, String)>),
 }
 
@@ -36,7 +38,10 @@ impl fmt::Debug for Authentication {
 }
 
 impl Pipeline {
-    /// An open cluster verifies nothing. A prepared cluster accepts an invalid signature but records it.
+    /// Authenticates a request.
+    ///
+    /// If the cluster has no root keys, nothing is verified. If it has root keys but authentication
+    /// is not enabled yet, an invalid signature is recorded and the request is still accepted.
     pub(crate) async fn authenticate(
         &self,
         identities: &impl Identities,
@@ -45,7 +50,8 @@ impl Pipeline {
     ) -> Result<Requester, AccessError> {
         let access = match method {
             Authentication::None | Authentication::Owner => None,
-            // This comes first, so that a key that was deleted on another node is unknown here too.
+            // Do this before looking up the key, so that a key that was deleted through another
+            // node is not accepted.
             _ => Some(identities.access().await?),
         };
         let mut requester = Requester::unchecked(identities);

@@ -12,13 +12,13 @@ use crate::{AccessError, AccessRequest, Denial, Pipeline, Request, Requester, Re
 
 pub(crate) struct Evaluator<'a> {
     pub(crate) principal: &'a Principal,
-    /// `None` if the access does not come from a network client.
+    /// The HTTP request, or `None` if the access does not come from a network client.
     pub(crate) request: Option<Request<'a>>,
     pub(crate) now: Timestamp,
 }
 
 pub(crate) enum AuthorizationOutcome {
-    /// Contains the verdict on the main permission.
+    /// The access is allowed. Contains the decision for the main permission.
     Allowed(PolicyDecision),
     Denied(Box<Denial>),
 }
@@ -41,7 +41,8 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// Checks the main permission and then the further ones, and stops at the first denial.
+    /// Checks the main permission and then any additional permissions, stopping at the first
+    /// denial.
     pub(crate) fn evaluate(
         &self,
         permission: &str,
@@ -115,7 +116,7 @@ impl<'a> Evaluator<'a> {
 }
 
 impl Pipeline {
-    /// Evaluates a service's access as if authentication were on.
+    /// Authorizes an access by a service principal as if authentication were enabled.
     pub fn evaluate_service(
         &self,
         service: &Principal,

@@ -1,8 +1,8 @@
-//! Keeps web pages from using a visitor's browser to call a node.
+//! Prevents web pages from sending requests to a node through a user's browser.
 //!
-//! A page can send requests to any address that the browser reaches, and with DNS rebinding it can
-//! also read the responses. It cannot set `Origin`, `Sec-Fetch-Site` or `Host`, so these headers reveal
-//! both attacks. Requests with verified credentials are not checked.
+//! A page can send requests to any address that the browser can reach, and with DNS rebinding it
+//! can also read the responses. It cannot set the `Origin`, `Sec-Fetch-Site` or `Host` headers, so
+//! these headers reveal both attacks. Requests with verified credentials are not checked.
 
 use std::net::IpAddr;
 
@@ -12,7 +12,7 @@ use http::{HeaderMap, Uri};
 
 use crate::AccessError;
 
-/// The host names under which clients may address a node without credentials.
+/// The host names that clients without credentials may use to reach a node.
 #[derive(Clone, Debug, Default)]
 pub struct AllowedHosts {
     /// Lower-case names. `*.example.com` matches subdomains, and `*` matches everything.
@@ -21,7 +21,8 @@ pub struct AllowedHosts {
 }
 
 impl AllowedHosts {
-    /// The error is a message about the first invalid name.
+    /// Creates the list of allowed hosts. On failure, returns a message that describes the first
+    /// invalid name.
     pub fn new(names: &[String], public_url: Option<&str>) -> Result<AllowedHosts, String> {
         let is_valid = |name: &&String| {
             let name = name.strip_prefix("*.").unwrap_or(name);
@@ -32,8 +33,8 @@ impl AllowedHosts {
         };
         if let Some(name) = names.iter().find(|name| !is_valid(name)) {
             return Err(format!(
-                "{name:?} is not a host name; give a name without a scheme or a port, such as \
-                 queues.example.com or *.example.com"
+                "{name:?} is not a host name; specify a name without a scheme or a port, \
+                 such as queues.example.com or *.example.com"
             ));
         }
         Ok(AllowedHosts {
@@ -42,7 +43,8 @@ impl AllowedHosts {
         })
     }
 
-    /// `needs_known_host` applies the check of `Host` even to a request that shows no sign of a browser.
+    /// Rejects cross-origin requests and unknown host names. If `needs_known_host` is true, the
+    /// `Host` header is checked even if the request does not appear to come from a browser.
     pub(crate) fn check(
         &self,
         headers: &HeaderMap,
@@ -69,7 +71,7 @@ impl AllowedHosts {
         if is_foreign {
             return Err(AccessError::CrossOrigin);
         }
-        // Every browser sends a host.
+        // Browsers always send a `Host` header, so a request without one is allowed.
         match checks_host && host.is_some() && !authority.is_some_and(|it| self.knows(it.host())) {
             true => Err(AccessError::UnknownHost),
             false => Ok(()),
@@ -100,7 +102,8 @@ fn authority_of(url: &str) -> Option<Authority> {
     url.scheme().and(url.authority().cloned())
 }
 
-/// Browsers omit default ports from `Origin`, but a proxy may add one to `Host`.
+/// Returns `true` if two authorities are equal, ignoring ports 80 and 443. Browsers omit default
+/// ports from `Origin`, but a proxy may add one to `Host`.
 fn is_same(one: &Authority, other: &Authority) -> bool {
     let port = |it: &Authority| it.port_u16().filter(|port| !matches!(port, 80 | 443));
     normalized(one.host()) == normalized(other.host()) && port(one) == port(other)

@@ -1,4 +1,4 @@
-//! An authenticated request on its way through the remaining steps.
+//! Runs the pipeline steps that follow authentication.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -21,23 +21,25 @@ use crate::{
     Pipeline, Request, Requester, Signature,
 };
 
+/// An authenticated request that is passing through the pipeline.
 pub struct Call<'a, B> {
     pub backend: &'a B,
     pub request: Request<'a>,
     pub caller: Caller,
     pub(crate) pipeline: &'a Pipeline,
     pub(crate) requester: Requester,
-    /// `None` if the audit log is off.
+    /// The pending audit event, or `None` if the audit log is disabled.
     audit: Option<Box<Audit<'a>>>,
     delay: Duration,
 }
 
-/// A response that has passed the pipeline.
+/// A response that the pipeline has produced.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Served<R> {
     pub response: R,
-    /// The port waits this long before it responds, after it has released the request's body.
+    /// The time for which the port must delay the response. The port releases the request body
+    /// before it waits.
     pub delay: Duration,
 }
 
@@ -130,7 +132,7 @@ impl<'a, B: Identities> Call<'a, B> {
         Ok(output)
     }
 
-    /// Checks what an action requires regardless of its resource.
+    /// Checks the requirements of an action that do not depend on a resource.
     fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
         self.requester.admit(action)?;
         if self.requester.is_verified() || action.signature == Signature::Link {
@@ -145,17 +147,18 @@ impl<'a, B: Identities> Call<'a, B> {
         &self.pipeline.options
     }
 
-    /// Responds without running an operation, because the request names none.
+    /// Audits and returns a response. Ports call this method directly if the request does not map
+    /// to any operation.
     pub fn respond<R: Outcome>(self, response: R) -> Served<R> {
         if let Some((code, message)) = response.error() {
-            tracing::debug!(request_id = self.request.id, code, ?message, "refused");
+            tracing::debug!(request_id = self.request.id, code, ?message, "request failed");
         }
         self.audit(|event| event.set_outcome(&response));
         let delay = self.delay;
         Served { response, delay }
     }
 
-    /// Records that the request is rejected before its parameters are decoded.
+    /// Records a rejection that occurs before the request's parameters are decoded.
     pub(crate) fn turn_away(&mut self, error: AccessError) -> AccessError {
         self.delay = self.pipeline.backoff(self.request.origin.address, &error);
         self.pipeline.rejections.count(&error);
@@ -204,7 +207,8 @@ impl<'a, B: Identities> Call<'a, B> {
         Ok(())
     }
 
-    /// Returns whether the policies allow an access, without auditing or counting the result.
+    /// Returns `true` if the policies allow an access. The result is neither audited nor counted in
+    /// metrics.
     pub fn allows(
         &self,
         permission: &str,
@@ -217,8 +221,8 @@ impl<'a, B: Identities> Call<'a, B> {
             .is_none())
     }
 
-    /// Authorizes an access that a service makes on behalf of a resource, such as a topic's delivery
-    /// to a queue. The caller's permissions do not count.
+    /// Authorizes an access that a service makes on behalf of a resource, such as a topic's
+    /// delivery to a queue. The caller's own permissions are not considered.
     pub fn authorize_service(
         &self,
         service: &Principal,
@@ -246,8 +250,9 @@ impl<'a, B: Identities> Call<'a, B> {
         }
     }
 
-    /// Authenticates the request again. An operation that has waited uses the result to authorize
-    /// again, because the access key or a policy may have changed meanwhile.
+    /// Authenticates the request again. An operation that has been waiting uses the result to
+    /// repeat its authorization, because the access key or a policy may have changed during the
+    /// wait.
     pub async fn reauthenticate(&self) -> Result<Call<'a, B>, AccessError> {
         let method = self.requester.method.clone();
         let requester = self
@@ -276,7 +281,8 @@ impl<B> fmt::Debug for Call<'_, B> {
     }
 }
 
-/// Returns `None` if the future panics. The panic hook has already reported the panic.
+/// Runs a future, and returns `None` if it panics. The panic hook has already logged the panic by
+/// then.
 async fn catch_panic<T>(mut future: Pin<Box<impl Future<Output = T>>>) -> Option<T> {
     let poll = |cx: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| {
         future.as_mut().poll(cx)

@@ -1,4 +1,4 @@
-//! Derives the account and region in which a request's names are resolved.
+//! Determines the account and region in which a request's resource names are resolved.
 
 use std::net::IpAddr;
 
@@ -30,10 +30,11 @@ pub(crate) fn caller_of(request: Request<'_>, requester: &Requester) -> Caller {
     }
 }
 
-/// Returns the caller that a request claims to be, for a cluster without authentication.
+/// Returns the caller's claimed identity, for use when authentication is disabled.
 ///
-/// The account is the access key id if that has twelve digits. The region comes from the credential
-/// scope, or else from a host name in AWS's format. Both have defaults.
+/// If the access key ID consists of twelve digits, it is used as the account ID. The region comes
+/// from the credential scope, or else from a host name in AWS's format. Otherwise the default
+/// account and region are used.
 pub fn unverified_caller(head: &Parts, source_address: IpAddr, request_id: String) -> Caller {
     let scope = scope(head);
     let account = scope.access_key.and_then(AccountId::parse);
@@ -55,12 +56,13 @@ pub fn unverified_caller(head: &Parts, source_address: IpAddr, request_id: Strin
     }
 }
 
-/// Returns the access key id in a request's signature, without verifying it.
+/// Returns the access key ID from a request's signature, without verifying the signature.
 pub(crate) fn claimed_access_key(head: &Parts) -> Option<&str> {
     scope(head).access_key
 }
 
-/// The region in `sqs.<region>.…` and in the older `<region>.queue.…`.
+/// Extracts the region from a host name of the form `sqs.<region>.…` or the legacy form
+/// `<region>.queue.…`.
 fn region_of_host(head: &Parts) -> Option<Region> {
     let host = head.headers.get(http::header::HOST)?.to_str().ok()?;
     let host = host.split(':').next()?.to_ascii_lowercase();

@@ -1,5 +1,5 @@
-//! The values that policy conditions can refer to. Clients cannot set them with headers or
-//! parameters of the same names.
+//! The values that policy conditions can refer to. Clients cannot override these values by sending
+//! headers or parameters with the same names.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -53,10 +53,11 @@ impl Keys for ConditionKeys {
     }
 }
 
-/// All keys of one access, apart from those that the evaluator derives from the principal.
+/// The condition keys for one access, except for the keys that the evaluator derives from the
+/// principal.
 pub(crate) struct RequestContext<'a> {
     access: &'a AccessRequest<'a>,
-    /// `None` if the access does not come from a network client.
+    /// The HTTP request, or `None` if the access does not come from a network client.
     request: Option<Request<'a>>,
     now: Timestamp,
     tags: OnceCell<Result<Tags, AccessError>>,
@@ -76,7 +77,8 @@ impl<'a> RequestContext<'a> {
         }
     }
 
-    /// Fails if a condition referred to tags that could not be read, because a Deny may depend on them.
+    /// Fails if a condition referred to tags that could not be read, because a `Deny` statement may
+    /// depend on those tags.
     pub(crate) fn check_tags(self) -> Result<(), AccessError> {
         self.tags.into_inner().transpose().map(drop)
     }

@@ -4,7 +4,8 @@ use squorum_policy::{OverBudget, PolicyDecision, PolicyType, Request};
 use squorum_records::RecordError;
 use squorum_sigv4::{SignatureError, SignatureErrorKind};
 
-/// The messages are those of AWS where it has one.
+/// An error that causes the pipeline to reject a request. The messages match those of AWS wherever
+/// AWS has an equivalent error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AccessError {
     #[error(transparent)]
@@ -27,13 +28,14 @@ pub enum AccessError {
     PlainHttp,
     /// The action needs an identity, but the cluster has no root keys yet.
     #[error(
-        "This cluster is open to everybody: `squorum secure --prepare` on one of its nodes makes the first access \
-         keys"
+        "Authentication is not set up on this cluster. Run `squorum secure --prepare` on \
+         one of its nodes to create the root access keys."
     )]
     ClusterIsOpen,
-    /// The action needs the token in the node's data directory.
+    /// The action requires the token in the node's data directory.
     #[error(
-        "Only the owner of the node's data directory may do this: run `squorum secure` where it can be read"
+        "Only the owner of the node's data directory can perform this action. Run `squorum \
+         secure` on the node, as a user who can read that directory."
     )]
     NotTheOwner,
     #[error(
@@ -57,7 +59,7 @@ pub enum AccessError {
     Internal,
 }
 
-/// The policies do not allow an access.
+/// The details of an access that the policies do not allow.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Denial {
@@ -144,7 +146,7 @@ impl AccessError {
         }
     }
 
-    /// Returns true if the client presented credentials that are not valid.
+    /// Returns `true` if the client presented invalid credentials.
     pub(crate) fn is_failed_authentication(&self) -> bool {
         matches!(
             self,
@@ -164,7 +166,7 @@ impl From<RecordError> for AccessError {
                 AccessError::Unavailable
             }
             RecordError::Internal { reason } => {
-                tracing::error!(reason, "cannot read the records that authorize requests");
+                tracing::error!(reason, "could not read the records needed to authorize requests");
                 AccessError::Internal
             }
         }

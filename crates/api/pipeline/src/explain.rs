@@ -1,4 +1,4 @@
-//! Runs an operation up to its authorization, for `squorum policy explain`.
+//! Simulates the authorization of an operation, for `squorum policy explain`.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,14 +16,14 @@ use crate::{
     AccessError, Call, ConditionKeys, Operation, Permission, Pipeline, Request, Requester,
 };
 
-/// The circumstances of a hypothetical request.
+/// The principal and context of a simulated request.
 #[derive(Debug)]
 pub struct Simulation {
     pub principal: Principal,
     /// The account and region in which a bare resource name is resolved.
     pub account: AccountId,
     pub region: Region,
-    /// Condition keys with lower-case names. A repeated name makes a multivalued key.
+    /// Condition keys with lower-case names. Repeating a name creates a multivalued key.
     pub keys: Vec<(String, String)>,
 }
 
@@ -35,14 +35,15 @@ pub struct Explanation {
     pub decision: PolicyDecision,
     /// The error message that the client would receive.
     pub denial: Option<String>,
-    /// Keys that conditions referred to and that have no value.
+    /// The keys that a condition referred to but that have no value.
     pub missing_keys: Vec<String>,
-    /// Keys that the simulation sets and that no condition referred to.
+    /// The keys that the simulation sets but that no condition referred to.
     pub unused_keys: Vec<String>,
 }
 
 impl Pipeline {
-    /// Decodes, loads and authorizes an operation as if authentication were on, without executing it.
+    /// Decodes, loads and authorizes an operation as if authentication were enabled, but does not
+    /// execute it.
     pub async fn explain<B: Identities, O: Operation<B>>(
         &self,
         backend: &B,
@@ -101,10 +102,10 @@ impl Pipeline {
     }
 }
 
-/// The keys that a simulation sets.
+/// The condition keys that a simulation overrides.
 pub(crate) struct KeyOverrides {
     keys: ConditionKeys,
-    /// The names that conditions referred to, and whether each had a value.
+    /// The names of the keys that conditions referred to, and whether each key had a value.
     read: RefCell<BTreeMap<String, bool>>,
 }
 
@@ -125,7 +126,8 @@ impl KeyOverrides {
         KeyOverrides { keys, read }
     }
 
-    /// Returns the simulated value of a key, or else its `actual` one.
+    /// Returns the simulated value of a key, falling back to `actual`, and records that the key was
+    /// read.
     fn read<'a>(&'a self, name: String, actual: Option<KeyValue<'a>>) -> Option<KeyValue<'a>> {
         let value = self.keys.value(&name).or(actual);
         self.read.borrow_mut().insert(name, value.is_some());

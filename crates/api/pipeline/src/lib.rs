@@ -1,6 +1,6 @@
-//! The request pipeline. Every request, on every port and for every service, takes the same steps:
+//! The request pipeline. Requests for all ports and services go through the same steps:
 //!
-//! | step | done by |
+//! | Step | Performed by |
 //! |---|---|
 //! | read | the port, with the limits of `squorum-http` |
 //! | authenticate | [`Pipeline::serve`] |

@@ -13,7 +13,8 @@ pub(crate) struct Rejections {
     denials: [Counter; DENIALS.len()],
 }
 
-/// Rejected requests by reason. Every reason is present from the start, so that rates can be computed.
+/// Numbers of rejected requests, by reason. Reasons with a count of zero are included, so that
+/// monitoring systems can compute rates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RejectionCounts {
     pub authentication_failures: Vec<(&'static str, u64)>,

@@ -22,14 +22,15 @@ pub trait Operation<B>: Send + Sync {
     /// Returns the `requestParameters` of the audit event.
     fn parameters(&self, input: &Self::Input) -> Option<Value>;
 
-    /// Loads the resource that the input names. This must not change anything.
+    /// Loads the resource that the input refers to. This method must not have side effects.
     fn load(
         &self,
         call: &Call<'_, B>,
         input: &Self::Input,
     ) -> impl Future<Output = Result<Self::Target, Self::Error>> + Send;
 
-    /// Describes the access for policies and the audit log. It is not called if neither needs it.
+    /// Describes the access for policy evaluation and the audit log. This method is not called if
+    /// neither needs the description.
     fn describe<'a>(
         &'a self,
         call: &'a Call<'_, B>,
@@ -37,7 +38,8 @@ pub trait Operation<B>: Send + Sync {
         target: &'a Self::Target,
     ) -> Result<AccessRequest<'a>, Self::Error>;
 
-    /// Performs the action. Any other resource that it touches must pass [`Call::authorize`] first.
+    /// Performs the action. Before it accesses any other resource, the implementation must call
+    /// [`Call::authorize`].
     fn execute(
         &self,
         call: &Call<'_, B>,

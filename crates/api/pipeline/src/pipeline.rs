@@ -14,26 +14,29 @@ use crate::queue::QueuePolicies;
 use crate::rate_limit::RateLimiter;
 use crate::{AccessError, AllowedHosts, Call, Port, RejectionCounts, Request, Requester, Served};
 
-/// The settings of a node that concern every request.
+/// Node settings that apply to every request.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     pub allowed_hosts: AllowedHosts,
-    /// Accepts an unsigned Unsubscribe without the token of an `UnsubscribeURL`.
+    /// Whether to accept an unsigned Unsubscribe request that lacks the token from an
+    /// `UnsubscribeURL`.
     pub allows_unsigned_unsubscribe: bool,
     /// Maximum rate of requests for each access key.
     pub requests_per_second_max: Option<NonZeroU32>,
 }
 
-/// Authenticates, authorizes and audits requests. All ports of a node share one.
+/// Authenticates, authorizes and audits requests. All ports of a node share a single pipeline.
 #[derive(Debug)]
 pub struct Pipeline {
     pub(crate) options: Options,
     pub(crate) rejections: Rejections,
     pub(crate) rate_limiter: RateLimiter,
     pub(crate) queue_policies: QueuePolicies,
-    /// Requests that a prepared cluster served, and that it would deny with authentication on.
+    /// Requests that were served before authentication was enabled, but that would be denied
+    /// afterwards.
     pub(crate) denials: Arc<ObservedDenials>,
-    /// Signatures of unknown access keys are checked against this, so that timing reveals nothing.
+    /// A dummy credential for checking signatures that use an unknown access key, so that response
+    /// times do not reveal whether a key exists.
     pub(crate) decoy: Credential,
     audit: AuditLog,
     failures: Failures,
@@ -63,7 +66,7 @@ impl Pipeline {
         self.rejections.read()
     }
 
-    /// Returns the number of requests that exceeded the rate of their access key.
+    /// Returns the number of requests that exceeded the rate limit of their access key.
     pub fn rate_rejections(&self) -> u64 {
         self.rate_limiter.rejected.get()
     }
@@ -72,7 +75,7 @@ impl Pipeline {
         &self.audit
     }
 
-    /// Takes a request through all steps of the pipeline.
+    /// Runs a request through all steps of the pipeline.
     pub async fn serve<P: Port>(
         &self,
         backend: &P::Backend,
@@ -97,8 +100,8 @@ impl Pipeline {
         }
     }
 
-    /// Records a rejected request, and returns how long to delay its response. The delay keeps
-    /// clients from guessing secrets at full speed.
+    /// Records a rejected request, and returns the time by which to delay its response. The delay
+    /// slows down attempts to guess secrets.
     pub(crate) fn backoff(&self, address: IpAddr, error: &AccessError) -> Duration {
         let now_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         match error.is_failed_authentication() {

@@ -18,7 +18,7 @@ pub struct Request<'a> {
     pub head: &'a Parts,
     pub body: &'a Bytes,
     pub origin: &'a Origin,
-    /// True if the port listens only on a loopback address.
+    /// Whether the port listens only on a loopback address.
     pub is_loopback_only: bool,
 }
 
@@ -28,12 +28,13 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The parts of handling one request that depend on the port at which it arrived.
+/// The port-specific steps of handling a request.
 pub trait Port: Send + Sync {
     type Backend: Identities;
     type Response: Outcome + Send;
 
-    /// Returns what is known about the action before the request is authenticated and parsed.
+    /// Returns a provisional description of the action, for use before the request is authenticated
+    /// and parsed.
     fn action(&self) -> Action<'_>;
 
     /// Selects how the request is authenticated.

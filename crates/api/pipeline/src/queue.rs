@@ -17,7 +17,7 @@ const KIND: &str = "AWS::SQS::Queue";
 const CACHED_MAX: usize = 4096;
 
 impl<'a> Resource<'a> {
-    /// Describes a queue that is only known by its name, which does not have to be valid.
+    /// Describes a queue by its name alone. The name does not have to be valid.
     pub fn queue_name(account: &'a AccountId, region: &'a Region, name: &str) -> Self {
         let arn = format!("arn:{}:sqs:{region}:{account}:{name}", region.partition());
         Resource::new(KIND, arn, account.as_str(), region)
@@ -33,7 +33,8 @@ impl<B: Records + Queues> Call<'_, B> {
 }
 
 impl Pipeline {
-    /// Like [`Call::queue`], outside a request. `revision` is the current revision of the records.
+    /// Like [`Call::queue`], but for use outside a request. `revision` is the current revision of
+    /// the records.
     pub fn queue<'a>(
         &self,
         backend: &'a (impl Records + Queues),
@@ -45,7 +46,7 @@ impl Pipeline {
         resource.tags = Some(Box::new(move || match backend.known_tags(queue) {
             Ok(tags) => Ok(tags.into_iter().collect()),
             Err(error) => {
-                tracing::error!(%error, queue = %queue.arn(), "cannot read the tags that a policy needs");
+                tracing::error!(%error, queue = %queue.arn(), "could not read the queue's tags to evaluate a policy");
                 Err(AccessError::Internal)
             }
         }));
@@ -56,13 +57,13 @@ impl Pipeline {
 /// A cache of parsed queue policies.
 #[derive(Debug, Default)]
 pub(crate) struct QueuePolicies {
-    // Held for one lookup or insertion.
+    // The lock is held only for a single lookup or insertion.
     parsed: RwLock<HashMap<QueueId, Parsed>>,
 }
 
 #[derive(Clone, Debug)]
 struct Parsed {
-    /// The version of the queue and the revision of the records for which the policy is valid.
+    /// The queue version and the record revision for which the cached policy is valid.
     versions: (u64, u64),
     policy: Arc<Policy>,
 }

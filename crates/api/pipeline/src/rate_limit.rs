@@ -1,7 +1,8 @@
-//! Limits the rate of requests for each access key, on this node.
+//! Limits the request rate of each access key on this node.
 //!
-//! This is the generic cell rate algorithm, with a burst of one second's requests. Its table has a
-//! fixed size, because a cluster without authentication accepts any text as an access key id.
+//! The limiter uses the generic cell rate algorithm and allows bursts of one second's worth of
+//! requests. Its table has a maximum size, because any string is accepted as an access key ID when
+//! authentication is disabled.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -19,9 +20,10 @@ use crate::caller::claimed_access_key;
 use crate::{AccessError, Action, Authentication, Category, Permission, Request, Requester};
 
 const BURST: Duration = Duration::from_secs(1);
-/// When the table has this many buckets, further unverified clients share one.
+/// Maximum number of buckets. When the table is full, new unverified clients share a single bucket.
 const BUCKETS_MAX: usize = 65_536;
-/// These calls free space. They have a bucket of their own, so that a key's sends cannot starve them.
+/// Actions that free disk space. They use a separate bucket, so that sends with the same access key
+/// cannot starve them.
 const FREEING: [&str; 5] = [
     "sqs:ReceiveMessage",
     "sqs:DeleteMessage",
@@ -34,9 +36,10 @@ const FREEING: [&str; 5] = [
 #[derive(Clone, Copy, Debug, Hash)]
 enum Client<'a> {
     AccessKey(&'a str),
-    /// The role, user or root whose sessions these are. Otherwise each new session would add to the rate.
+    /// All sessions of one role, user or root account. Sessions share a bucket, because a client
+    /// could otherwise raise its limit by creating new sessions.
     Sessions(&'a str),
-    /// The access key id in a request to a cluster without authentication.
+    /// The unverified access key ID of a request when authentication is disabled.
     Claimed(&'a str),
     Unsigned(IpAddr),
     Overflow,
@@ -68,7 +71,7 @@ pub(crate) struct RateLimiter {
 
 #[derive(Debug, Default)]
 struct Buckets {
-    /// When each bucket is full again. A missing bucket is full.
+    /// The time at which each bucket will be full again. A bucket without an entry is full.
     full_at: HashMap<u64, Instant>,
     swept_at: Option<Instant>,
 }

@@ -12,15 +12,16 @@ use crate::{AccessError, Action, Authentication, Permission, Signature};
 
 static ANONYMOUS: LazyLock<Principal> = LazyLock::new(Principal::anonymous);
 
-/// The verified facts about who makes a request. Only the pipeline creates one.
+/// The verified identity of the sender of a request. Only the pipeline can create this type.
 #[derive(Clone, Debug)]
 pub struct Requester {
     pub(crate) method: Authentication,
-    /// `None` unless the request has a valid signature or secret.
+    /// The caller's credential, or `None` if the request has no valid signature or secret.
     pub(crate) credential: Option<Arc<Credential>>,
     /// The region and service in the scope of the valid signature.
     pub(crate) scope: Option<(Region, &'static str)>,
-    /// The reason why a signature is invalid. Only a prepared cluster continues after that.
+    /// The error from verifying an invalid signature. A request continues after such an error only
+    /// if the cluster has root keys but authentication is not enabled yet.
     pub(crate) signature_error: Option<Box<AccessError>>,
     /// Determines whether policies are ignored, only evaluated, or enforced for this request.
     pub(crate) state: AccessState,
@@ -30,7 +31,7 @@ pub struct Requester {
 }
 
 impl Requester {
-    /// Returns a requester of whom nothing is known and to whom no policy applies.
+    /// Returns an unauthenticated requester to which no policies apply.
     pub(crate) fn unchecked(records: &impl Records) -> Requester {
         Requester {
             method: Authentication::None,
@@ -52,17 +53,18 @@ impl Requester {
         credential.map_or(&ANONYMOUS, |credential| &credential.principal)
     }
 
-    /// Returns true if a denial rejects the request.
+    /// Returns `true` if policies are enforced, so that a denial rejects the request.
     pub fn is_enforced(&self) -> bool {
         self.state == AccessState::Closed
     }
 
-    /// Returns true if policies are evaluated, even if only to record who would be denied.
+    /// Returns `true` if policies are evaluated, even if denials are only recorded and not
+    /// enforced.
     pub fn has_policies(&self) -> bool {
         self.state != AccessState::Open
     }
 
-    /// Returns true if the request proved that it knows a secret.
+    /// Returns `true` if the request has valid credentials or the owner token.
     pub(crate) fn is_verified(&self) -> bool {
         self.credential.is_some() || self.method == Authentication::Owner
     }

@@ -1,4 +1,4 @@
-//! The types with which a service describes an access to the pipeline.
+//! Types that services use to describe a resource access to the pipeline.
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ pub type Tags = Vec<(String, String)>;
 
 type LoadTags<'a> = Box<dyn Fn() -> Result<Tags, AccessError> + Send + Sync + 'a>;
 
-/// A queue, topic, user or other resource, which does not have to exist.
+/// A queue, topic, user or other resource. The resource does not have to exist.
 pub struct Resource<'a> {
     /// The CloudTrail resource type, such as `AWS::SQS::Queue`.
     pub kind: &'static str,
@@ -22,7 +22,7 @@ pub struct Resource<'a> {
     pub account: &'a str,
     pub region: &'a Region,
     pub policy: Option<Arc<Policy>>,
-    /// Called only if a condition refers to a tag.
+    /// Loads the resource's tags. The function is called only if a condition refers to a tag.
     pub tags: Option<LoadTags<'a>>,
 }
 
@@ -47,18 +47,21 @@ impl fmt::Debug for Resource<'_> {
     }
 }
 
-/// The decision that a permission requires. An explicit Deny in any policy always denies it.
+/// The policy decision that a permission requires. An explicit `Deny` in any applicable policy
+/// always denies the access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Requirement {
-    /// The policies must allow it.
+    /// The policies must allow the access.
     Allowed,
-    /// The policies must allow it, and the caller must not be anonymous.
+    /// The policies must allow the access, and the caller must not be anonymous.
     AllowedAndSigned,
-    /// The caller's own policies must allow it. The resource's policy can only deny it.
+    /// The caller's identity policies must allow the access. The resource policy can deny the
+    /// access, but cannot grant it.
     AllowedByIdentity,
-    /// No Allow is needed, because something else proves the right, such as the token in a link.
+    /// No `Allow` is needed, because the caller is authorized by other means, such as the token in
+    /// a link.
     NotDenied,
-    /// Like `NotDenied`, but only the caller's own policies count.
+    /// Like `NotDenied`, but the resource policy is ignored.
     NotDeniedByIdentity,
 }
 
@@ -67,7 +70,7 @@ pub enum Requirement {
 pub struct AccessRequest<'a> {
     pub resource: Resource<'a>,
     pub requirement: Requirement,
-    /// Further permissions that are checked on the same resource.
+    /// Additional permissions to check on the same resource.
     pub further: Vec<(&'static str, Requirement)>,
     /// The condition keys that come from the request's parameters.
     pub keys: ConditionKeys,

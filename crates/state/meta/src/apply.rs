@@ -1,4 +1,4 @@
-//! One command of an entry: decoded, known from an earlier try, or run.
+//! Decodes and applies a single command of a log entry.
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;

@@ -6,7 +6,7 @@ use squorum_types::{NodeId, ReceiptHandleKey, Timestamp};
 
 use crate::FeatureLevel;
 
-/// Random, minted by the founding node.
+/// The cluster's unique ID, generated at random by the node that bootstraps the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClusterId(pub [u8; 16]);
 
@@ -16,11 +16,11 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// What holds for the whole cluster.
+/// Cluster-wide identity and configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
     pub id: ClusterId,
-    /// At least 1; fixed when the cluster is founded.
+    /// Number of shards. The value is at least 1 and cannot change after bootstrap.
     pub shard_count: u16,
     pub receipt_handle_key: ReceiptHandleKey,
     pub bootstrap_node: NodeId,
@@ -29,10 +29,11 @@ pub struct Cluster {
     pub feature_level: FeatureLevel,
 }
 
-/// What an operator may change.
+/// Cluster-wide settings that an operator can change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClusterSettings {
-    /// Lets a deleted queue's name be used again at once. Off by default: AWS blocks it for 60 s.
+    /// Whether the name of a deleted queue can be reused immediately. Disabled by default, because
+    /// AWS blocks the name for 60 s.
     pub deleted_names_free_at_once: bool,
 }
 

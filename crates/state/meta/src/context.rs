@@ -7,33 +7,35 @@ use crate::{
     WorkItem, WorkKind, keys, rows, work,
 };
 
-/// What every entry may change.
+/// Counters and clocks that are rewritten by every entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct State {
-    /// Time by the log: 0 before the first entry, then never back.
+    /// The log clock. It is 0 before the first entry and never decreases.
     pub(crate) clock: Timestamp,
-    /// How far the wall clock is ahead of `clock`. 0 at feature level 1.
+    /// Offset of the wall clock from `clock`, in milliseconds. Always 0 at feature level 1.
     pub(crate) wall_ahead_ms: i64,
-    /// No queue has this id or a higher one.
+    /// The ID that the next new queue will receive.
     pub(crate) next_queue_id: u64,
-    /// No deleted name is remembered from before this time.
+    /// Lower bound on the deletion times of all retained queue names.
     pub(crate) deleted_floor: Timestamp,
-    /// Calls with these numbers are remembered: from the first to below the next.
+    /// The retained calls have the sequence numbers `first_call..next_call`.
     pub(crate) first_call: u64,
     pub(crate) next_call: u64,
-    /// Attempts with these numbers are remembered, too. 0 at feature level 1.
+    /// The retained attempts have the sequence numbers `first_attempt..next_attempt`. Both bounds
+    /// are 0 at feature level 1.
     pub(crate) first_attempt: u64,
     pub(crate) next_attempt: u64,
 }
 
 impl State {
-    /// The time now, as users are told it.
+    /// Returns the current wall-clock time, for timestamps that users can see.
     pub(crate) fn wall(self) -> Timestamp {
         Timestamp(self.clock.0.saturating_add_signed(self.wall_ahead_ms))
     }
 }
 
-/// One entry while it is applied. Nothing leaves it if the entry fails.
+/// The working state of the entry that is being applied. All changes are discarded if the entry
+/// fails.
 pub(crate) struct Context<'v, V> {
     pub(crate) txn: Overlay<'v, V>,
     pub(crate) state: State,
@@ -42,7 +44,7 @@ pub(crate) struct Context<'v, V> {
 }
 
 impl<'v, V: View> Context<'v, V> {
-    /// A copy of the entry, to see what a command would come to: the copy's writes are dropped.
+    /// Returns a copy of the context for a dry run. Writes to the copy are discarded.
     pub(crate) fn apart(&self) -> Context<'v, V> {
         Context {
             txn: self.txn.clone(),
@@ -52,15 +54,15 @@ impl<'v, V: View> Context<'v, V> {
         }
     }
 
-    /// Writes a queue's row and says that it changed.
+    /// Writes a queue's row and marks the queue as changed.
     pub(crate) fn put_queue(&mut self, record: &QueueRecord) {
         let row = proto::QueueRow::from(record);
         rows::put(&mut self.txn, keys::queue(record.info.id), &row);
         self.changed(record);
     }
 
-    /// Writes a queue whose attributes a call has changed, under a new version that its shards have
-    /// to hear of.
+    /// Writes a queue whose attributes have changed. Increments the queue's version and schedules
+    /// the new configuration for its shards.
     pub(crate) fn put_changed_attributes(
         &mut self,
         cluster: &Cluster,
@@ -81,8 +83,8 @@ impl<'v, V: View> Context<'v, V> {
         });
     }
 
-    /// Asks every shard that holds partitions of the queue for something, in place of what the
-    /// same kind of work asked before.
+    /// Schedules work for every shard that holds a partition of the queue. Replaces any pending
+    /// work item of the same kind.
     pub(crate) fn add_work(
         &mut self,
         cluster: &Cluster,
@@ -103,7 +105,8 @@ impl<'v, V: View> Context<'v, V> {
         self.applied.new_work = true;
     }
 
-    /// Nobody waits for this work any more.
+    /// Deletes a work item and reports it as finished, which wakes any requests that are waiting
+    /// for it.
     pub(crate) fn end_work(&mut self, item: &WorkItem) {
         let WorkItem { queue, kind, .. } = *item;
         squorum_store::Txn::delete(&mut self.txn, keys::work(queue, kind));
@@ -114,7 +117,7 @@ impl<'v, V: View> Context<'v, V> {
         rows::get_membership(&self.txn)
     }
 
-    /// Writes the roster under the next version.
+    /// Increments the membership's version and writes its row.
     pub(crate) fn put_membership(&mut self, mut membership: ClusterMembership) {
         membership.version += 1;
         let row = proto::MembershipRow::from(&membership);
@@ -122,7 +125,7 @@ impl<'v, V: View> Context<'v, V> {
         self.applied.members_changed = true;
     }
 
-    /// A queue that takes commands: neither unknown nor deleted.
+    /// Returns a queue's record, or `None` if the queue does not exist or has been deleted.
     pub(crate) fn live_queue(&self, queue: QueueId) -> Result<Option<QueueRecord>, StoreError> {
         let record = rows::get_queue(&self.txn, queue)?;
         Ok(record.filter(|record| !record.dropping))

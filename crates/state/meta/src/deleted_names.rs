@@ -1,8 +1,11 @@
-//! Names of deleted queues are remembered for 60 s: the name stays blocked (unless the cluster's
-//! settings say otherwise), and a late retry of the creation finds out that it had happened.
+//! Retains the names of deleted queues for 60 s.
 //!
-//! Invariant: a row of the index by time exists exactly for each row of the names, and none lies
-//! below `State::deleted_floor`, so that a sweep never walks over rows that are gone.
+//! During that time the name cannot be reused, unless the cluster settings allow it. The retained
+//! record also lets a late retry of `CreateQueue` detect that it has already taken effect.
+//!
+//! Invariant: every deleted name has exactly one row in the index by deletion time, and no index
+//! row is older than `State::deleted_floor`. A sweep starts at that floor, so it never scans rows
+//! that were already deleted.
 
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, Txn, View};
@@ -12,7 +15,7 @@ use squorum_types::limits::QUEUE_DELETED_BLOCK_MS;
 use crate::context::Context;
 use crate::{QueueKey, QueueRecord, keys, rows};
 
-/// Names that one entry forgets at most.
+/// Maximum number of expired names that one entry deletes.
 const SWEEP_NAMES_PER_ENTRY: usize = 64;
 
 pub(crate) fn remember<V: View>(
@@ -33,12 +36,12 @@ pub(crate) fn remember<V: View>(
     Ok(())
 }
 
-/// Whether a name deleted `at` is still blocked.
+/// Returns `true` if a name that was deleted at time `at` cannot be reused yet.
 pub(crate) fn is_blocked(clock: Timestamp, at: Timestamp) -> bool {
     clock.ms_since(at) < QUEUE_DELETED_BLOCK_MS
 }
 
-/// Forgets some of the names whose time is over: `background_work` says that more are left.
+/// Deletes a bounded number of expired names. Sets `background_work` if more remain.
 pub(crate) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     let state = &mut context.state;
     let Some(due) = state.clock.0.checked_sub(QUEUE_DELETED_BLOCK_MS) else {

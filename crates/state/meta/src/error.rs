@@ -3,19 +3,20 @@ use thiserror::Error;
 
 use crate::FeatureLevelError;
 
-/// Why this node cannot go on with its replica of meta. All are fatal to it: skipping an entry
-/// would make replicas differ.
+/// An error that prevents this node from applying the metadata group's log. Every such error is
+/// fatal, because skipping an entry would make the replicas diverge.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum MetaError {
     #[error(transparent)]
     Store(#[from] StoreError),
 
-    /// A newer version of the program wrote the entry.
-    #[error("log entry of meta holds {what} that this version of squorum does not know")]
+    /// The entry was written by a newer version of Squorum.
+    #[error("the metadata log contains {what} that this version of squorum does not support")]
     UnknownEntry { what: &'static str },
 
-    /// A newer version of the program wrote the state.
-    #[error("state of meta has format {format}, this version of squorum knows {known}")]
+    /// The stored state was written by a newer version of Squorum.
+    #[error("the stored metadata has format {format}, but this version of squorum supports only \
+         format {known}")]
     UnknownFormat { format: u32, known: u32 },
 
     #[error(transparent)]
@@ -23,7 +24,7 @@ pub enum MetaError {
 }
 
 impl From<MetaError> for StoreError {
-    /// For callers whose only kind of failure is the store's.
+    /// Converts the error for callers that can only return a `StoreError`.
     fn from(error: MetaError) -> Self {
         match error {
             MetaError::Store(error) => error,

@@ -1,46 +1,50 @@
-//! Feature levels: how the program changes what it replicates without a stop of the cluster.
+//! Feature levels, which allow replicated behavior to change during a rolling upgrade.
 //!
-//! Nodes go over to a new program one by one, so for a while two programs apply the same log. What
-//! the older one would do differently stays switched off until no node runs the older one any more:
-//! whatever changes what applying an entry does, puts a new command or field into an entry, or is
-//! written in a form that the older program cannot read. Such a change comes with a higher
-//! [`FEATURE_LEVEL`](squorum_types::FEATURE_LEVEL), and its code asks first:
+//! Nodes are upgraded one at a time, so two versions apply the same log for a while. Any change
+//! that the older version would handle differently must stay disabled until every node has been
+//! upgraded. This covers changes to the effect of an entry, new commands or fields in entries, and
+//! storage formats that the older version cannot read. Each such change increments
+//! [`FEATURE_LEVEL`](squorum_types::FEATURE_LEVEL), and the new code checks the level first:
 //!
-//! | where | whether a [`Feature`] is enabled |
+//! | Context | How to check that a [`Feature`] is enabled |
 //! |---|---|
-//! | a command of meta, while it is applied | `cluster.feature_level.has(feature)` |
-//! | a shard, while it applies | `feature.is_enabled_at(shard.feature_level())` |
-//! | a node, before it proposes to either | `feature.is_enabled_at(*handle.feature_level.borrow())` of the group's handle |
+//! | Applying a metadata command | `cluster.feature_level.has(feature)` |
+//! | Applying a shard command | `feature.is_enabled_at(shard.feature_level())` |
+//! | Before proposing to a group | `feature.is_enabled_at(*handle.feature_level.borrow())` on that group's handle |
 //!
-//! Each group has its level from its own log, and asks for no other's: replicas apply the groups at
-//! different paces. Whoever sees a level in a replica may propose what it allows: the entry comes
-//! behind the one that raised it. At level 1, bytes and digests stay those of the first release.
+//! Each group records its level in its own log and never consults another group's level, because a
+//! node applies its groups at different speeds. Once a node sees a level in its replica, it can
+//! safely propose commands that require that level, since they will follow the entry that raised
+//! it. At level 1, all encodings and digests are identical to those of the first release.
 //!
-//! Meta's level rises when every member has the program, the shards' after meta's; a cluster that the
-//! new program founds begins with it.
+//! The metadata group raises its level once every member runs the new version, and the shards
+//! follow. A cluster that is bootstrapped by the new version starts at the new level.
 
 use squorum_proto::meta as proto;
 use squorum_types::Feature;
 use thiserror::Error;
 
-/// What a cluster uses.
+/// The feature level of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FeatureLevel {
-    /// Everything up to here is switched on.
+    /// The highest level whose features are enabled.
     pub level: u32,
-    /// A program that knows less must not run; at most `level`.
+    /// The lowest level that a binary must support to run in the cluster. Never greater than
+    /// `level`.
     pub minimum: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("cluster needs feature level {minimum}, this version of squorum has {known}")]
+#[error("the cluster needs feature level {minimum}, but this version of squorum supports only \
+     level {known}; use a newer version")]
 pub struct FeatureLevelError {
     pub minimum: u32,
     pub known: u32,
 }
 
 impl FeatureLevel {
-    /// Everything up to `level` is on, and no program without it may run.
+    /// Returns a value that enables all features up to `level` and requires every node to support
+    /// them.
     pub const fn at(level: u32) -> FeatureLevel {
         let minimum = level;
         FeatureLevel { level, minimum }
@@ -51,8 +55,8 @@ impl FeatureLevel {
         feature.is_enabled_at(self.minimum)
     }
 
-    /// Whether a program that knows `known` may run in this cluster: an older binary refuses to
-    /// start, to join and to apply.
+    /// Checks that a binary that supports level `known` can run in this cluster. A binary that
+    /// fails this check must not start, join the cluster or apply entries.
     pub const fn check(self, known: u32) -> Result<(), FeatureLevelError> {
         if known < self.minimum {
             let minimum = self.minimum;
@@ -61,7 +65,7 @@ impl FeatureLevel {
         Ok(())
     }
 
-    /// The higher of both, field by field.
+    /// Returns the field-wise maximum of the two values.
     pub(crate) fn raised_to(self, other: FeatureLevel) -> FeatureLevel {
         FeatureLevel {
             level: self.level.max(other.level),
@@ -69,7 +73,7 @@ impl FeatureLevel {
         }
     }
 
-    /// `None` if it makes no sense.
+    /// Decodes a feature level. Returns `None` unless `minimum` is between 1 and `level`.
     pub(crate) fn decode(row: proto::FeatureLevel) -> Option<FeatureLevel> {
         let proto::FeatureLevel { level, minimum } = row;
         (1..=level)

@@ -1,7 +1,6 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that
-//! were kept.
+//! The body of the fuzz target in `fuzz/`. A unit test also runs it on the saved corpus.
 
-#![allow(clippy::expect_used, reason = "only tests get here")]
+#![allow(clippy::expect_used, reason = "this module is used only in tests")]
 
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -10,11 +9,16 @@ use squorum_types::{AccountId, Permission, QueueArn};
 use crate::policy::{with_statement, without_statement};
 
 const LABEL: &str = "new";
-/// As deep as a reader of JSON goes, which begins anew at every statement here.
+/// The recursion limit of the JSON parser. The policy scanner parses each value separately, so it
+/// can accept documents that are nested more deeply.
 const READER_DEPTH_MAX: usize = 127;
 
-/// Adds a statement to the text of a policy and removes it again. Panics unless all the rest of it
-/// stays as it was; true if there was something to add to.
+/// Adds a statement to a policy document and removes it again. Returns `true` if the input was a
+/// policy that could be extended.
+///
+/// # Panics
+///
+/// Panics if any other part of the policy changes.
 pub fn policy(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else {
         return false;
@@ -25,24 +29,24 @@ pub fn policy(input: &[u8]) -> bool {
         accounts: vec![AccountId::default()],
         actions: vec!["SendMessage".to_owned()],
     };
-    let added = with_statement(Some(text), &queue.expect("an ARN"), &permission);
+    let added = with_statement(Some(text), &queue.expect("the ARN is valid"), &permission);
     let Ok(added) = added else {
         return false;
     };
     let brackets = text.matches(['[', '{']).count();
     let is_json = serde_json::from_str::<IgnoredAny>(text).is_ok();
-    assert!(is_json || brackets > READER_DEPTH_MAX, "{text} is no JSON");
-    // A number or a text that means nothing is refused before it gets here.
+    assert!(is_json || brackets > READER_DEPTH_MAX, "{text} is not valid JSON");
+    // Invalid numbers and strings are rejected by validation before a policy is stored.
     let Ok(before) = serde_json::from_str(text) else {
         return false;
     };
     let before = taken_apart(before);
     let mut after = taken_apart(read(&added));
-    let new = after.0.pop().expect("a statement");
+    let new = after.0.pop().expect("the policy has a statement");
     assert_eq!(new["Sid"], LABEL, "{text}");
     assert_eq!(after, before, "{text}");
 
-    let removed = without_statement(Some(&added), LABEL).expect("the label is there");
+    let removed = without_statement(Some(&added), LABEL).expect("the label was just added");
     match removed {
         Some(removed) => assert_eq!(taken_apart(read(&removed)), before, "{text}"),
         None => assert!(before.0.is_empty(), "{text}"),
@@ -54,9 +58,9 @@ fn read(policy: &str) -> Value {
     serde_json::from_str(policy).expect("JSON")
 }
 
-/// A policy's statements, and all the rest of it.
+/// Splits a policy into its statements and its remaining fields.
 fn taken_apart(mut policy: Value) -> (Vec<Value>, Value) {
-    let members = policy.as_object_mut().expect("an object");
+    let members = policy.as_object_mut().expect("the policy is a JSON object");
     let statements = match members.remove("Statement") {
         None => Vec::new(),
         Some(Value::Array(statements)) => statements,
@@ -79,6 +83,6 @@ mod tests {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             extended += u64::from(super::policy(&input));
         }
-        assert!(extended > 10, "{extended} could be extended");
+        assert!(extended > 10, "only {extended} policies could be extended");
     }
 }

@@ -1,8 +1,10 @@
-//! Keys of meta's rows: the group's id (0, four bytes, big-endian), a table's byte, and what the
-//! table is ordered by. Part of the persisted format: never change.
+//! Key encoding for the rows of the metadata group.
 //!
-//! Byte 0 is consensus' own; 17-31 are reserved for nodes and placement, 32-47 for topics and
-//! subscriptions, 48-63 for users and policies, 65-71 for tags.
+//! A key consists of the group ID (0, as four big-endian bytes), a one-byte table ID, and the
+//! table's sort key. This layout is part of the on-disk format and must never change.
+//!
+//! Table 0 belongs to the consensus layer. Tables 17-31 are reserved for nodes and placement, 32-47
+//! for topics and subscriptions, 48-63 for users and policies, and 65-71 for tags.
 
 use std::ops::Range;
 
@@ -14,43 +16,46 @@ use crate::{QueueKey, RequestId, WorkKind};
 const STATE: u8 = 1;
 const DIGEST: u8 = 2;
 const CLUSTER: u8 = 3;
-/// Queue id → `QueueRow`.
+/// Maps a queue ID to a `QueueRow`.
 const QUEUES: u8 = 4;
-/// Account, region, name → `NameRow`.
+/// Maps an account, region and queue name to a `NameRow`.
 const NAMES: u8 = 5;
-/// Account, region, name → `DeletedNameRow`.
+/// Maps an account, region and queue name to a `DeletedNameRow`.
 const DELETED_NAMES: u8 = 6;
-/// Time of deletion, account, region, name → nothing.
+/// Index of deleted names, keyed by deletion time, account, region and name. The values are empty.
 const DELETED_TIMES: u8 = 7;
-/// Queue id, kind → `WorkRow`.
+/// Maps a queue ID and a work kind to a `WorkRow`.
 const WORK: u8 = 8;
-/// Account, region, name of a dead-letter queue, then of a source → `NameRow` of the source.
+/// Index of source queues by dead-letter queue. The key contains the account, the region, the name
+/// of the dead-letter queue and the name of the source queue. The value is the source queue's
+/// `NameRow`.
 const DEAD_LETTER_SOURCES: u8 = 9;
-/// Queue id → `MoveTasksRow`.
+/// Maps a queue ID to a `MoveTasksRow`.
 const MOVE_TASKS: u8 = 10;
-/// Queue id → `ActiveMoveRow`.
+/// Maps a queue ID to an `ActiveMoveRow`.
 const ACTIVE_MOVES: u8 = 11;
-/// Call id → `CallRow`.
+/// Maps a call ID to a `CallRow`.
 const CALLS: u8 = 12;
-/// Number of a call → its id, 16 bytes.
+/// Maps a call's sequence number to its 16-byte call ID.
 const CALL_NUMBERS: u8 = 13;
-/// A client's call → `AttemptRow`.
+/// Maps a client's call ID to an `AttemptRow`.
 const ATTEMPTS: u8 = 14;
-/// Number of an attempt → its call, 16 bytes.
+/// Maps an attempt's sequence number to the client's 16-byte call ID.
 const ATTEMPT_NUMBERS: u8 = 15;
-/// → `MembershipRow`.
+/// Contains a single `MembershipRow`.
 const MEMBERSHIP: u8 = 16;
-/// What only front ends understand → `IdentityRow`.
+/// Maps an opaque record key to a `RecordRow`.
 const IDENTITIES: u8 = 48;
-/// → `IdentityRevisionRow`.
+/// Contains a single `RecordRevisionRow`.
 const IDENTITY_REVISION: u8 = 49;
-/// Queue id → `TagsRow`.
+/// Maps a queue ID to a `TagsRow`.
 const TAGS: u8 = 64;
 
-/// Separates texts of varying length; no account, region or queue name has it.
+/// Separator between variable-length strings in a key. This byte cannot occur in an account ID, a
+/// region or a queue name.
 const SEPARATOR: u8 = 0;
 
-/// Everything that the control group keeps, consensus' own rows included.
+/// Returns the key range of the metadata group, including the rows of the consensus layer.
 pub fn key_range() -> Range<Bytes> {
     let start = GroupId::META.0.to_be_bytes();
     let end = (GroupId::META.0 + 1).to_be_bytes();
@@ -85,7 +90,7 @@ pub(crate) fn queue(queue: QueueId) -> Vec<u8> {
     key(QUEUES, &[&queue.0.to_be_bytes()])
 }
 
-/// All queues above `after`.
+/// Returns the key range of all queues with an ID greater than `after`.
 pub(crate) fn queues_after(after: Option<QueueId>) -> Range<Vec<u8>> {
     let start = match after {
         Some(last) => queue(QueueId(last.0.saturating_add(1))),
@@ -94,7 +99,7 @@ pub(crate) fn queues_after(after: Option<QueueId>) -> Range<Vec<u8>> {
     start..key(QUEUES + 1, &[])
 }
 
-/// The part of a key that names a queue.
+/// Encodes the part of a key that identifies a queue by name.
 fn path(account: &AccountId, region: &Region, name: &str) -> Vec<u8> {
     let texts = [account.as_str(), region.as_str(), name];
     texts.join("\0").into_bytes()
@@ -112,11 +117,11 @@ pub(crate) fn name_of(queue: &QueueKey) -> Vec<u8> {
     key(NAMES, &[&path_of(queue)])
 }
 
-/// Names of an account in all regions above `after`.
+/// Returns the key range of an account's queue names in all regions that sort after `after`.
 pub(crate) fn names_above_region(account: &AccountId, after: Option<&Region>) -> Range<Vec<u8>> {
     let account = account.as_str();
     let start = match after {
-        // The first text that no region's queues have before their names.
+        // The byte 1 sorts just after the separator, so this key skips every name in the region.
         Some(after) => format!("{account}\0{}\u{1}", after.as_str()),
         None => format!("{account}\0"),
     };
@@ -124,14 +129,14 @@ pub(crate) fn names_above_region(account: &AccountId, after: Option<&Region>) ->
     key(NAMES, &[start.as_bytes()])..key(NAMES, &[end.as_bytes()])
 }
 
-/// The region of a queue, from its name's key.
+/// Extracts the region from the key of a name row.
 pub(crate) fn parse_region(row: &[u8]) -> Option<Region> {
     let path = row.get(5..)?;
     let region = path.split(|byte| *byte == SEPARATOR).nth(1)?;
     Region::parse(std::str::from_utf8(region).ok()?)
 }
 
-/// Names with `prefix`, above `after`.
+/// Returns the key range of the queue names that start with `prefix` and sort after `after`.
 pub(crate) fn names(
     account: &AccountId,
     region: &Region,
@@ -140,7 +145,8 @@ pub(crate) fn names(
 ) -> Range<Vec<u8>> {
     let first = key(NAMES, &[&path(account, region, prefix)]);
     let mut end = first.clone();
-    // No text in UTF-8 ends with 0xff, so this is the first key that has another prefix.
+    // UTF-8 never contains the byte 0xff, so the increment cannot overflow. The result is the first
+    // key past the prefix.
     *end.last_mut().expect("a key is never empty") += 1;
     let start = match after {
         Some(after) => {
@@ -153,7 +159,8 @@ pub(crate) fn names(
     start..end
 }
 
-/// Both are of one account and region.
+/// Returns the index key for a source queue and its dead-letter queue. Both queues must be in the
+/// same account and region.
 pub(crate) fn dead_letter_source(target: &QueueKey, source: &QueueKey) -> Vec<u8> {
     let parts: [&[u8]; 3] = [
         &path_of(target),
@@ -163,7 +170,7 @@ pub(crate) fn dead_letter_source(target: &QueueKey, source: &QueueKey) -> Vec<u8
     key(DEAD_LETTER_SOURCES, &parts)
 }
 
-/// The sources of a dead-letter queue whose names are above `after`.
+/// Returns the key range of the source queues of `target` whose names sort after `after`.
 pub(crate) fn dead_letter_sources(target: &QueueKey, after: Option<&QueueName>) -> Range<Vec<u8>> {
     let first = key(DEAD_LETTER_SOURCES, &[&path_of(target), &[SEPARATOR]]);
     let end = key(DEAD_LETTER_SOURCES, &[&path_of(target), &[SEPARATOR + 1]]);
@@ -182,7 +189,7 @@ pub(crate) fn identity(identity: &[u8]) -> Vec<u8> {
     key(IDENTITIES, &[identity])
 }
 
-/// What front ends call the row.
+/// Extracts the record key from the key of a record row.
 pub(crate) fn parse_identity(row: &[u8]) -> Option<&[u8]> {
     row.strip_prefix(&identity(&[])[..])
 }
@@ -223,7 +230,7 @@ pub(crate) fn active_moves() -> Range<Vec<u8>> {
     key(ACTIVE_MOVES, &[])..key(ACTIVE_MOVES + 1, &[])
 }
 
-/// The queue in a key of [`active_moves`].
+/// Extracts the queue ID from a key in the range of [`active_moves`].
 pub(crate) fn parse_active_move(row: &[u8]) -> Option<QueueId> {
     let queue = row.get(5..)?.try_into().ok()?;
     Some(QueueId(u64::from_be_bytes(queue)))
@@ -237,7 +244,7 @@ pub(crate) fn deleted_time(at: Timestamp, queue: &QueueKey) -> Vec<u8> {
     key(DELETED_TIMES, &[&at.0.to_be_bytes(), &path_of(queue)])
 }
 
-/// Deletions from `first` to `last`, both included.
+/// Returns the key range of the deletions from `first` to `last`, inclusive.
 pub(crate) fn deleted_times(first: Timestamp, last: Timestamp) -> Range<Vec<u8>> {
     let start = key(DELETED_TIMES, &[&first.0.to_be_bytes()]);
     let end = match last.0.checked_add(1) {
@@ -247,7 +254,8 @@ pub(crate) fn deleted_times(first: Timestamp, last: Timestamp) -> Range<Vec<u8>>
     start..end
 }
 
-/// The time in a key of [`deleted_times`] and the key of the row about the same name.
+/// Parses a key in the range of [`deleted_times`]. Returns the deletion time and the key of the
+/// corresponding `DeletedNameRow`.
 pub(crate) fn parse_deleted_time(row: &[u8]) -> Option<(Timestamp, Vec<u8>)> {
     let (time, path) = row.get(5..)?.split_first_chunk()?;
     let at = Timestamp(u64::from_be_bytes(*time));
@@ -258,7 +266,7 @@ pub(crate) fn work(queue: QueueId, kind: WorkKind) -> Vec<u8> {
     key(WORK, &[&queue.0.to_be_bytes(), &[kind.code()]])
 }
 
-/// Work of all queues above `after`.
+/// Returns the key range of all work items that sort after `after`.
 pub(crate) fn work_after(after: Option<(QueueId, WorkKind)>) -> Range<Vec<u8>> {
     let start = match after {
         Some((queue, kind)) => {

@@ -1,16 +1,20 @@
-//! The cluster's deterministic state machine: what the control group (group 0) replicates.
+//! The deterministic state machine of the metadata group (Raft group 0).
 //!
-//! Meta knows the cluster and its members, which queues there are and with which attributes, and what
-//! the shards still have to hear about them. [`Meta::apply`] runs the entries of the group's log;
-//! every node keeps a replica and answers lookups from it through the functions of [`read`], over
-//! any [`View`](squorum_store::View).
+//! The metadata includes the cluster's configuration and membership, the queues and their
+//! attributes, and the changes that shards have yet to apply. [`Meta::apply`] applies the entries
+//! of the group's log. Every node has a replica and serves lookups from it with the functions in
+//! [`read`], which work on any [`View`](squorum_store::View).
 //!
-//! Pure and synchronous: time, ids and randomness arrive in the entry. Every command is a file of
-//! its own under `command/`, with its typed form, its outcome and its effect. What shards must do
-//! is a [`WorkItem`]: the leader's controller proposes it to the shards and reports with
-//! [`WorkDone`](command::WorkDone), so a crash between the two costs nothing but a repetition.
+//! The state machine is pure and synchronous. Timestamps, IDs and random values are all supplied in
+//! the log entry. Each module under [`command`] defines a command's type, its outcome and how it is
+//! applied.
 //!
-//! [`plan`] holds the pure decisions about placement.
+//! A change that shards must apply is stored as a [`WorkItem`]. The controller on the leader
+//! proposes the item to the shards and then reports completion with
+//! [`WorkDone`](command::WorkDone). If the leader crashes between these two steps, the item is
+//! simply proposed again.
+//!
+//! The [`plan`] module contains pure functions that make placement decisions.
 
 mod apply;
 mod calls;

@@ -1,15 +1,17 @@
-//! Meta applies entries.
+//! Applies log entries to the metadata.
 //!
 //! Invariants:
-//! 1. The clock never goes back, and goes forward by at most [`LOG_CLOCK_STEP_MS_MAX`](squorum_types::LOG_CLOCK_STEP_MS_MAX) an entry, except
-//!    by a leader's first stamp and at the very first entry.
-//! 2. An entry is applied whole or not at all: an error leaves neither writes nor a changed `Meta`.
-//! 3. What is in memory equals the rows, so that a `Meta` opened over them goes on the same way.
-//! 4. Queue ids rise and are never used again.
-//! 5. A name leads to at most one queue, which is not dropping.
-//! 6. Every row of work waits for at least one shard, and its queue's row exists.
-//! 7. A call takes effect at most once while it is remembered, however often a node proposes it and
-//!    a client makes it.
+//!
+//! 1. The log clock never decreases. An entry advances it by at most
+//!    [`LOG_CLOCK_STEP_MS_MAX`](squorum_types::LOG_CLOCK_STEP_MS_MAX), except for the first entry
+//!    in the log and the first entry that a new leader stamps.
+//! 2. Entries are applied atomically. On error, nothing is written and `Meta` is unchanged.
+//! 3. The in-memory state always matches the stored rows, so a reopened `Meta` behaves identically.
+//! 4. Queue IDs increase and are never reused.
+//! 5. A name refers to at most one queue, and that queue has not been deleted.
+//! 6. Every work item has at least one pending shard, and the row of its queue exists.
+//! 7. While a call is retained, it takes effect at most once, regardless of retries by nodes or
+//!    clients.
 
 use squorum_proto::meta as proto;
 use squorum_store::{Overlay, Txn, View, chain_digest};
@@ -20,10 +22,10 @@ use crate::{
     Cluster, FEATURE_LEVEL, MetaApplyResult, MetaError, apply, calls, deleted_names, keys, rows,
 };
 
-/// The format of all rows; a program refuses to open a state that has another.
+/// Version of the row format. [`Meta::open`] fails if the stored version is different.
 const FORMAT: u32 = 1;
 
-/// The control group's state machine over the rows of its key range.
+/// The state machine of the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Meta {
     state: State,
@@ -32,7 +34,7 @@ pub struct Meta {
 }
 
 impl Meta {
-    /// Goes on where the rows of `view` stand; with none, before the first entry.
+    /// Loads the state from `view`. An empty view yields the initial state.
     pub fn open<V: View>(view: &V) -> Result<Meta, MetaError> {
         let state: Option<proto::StateRow> = rows::get(view, &keys::state())?;
         let state = state.unwrap_or(proto::StateRow {
@@ -73,8 +75,12 @@ impl Meta {
         })
     }
 
-    /// Applies one entry of the group's log. Fails on an entry that this program does not know, and
-    /// when the store fails: then nothing was written and the node must stop.
+    /// Applies one log entry.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this version does not support the entry or if the store returns an error. In both
+    /// cases nothing is written, and the node must stop.
     pub fn apply<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -86,7 +92,8 @@ impl Meta {
         if cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::MonotonicLogClock)) {
             state.wall_ahead_ms = entry.wall_ahead_ms;
         }
-        // Its own overlay: it digests the entry's writes and forgets them if the entry fails.
+        // Use a separate overlay to compute a digest of this entry's writes and to discard them on
+        // failure.
         let mut context = Context {
             txn: Overlay::new(&*txn),
             state,
@@ -112,7 +119,7 @@ impl Meta {
         Ok(applied)
     }
 
-    /// Writes what every entry writes.
+    /// Writes the state row and the digest row, and returns the new in-memory state.
     fn finish<V: View>(&self, context: &mut Context<'_, V>) -> Meta {
         let state = context.state;
         let row = proto::StateRow {
@@ -140,22 +147,23 @@ impl Meta {
         }
     }
 
-    /// Time by the log.
+    /// Returns the current value of the log clock.
     pub fn clock(&self) -> Timestamp {
         self.state.clock
     }
 
-    /// How far the members' wall clock is ahead of the log's time, as the last entry said.
+    /// Returns the offset of the members' wall clock from the log clock, as of the last entry.
     pub fn wall_ahead_ms(&self) -> i64 {
         self.state.wall_ahead_ms
     }
 
-    /// Chained over the writes of every entry: equal on all replicas at equal indexes.
+    /// Returns a running hash of the writes of all entries. All replicas have the same digest at
+    /// the same log index.
     pub fn digest(&self) -> u64 {
         self.digest
     }
 
-    /// `None` until the cluster is founded.
+    /// Returns the cluster's configuration, or `None` if the cluster has not been bootstrapped.
     pub fn cluster(&self) -> Option<&Cluster> {
         self.cluster.as_ref()
     }

@@ -1,4 +1,4 @@
-//! The members of the cluster.
+//! Cluster membership and the life cycle of a member.
 //!
 //! ```text
 //!  a waiting node ──admit──► admitted ──► joining ──► active ──remove──► leaving ──► removed
@@ -6,29 +6,33 @@
 //!                                            └─────────── the replaced member ─────────┘
 //! ```
 //!
-//! 1. A node is admitted once: an id that was removed never comes back.
-//! 2. An admitted node gets its record of the cluster from others, and has it once it is joining:
-//!    so a member that lost its record is told from one that never had it.
-//! 3. Somebody is always active.
+//! Invariants:
+//!
+//! 1. A node is admitted at most once. A removed node ID can never rejoin.
+//! 2. An admitted node fetches the cluster record from other members, and stores it before it
+//!    becomes `Joining`. This distinguishes a member that lost its record from a member that never
+//!    had one.
+//! 3. At least one member is always active.
 
 use std::collections::BTreeSet;
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_types::NodeId;
 
-/// More members cost every write and make no cluster safer.
+/// Maximum number of active members. More members would slow down every write without making the
+/// cluster safer.
 pub const ACTIVE_MAX: usize = 5;
-/// Ids that are remembered as removed.
+/// Maximum number of removed node IDs that are retained.
 const REMOVED_MAX: usize = 1_024;
 
-/// A node of the cluster.
+/// A member of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     pub node: NodeId,
-    /// `host:port`, where its peers reach it. Empty for a node that is alone and has no peers.
+    /// The member's peer address, as `host:port`. Empty for a standalone node.
     pub address: String,
     pub state: MemberState,
-    /// The member that leaves as this one becomes active.
+    /// The member that will be removed when this member becomes active.
     pub replaces: Option<NodeId>,
     /// The name that the member last reported. Empty if unknown, and below feature level 5.
     pub name: String,
@@ -36,24 +40,24 @@ pub struct Member {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MemberState {
-    /// Taken in, but it may not know yet.
+    /// The node has been admitted, but may not have learned of its admission yet.
     Admitted,
-    /// It knows, and is brought up to date.
+    /// The node has acknowledged its admission and is catching up.
     Joining,
-    /// A voter of every group.
+    /// The node is a voter in every Raft group.
     Active,
-    /// It is taken out of every group.
+    /// The node is being removed from all Raft groups.
     Leaving,
 }
 
-/// All members at one moment.
+/// One version of the cluster's membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterMembership {
-    /// Rises with every change; 0 before meta has one.
+    /// A counter that increases with every change. It is 0 until a membership has been stored.
     pub version: u64,
-    /// In the order of their ids.
+    /// The members, sorted by node ID.
     pub members: Vec<Member>,
-    /// Ids that are never members again, the oldest first.
+    /// The IDs of removed nodes, oldest first. These nodes cannot rejoin.
     pub removed: Vec<NodeId>,
 }
 
@@ -74,7 +78,8 @@ impl ClusterMembership {
         self.members.iter().find(|member| member.node == node)
     }
 
-    /// Those that count for a majority, in the order of their ids.
+    /// Returns the IDs of the active members in ascending order. Only active members count toward a
+    /// quorum.
     pub fn active(&self) -> impl Iterator<Item = NodeId> + '_ {
         let active = self.members.iter();
         let active = active.filter(|member| member.state == MemberState::Active);
@@ -85,7 +90,7 @@ impl ClusterMembership {
         self.active().collect()
     }
 
-    /// The member that is brought up to date to take the place of `node`.
+    /// Returns the member that is joining to replace `node`, if any.
     pub fn replacement_of(&self, node: NodeId) -> Option<&Member> {
         let mut members = self.members.iter();
         members.find(|member| member.replaces == Some(node))
@@ -104,7 +109,8 @@ impl ClusterMembership {
         self.members.sort_by_key(|member| member.node);
     }
 
-    /// Removes a node for ever. A member that was to replace it does not any more.
+    /// Removes a node permanently. If another member was going to replace the node, that member
+    /// becomes an ordinary addition.
     pub(crate) fn remove(&mut self, node: NodeId) {
         self.members.retain(|member| member.node != node);
         for member in &mut self.members {

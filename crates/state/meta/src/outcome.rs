@@ -7,27 +7,29 @@ use crate::command::{
 };
 use crate::{QueueKey, WorkKind};
 
-/// What an entry came to.
+/// The result of applying one log entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MetaApplyResult {
-    /// Of each command, in order.
+    /// The outcome of each command, in the order of the commands.
     pub outcomes: Vec<Outcome>,
-    /// Queues that were created, changed or deleted: caches read them again.
+    /// The queues that were created, changed or deleted. Cached copies must be reloaded.
     pub changed_queues: Vec<QueueChange>,
-    /// There is something new for the controller to do.
+    /// Whether a work item was added for the controller.
     pub new_work: bool,
-    /// There is something new for the mover to do.
+    /// Whether a message move task was started or cancelled.
     pub moves_changed: bool,
-    /// Members came, went or changed their state.
+    /// Whether the membership changed.
     pub members_changed: bool,
-    /// Users, roles, access keys or policies changed: caches read them again.
+    /// Whether any record changed. Cached users, roles, access keys and policies must then be
+    /// reloaded.
     pub identities_changed: bool,
-    /// Work that no shard waits for any more. Ends every wait for this queue and kind up to this
-    /// number.
+    /// The queue, kind and number of each finished work item. A finished item also completes all
+    /// lower-numbered items of the same queue and kind.
     pub ended_work: Vec<(QueueId, WorkKind, u64)>,
-    /// The cluster was founded, or its settings or feature level changed.
+    /// Whether the cluster was bootstrapped, or its settings or feature level changed.
     pub cluster_changed: bool,
-    /// More remains to be swept than one entry may: a tick goes on with it.
+    /// Whether expired rows remain because the entry reached its cleanup limit. A tick continues
+    /// the cleanup.
     pub background_work: bool,
 }
 
@@ -37,10 +39,11 @@ pub struct QueueChange {
     pub key: QueueKey,
 }
 
-/// What a command came to, the same on every replica.
+/// The result of one command. Every replica computes the same outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Ticks, changes of settings, reports of the mover and of who looks after members.
+    /// The outcome of commands that return no value, such as ticks, settings changes and progress
+    /// reports.
     Done,
     Rejected(MetaRejection),
     Bootstrap(BootstrapOutcome),
@@ -59,15 +62,15 @@ pub enum Outcome {
     Identities(IdentitiesOutcome),
 }
 
-/// Why a command had no effect through the fault of whoever proposed it.
+/// An error in the proposal itself. The rejected command has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MetaRejection {
-    #[error("cluster is not founded")]
+    #[error("the cluster has not been bootstrapped")]
     NotBootstrapped,
-    #[error("command is malformed: {0}")]
+    #[error("the command has an invalid {0}")]
     Malformed(&'static str),
     #[error("{attribute} applies to FIFO queues only")]
     FifoOnly { attribute: &'static str },
-    #[error("a later attempt of the call was made, and was refused")]
+    #[error("this attempt was superseded by a later attempt of the same request, which was rejected")]
     LateAttempt,
 }

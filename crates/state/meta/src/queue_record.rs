@@ -4,7 +4,7 @@ use squorum_types::{AccountId, QueueArn, QueueName, Region, Timestamp};
 
 use crate::RequestId;
 
-/// What a queue is found by.
+/// The account, region and name that together identify a queue.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QueueKey {
     pub account: AccountId,
@@ -42,18 +42,20 @@ impl QueueKey {
     }
 }
 
-/// A queue and what meta remembers about the calls that changed it.
+/// A stored queue, together with the IDs of the requests that last changed it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueRecord {
     pub info: QueueInfo,
-    /// Deleted, and not yet dropped by every shard. Its name no longer leads here.
+    /// Whether the queue has been deleted but not yet dropped by every shard. Such a queue can no
+    /// longer be found by name.
     pub dropping: bool,
-    /// Rises with every purge, 0 before the first.
+    /// Number of times the queue has been purged, which also identifies the latest purge.
     pub purge_id: u64,
     pub purged_at: Timestamp,
     pub(crate) created_by: RequestId,
-    /// The calls of the last change of attributes, and of the last purge.
+    /// The ID of the last request that changed the queue's attributes.
     pub(crate) set_by: Option<RequestId>,
+    /// The ID of the last request that purged the queue.
     pub(crate) purged_by: Option<RequestId>,
 }
 

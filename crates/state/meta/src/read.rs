@@ -1,5 +1,7 @@
-//! Lookups in a replica, over any view: a snapshot, or the live store, where a queue that is
-//! deleted meanwhile counts as not found.
+//! Read-only queries on a replica of the metadata.
+//!
+//! The functions accept either a snapshot or the live store. On the live store, a queue that is
+//! deleted during a query is treated as not found.
 
 use std::fmt;
 use std::ops::Range;
@@ -16,17 +18,17 @@ use crate::{
     Cluster, ClusterMembership, QueueKey, QueueRecord, RequestId, WorkItem, WorkKind, keys, rows,
 };
 
-/// `None` until the cluster is founded.
+/// Returns the cluster's configuration, or `None` if the cluster has not been bootstrapped.
 pub fn cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreError> {
     rows::get_cluster(view)
 }
 
-/// The members; none until the cluster is founded.
+/// Returns the cluster's membership, which is empty until the cluster has been bootstrapped.
 pub fn membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
     rows::get_membership(view)
 }
 
-/// The queue that the name leads to.
+/// Looks up a queue by name.
 pub fn find_queue<V: View>(
     view: &V,
     account: &AccountId,
@@ -39,7 +41,7 @@ pub fn find_queue<V: View>(
     }
 }
 
-/// Returns the queue that receives the dead letters of `source`, if it exists and allows them.
+/// Returns the dead-letter queue of `source`, if that queue exists and allows `source` to use it.
 pub fn dead_letter_queue<V: View>(
     view: &V,
     cluster: &Cluster,
@@ -50,7 +52,7 @@ pub fn dead_letter_queue<V: View>(
     Ok(target.filter(|it| !is_enforced || it.attributes.allows_redrive_from(&source.arn())))
 }
 
-/// Returns the queue that the redrive policy of `source` names.
+/// Returns the target queue of the redrive policy of `source`, if it exists.
 pub(crate) fn redrive_target<V: View>(
     view: &V,
     source: &QueueInfo,
@@ -63,7 +65,7 @@ pub(crate) fn redrive_target<V: View>(
     Ok(target.map(|record| record.info))
 }
 
-/// The regions in which the account has a queue of this name, the first `count_max` at most.
+/// Returns up to `count_max` regions in which the account has a queue called `name`.
 pub fn regions_of<V: View>(
     view: &V,
     account: &AccountId,
@@ -88,7 +90,7 @@ pub fn regions_of<V: View>(
     Ok(found)
 }
 
-/// Returns the regions in which an account has queues, at most `count_max`.
+/// Returns up to `count_max` regions in which the account has queues.
 pub fn queue_regions<V: View>(
     view: &V,
     account: &AccountId,
@@ -107,7 +109,8 @@ pub fn queue_regions<V: View>(
     Ok(found)
 }
 
-/// Counts an account's queues in one region, or in all, up to `count_max`.
+/// Counts an account's queues, stopping at `count_max`. If `region` is `None`, all regions are
+/// included.
 pub fn count_queues<V: View>(
     view: &V,
     account: &AccountId,
@@ -121,7 +124,7 @@ pub fn count_queues<V: View>(
     count(view, &range, count_max)
 }
 
-/// Counts the records in a range of keys, up to `count_max`.
+/// Counts the records in a key range, stopping at `count_max`.
 pub fn count_identities<V: View>(
     view: &V,
     range: Range<&[u8]>,
@@ -139,13 +142,14 @@ fn count<V: View>(view: &V, range: &Range<Vec<u8>>, count_max: usize) -> Result<
     Ok(count)
 }
 
-/// A queue by its id; one that is dropping too, until every shard has dropped it.
+/// Looks up a queue by ID. A deleted queue is still returned until every shard has dropped it.
 pub fn queue<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueRecord>, StoreError> {
     rows::get_queue(view, queue)
 }
 
-/// The queues of all accounts and regions in the order of their ids, above `after`; those that are
-/// dropping are left out. If there are fewer than `count_max`, they are the last ones.
+/// Returns up to `count_max` queues from all accounts and regions, in ID order, starting after
+/// `after`. Deleted queues are skipped. A result shorter than `count_max` means that there are no
+/// more queues.
 pub fn queues<V: View>(
     view: &V,
     after: Option<QueueId>,
@@ -170,8 +174,8 @@ fn live_queue<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueRecord>, 
     Ok(record.filter(|record| !record.dropping))
 }
 
-/// Queues whose names begin with `prefix`, in the order of names (bytes), above `after`; at most
-/// `count_max` and never more than [`LIST_QUEUES_MAX`].
+/// Lists the queues whose names start with `prefix`, in byte order of their names, starting after
+/// `after`. Returns at most `count_max` queues, capped at [`LIST_QUEUES_MAX`].
 pub fn list_queues<V: View>(
     view: &V,
     account: &AccountId,
@@ -184,8 +188,8 @@ pub fn list_queues<V: View>(
     list(view, range, count_max)
 }
 
-/// Queues whose dead letters go to the one of this name, in the order of names (bytes), above
-/// `after`; at most `count_max` and never more than [`LIST_QUEUES_MAX`].
+/// Lists the queues that use `target` as their dead-letter queue, in byte order of their names,
+/// starting after `after`. Returns at most `count_max` queues, capped at [`LIST_QUEUES_MAX`].
 pub fn list_dead_letter_sources<V: View>(
     view: &V,
     target: &QueueKey,
@@ -195,7 +199,7 @@ pub fn list_dead_letter_sources<V: View>(
     list(view, keys::dead_letter_sources(target, after), count_max)
 }
 
-/// The queues that a range's name rows lead to.
+/// Loads the queues that the name rows in `range` refer to.
 fn list<V: View>(
     view: &V,
     range: Range<Vec<u8>>,
@@ -204,7 +208,7 @@ fn list<V: View>(
     let count_max = count_max.min(LIST_QUEUES_MAX);
     let mut cursor = view.scan(&range.start..&range.end)?;
     let mut queues = Vec::new();
-    // Bounded by the rows of the cursor, which sees one state of the view.
+    // The loop terminates because the cursor reads a fixed version of the view.
     while cursor.advance()? {
         if queues.len() == count_max {
             return Ok(QueueList { queues, more: true });
@@ -221,7 +225,7 @@ fn list<V: View>(
     })
 }
 
-/// The tags of a queue that is not deleted; `None` if there is no such queue.
+/// Returns a queue's tags, or `None` if the queue does not exist or has been deleted.
 pub fn tags<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueTags>, StoreError> {
     match live_queue(view, queue)? {
         Some(_) => rows::get_tags(view, queue).map(Some),
@@ -229,13 +233,13 @@ pub fn tags<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueTags>, Stor
     }
 }
 
-/// A row that only front ends understand.
+/// A record in the generic record store. The state machine does not interpret its key or value.
 #[derive(Clone, PartialEq, Eq)]
 pub struct IdentityRow {
     pub key: Bytes,
-    /// Of the change that wrote it.
+    /// The revision of the change that last wrote the record.
     pub revision: u64,
-    /// May hold secrets.
+    /// The encoded record, which may contain secrets.
     pub value: Bytes,
 }
 
@@ -248,13 +252,13 @@ impl fmt::Debug for IdentityRow {
     }
 }
 
-/// Something about users, roles, access keys or policies: its revision and its value.
+/// Returns the revision and the value of the record with the given key.
 pub fn identity<V: View>(view: &V, key: &[u8]) -> Result<Option<(u64, Bytes)>, StoreError> {
     let row: Option<proto::IdentityRow> = rows::get(view, &keys::identity(key))?;
     Ok(row.map(|row| (row.revision, row.value)))
 }
 
-/// The same for every key of a range, in order, `count_max` at most.
+/// Returns up to `count_max` records in a key range, in key order.
 pub fn identities<V: View>(
     view: &V,
     range: Range<&[u8]>,
@@ -275,12 +279,12 @@ pub fn identities<V: View>(
     Ok(found)
 }
 
-/// The revision of the last change of any of them; 0 before the first.
+/// Returns the revision of the latest change to any record, or 0 if there has been no change.
 pub fn identity_revision<V: View>(view: &V) -> Result<u64, StoreError> {
     rows::get_identity_revision(view)
 }
 
-/// Work that is not done, in the order of queue and kind, above `after`.
+/// Returns up to `count_max` pending work items, sorted by queue and kind, starting after `after`.
 pub fn work<V: View>(
     view: &V,
     after: Option<(QueueId, WorkKind)>,
@@ -300,7 +304,7 @@ pub fn work<V: View>(
     Ok(items)
 }
 
-/// What shards still have to hear about one queue in this way, `None` if nothing.
+/// Returns the pending work item of the given kind for a queue, if any.
 pub fn work_of<V: View>(
     view: &V,
     queue: QueueId,
@@ -309,18 +313,18 @@ pub fn work_of<V: View>(
     rows::get_work(view, queue, kind)
 }
 
-/// Whether the attempts of a client's call are remembered.
+/// Returns `true` if any attempt of the same client call is stored.
 pub fn knows_attempts<V: View>(view: &V, attempt: Attempt) -> Result<bool, StoreError> {
     let row = view.get(&keys::attempt(RequestId(attempt.call)))?;
     Ok(row.is_some())
 }
 
-/// The last tasks that sent a dead-letter queue's messages on, the newest first.
+/// Returns the most recent message move tasks of a dead-letter queue, newest first.
 pub fn move_tasks<V: View>(view: &V, queue: QueueId) -> Result<Vec<MoveTask>, StoreError> {
     rows::get_move_tasks(view, queue)
 }
 
-/// Queues with an active task; at most `count_max`.
+/// Returns up to `count_max` queues that have an active message move task.
 pub fn active_moves<V: View>(view: &V, count_max: usize) -> Result<Vec<QueueId>, StoreError> {
     let range = keys::active_moves();
     let mut cursor = view.scan(&range.start..&range.end)?;

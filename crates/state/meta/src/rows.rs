@@ -1,4 +1,4 @@
-//! Reading and writing single rows.
+//! Typed accessors for individual rows.
 
 use prost::Message;
 use squorum_proto::{MalformedError, meta as proto};
@@ -11,7 +11,7 @@ use crate::command::encode_tags;
 use crate::{Cluster, ClusterMembership, QueueKey, QueueRecord, WorkItem, WorkKind, keys};
 
 pub(crate) fn corrupt(what: &str, error: impl std::fmt::Display) -> StoreError {
-    StoreError::Corruption(format!("{what} of meta: {error}"))
+    StoreError::Corruption(format!("invalid {what} in the metadata: {error}"))
 }
 
 fn malformed(what: &'static str) -> impl Fn(MalformedError) -> StoreError {
@@ -25,12 +25,12 @@ pub(crate) fn get_cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreErr
         .map_err(malformed("cluster row"))
 }
 
-/// Empty before the cluster is founded.
+/// Returns the membership, which is empty until the cluster has been bootstrapped.
 pub(crate) fn get_membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
     let row: Option<proto::MembershipRow> = get(view, &keys::membership())?;
     let membership = row.map(ClusterMembership::try_from).transpose();
     Ok(membership
-        .map_err(malformed("roster row"))?
+        .map_err(malformed("membership row"))?
         .unwrap_or_default())
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn get_name<V: View>(view: &V, key: &[u8]) -> Result<Option<QueueId>,
     Ok(row.map(|row| QueueId(row.queue)))
 }
 
-/// The queue that had a name last, and when it was deleted.
+/// The most recently deleted queue with a given name, and the time of its deletion.
 #[derive(Debug)]
 pub(crate) struct DeletedName {
     pub(crate) at: Timestamp,
@@ -112,13 +112,13 @@ pub(crate) fn put_work<T: Txn>(txn: &mut T, item: &WorkItem) {
     put(txn, keys::work(item.queue, item.kind), &row);
 }
 
-/// Of the last change of users, roles, access keys or policies; 0 before the first.
+/// Returns the revision of the latest change to any record, or 0 if there has been no change.
 pub(crate) fn get_identity_revision<V: View>(view: &V) -> Result<u64, StoreError> {
     let row: Option<proto::IdentityRevisionRow> = get(view, &keys::identity_revision())?;
     Ok(row.unwrap_or_default().revision)
 }
 
-/// The last tasks of a dead-letter queue, the newest first.
+/// Returns the most recent move tasks of a dead-letter queue, newest first.
 pub(crate) fn get_move_tasks<V: View>(
     view: &V,
     queue: QueueId,
@@ -130,7 +130,7 @@ pub(crate) fn get_move_tasks<V: View>(
     tasks.collect::<Result<_, _>>().map_err(malformed(WHAT))
 }
 
-/// Also notes whether one is active.
+/// Writes a queue's move tasks and updates the index of queues that have an active task.
 pub(crate) fn put_move_tasks<T: Txn>(txn: &mut T, queue: QueueId, tasks: &[MoveTask]) {
     let row = proto::MoveTasksRow {
         tasks: tasks.iter().map(Into::into).collect(),
@@ -154,7 +154,7 @@ pub(crate) fn get_tags<V: View>(view: &V, queue: QueueId) -> Result<QueueTags, S
     Ok(tags.map(|tag| (tag.key, tag.value)).collect())
 }
 
-/// A queue without tags has no row.
+/// Writes a queue's tags if they have changed. The row is deleted when the last tag is removed.
 pub(crate) fn change_tags<T: Txn>(
     txn: &mut T,
     queue: QueueId,

@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use squorum_types::{PartitionId, QueueId, ShardId};
 
-/// What shards have to hear about a queue.
+/// The kinds of queue changes that shards must apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum WorkKind {
     Configure,
@@ -13,7 +13,8 @@ pub enum WorkKind {
 impl WorkKind {
     pub const ALL: [WorkKind; 3] = [WorkKind::Configure, WorkKind::Purge, WorkKind::Drop];
 
-    /// Part of the persisted format: never change.
+    /// Returns the byte that represents this kind in keys. The values are part of the on-disk
+    /// format and must never change.
     pub(crate) const fn code(self) -> u8 {
         match self {
             WorkKind::Configure => 1,
@@ -27,25 +28,28 @@ impl WorkKind {
     }
 }
 
-/// Work that is not done: the controller proposes it to the pending shards and reports. A later
-/// item of the same queue and kind replaces an earlier one and covers it; a drop replaces all.
+/// A change to a queue that some shards have not applied yet.
+///
+/// The controller proposes the change to the pending shards and reports their progress. A newer
+/// item supersedes an older item of the same queue and kind, and a drop supersedes all other items
+/// of the queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkItem {
     pub queue: QueueId,
     pub kind: WorkKind,
-    /// The version to configure, the id of the purge; 0 of a drop.
+    /// The queue version for `Configure`, the purge ID for `Purge`, or 0 for `Drop`.
     pub number: u64,
-    /// Shards that have not reported, in order; never empty.
+    /// The shards that have not confirmed the change, in ascending order. Never empty.
     pub pending_shards: Vec<ShardId>,
 }
 
-/// The shards that hold partitions of a queue.
+/// Returns the shards that hold at least one partition of a queue.
 pub(crate) fn shards_of(
     queue: QueueId,
     partition_count: u16,
     shard_count: u16,
 ) -> BTreeSet<ShardId> {
-    // More partitions than shards walk the ring again.
+    // Partitions are assigned round-robin, so any beyond `shard_count` add no new shards.
     (0..partition_count.min(shard_count))
         .map(|index| PartitionId { queue, index }.shard(shard_count))
         .collect()

@@ -1,4 +1,4 @@
-//! What connections begin with where a PROXY header is demanded.
+//! Fuzzes the parser for PROXY protocol headers.
 
 #![no_main]
 

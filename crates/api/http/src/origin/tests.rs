@@ -38,7 +38,7 @@ fn addresses_are_believed_as_far_as_proxies_are_trusted() {
         ("10.0.0.1", &["198.51.100.7"], "198.51.100.7"),
         ("::ffff:10.0.0.1", &["198.51.100.7"], "198.51.100.7"),
         ("fd00::1", &["::ffff:198.51.100.7"], "198.51.100.7"),
-        // What the client wrote itself comes first.
+        // Entries that the client supplied come first in the list and are ignored.
         ("10.0.0.1", &["192.0.2.9, 198.51.100.7"], "198.51.100.7"),
         ("10.0.0.1", &["192.0.2.9", "198.51.100.7"], "198.51.100.7"),
         (
@@ -51,7 +51,7 @@ fn addresses_are_believed_as_far_as_proxies_are_trusted() {
             &["192.0.2.9, 198.51.100.7", "::ffff:10.0.0.2"],
             "198.51.100.7",
         ),
-        // Clients may be where the proxies are.
+        // A client can be in the same network as the proxies.
         ("10.0.0.1", &["10.0.0.3, 10.0.0.2"], "10.0.0.3"),
         ("10.0.0.1", &["198.51.100.7:1234"], "198.51.100.7"),
         ("10.0.0.1", &["[2001:db8::7]:1234"], "2001:db8::7"),
@@ -111,7 +111,7 @@ fn a_proxy_header_takes_the_place_of_the_socket() {
             Some("office"),
             false,
         ),
-        // The request is somebody's who could have written the header.
+        // The client is unknown and could have forged `X-Forwarded-For`.
         (
             ProxyHeader::Unknown,
             "10.0.0.1",

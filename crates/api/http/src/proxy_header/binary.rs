@@ -1,4 +1,5 @@
-//! Version 2: addresses in bytes, and fields of a type, a length and a value each.
+//! Parses version 2 of the PROXY protocol, which consists of binary addresses followed by
+//! type-length-value (TLV) fields.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -9,13 +10,16 @@ use super::{BYTES_MAX, Client, ProxyHeader, ProxyHeaderError};
 use crate::ingress::is_endpoint_name;
 
 pub(super) const SIGNATURE: &[u8; 12] = b"\r\n\r\n\0\r\nQUIT\n";
-/// The signature, the command, the kind of the addresses and the length of all that follows.
+/// Size of the fixed prefix, which contains the signature, the command, the address family and the
+/// length of the remainder.
 const START_BYTES: usize = 16;
 
-/// The field that says how the client reached the load balancer, and its bit for TLS.
+/// The type of the TLV that describes the client's TLS connection to the load balancer.
 const ENCRYPTION: u8 = 0x20;
+/// The flag in that TLV that is set if the client used TLS.
 const IS_ENCRYPTED: u8 = 0x01;
-/// The field of AWS's load balancers, and the first byte of its value if an endpoint's id follows.
+/// The TLV type that AWS load balancers use. The value contains a VPC endpoint ID if its first byte
+/// is `AWS_ENDPOINT`.
 const AWS: u8 = 0xEA;
 const AWS_ENDPOINT: u8 = 0x01;
 
@@ -61,7 +65,7 @@ fn client(address: IpAddr, fields: TypeLengthValues<'_>) -> Option<ProxyHeader> 
         let field = field.ok()?;
         match (field.kind, &*field.value) {
             (ENCRYPTION, [flags, ..]) => client.is_encrypted = flags & IS_ENCRYPTED != 0,
-            // Without an id the client came through no endpoint.
+            // An empty ID means that the client did not connect through an endpoint.
             (AWS, [AWS_ENDPOINT, id @ ..]) if !id.is_empty() => {
                 let id = str::from_utf8(id).ok().filter(|id| is_endpoint_name(id))?;
                 if client.endpoint.replace(Arc::from(id)).is_some() {

@@ -1,5 +1,7 @@
-//! The PROXY protocol: what a load balancer sends ahead of a client's own bytes, to say whose they are.
-//! Its specification is `doc/proxy-protocol.txt` of HAProxy.
+//! The PROXY protocol, with which a load balancer identifies the original client at the start of a
+//! connection.
+//!
+//! The protocol is specified in `doc/proxy-protocol.txt` in the HAProxy distribution.
 
 mod binary;
 mod receive;
@@ -13,30 +15,30 @@ use std::sync::Arc;
 
 pub(crate) use self::receive::receive;
 
-/// The longest header that is taken, whatever it holds beside addresses.
+/// Maximum size of a header, including any optional fields.
 const BYTES_MAX: usize = 4096;
 
-/// What a header says about its connection.
+/// A parsed PROXY protocol header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ProxyHeader {
-    /// The load balancer speaks for itself, for example to see whether this side lives.
+    /// The load balancer opened the connection on its own behalf, for example for a health check.
     Local,
-    /// The load balancer does not know whose connection it is.
+    /// The load balancer could not identify the client.
     Unknown,
     Client(Client),
 }
 
-/// Whose connection it is.
+/// The original client of a proxied connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Client {
     pub(crate) address: IpAddr,
-    /// The id of the endpoint that the client came through.
+    /// The ID of the endpoint through which the client connected.
     pub(crate) endpoint: Option<Arc<str>>,
     /// Whether the client's connection to the load balancer is encrypted.
     pub(crate) is_encrypted: bool,
 }
 
-/// Why there is no header to go by.
+/// An error that occurred while receiving a PROXY protocol header.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ProxyHeaderError {
     #[error("only trusted proxies may connect to this listener")]
@@ -47,13 +49,14 @@ pub(crate) enum ProxyHeaderError {
     TooLong,
     #[error("the PROXY header is malformed")]
     Malformed,
-    #[error("the PROXY header did not arrive in time")]
+    #[error("timed out waiting for the PROXY header")]
     Late,
-    #[error("the connection ended within the PROXY header")]
+    #[error("the connection was closed before the PROXY header was complete")]
     Ended(#[from] io::Error),
 }
 
-/// The header that `bytes` begin with and its length; `None` while some of it is missing.
+/// Parses the header at the start of `bytes`. Returns the header and its length, or `None` if more
+/// bytes are needed.
 pub(crate) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHeaderError> {
     let may_begin_with = |start: &[u8]| bytes.iter().zip(start).all(|(byte, other)| byte == other);
     if may_begin_with(binary::SIGNATURE) {

@@ -7,7 +7,8 @@ use tokio::time::timeout;
 
 use super::{BYTES_MAX, ProxyHeader, ProxyHeaderError, read};
 
-/// Takes the header from a new connection, and not a byte more: what follows is the client's.
+/// Reads the PROXY header from a new connection. Any bytes after the header belong to the client
+/// and are left in the socket.
 pub(crate) async fn receive(
     stream: &mut TcpStream,
     at_most: Duration,
@@ -20,7 +21,7 @@ async fn receive_whole(stream: &mut TcpStream) -> Result<ProxyHeader, ProxyHeade
     let mut buffer = vec![0; BYTES_MAX];
     let mut taken_bytes = 0;
     loop {
-        // What was looked at is taken below, so the next look waits for more.
+        // The peeked bytes are consumed below, so the next peek waits for new data.
         let seen_bytes = stream.peek(&mut buffer[taken_bytes..]).await?;
         if seen_bytes == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());

@@ -27,7 +27,7 @@ fn client(address: SocketAddr) -> Client {
     }
 }
 
-/// Two addresses of one kind, as a connection has.
+/// Generates a source and a destination address of the same family.
 fn ends() -> impl Strategy<Value = (SocketAddr, SocketAddr)> {
     prop_oneof![
         any::<([u8; 4], u16, [u8; 4], u16)>()

@@ -1,4 +1,4 @@
-//! Version 1: a line of text.
+//! Parses version 1 of the PROXY protocol, which consists of a single line of text.
 
 use std::net::IpAddr;
 
@@ -7,7 +7,7 @@ use ppp::v1::{Addresses, Header};
 use super::{Client, ProxyHeader, ProxyHeaderError};
 
 pub(super) const SIGNATURE: &[u8] = b"PROXY ";
-/// The longest line that the specification allows, with its end.
+/// Maximum line length that the specification allows, including the final CRLF.
 const LINE_BYTES_MAX: usize = 107;
 
 pub(super) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHeaderError> {

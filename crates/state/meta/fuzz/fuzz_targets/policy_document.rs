@@ -1,4 +1,4 @@
-//! Texts of policies, whose statements are added and removed.
+//! Fuzzes adding a statement to a policy document and removing it again.
 
 #![no_main]
 

@@ -1,16 +1,20 @@
-//! Calls that clients make again because they got no answer: through any node, with the same id and
-//! a higher number. Since feature level 2.
+//! Detects retries by clients. Requires feature level 2.
 //!
-//! 1. An attempt after one that did something has its outcome, and no effect of its own.
-//! 2. An attempt that comes after a higher one does nothing: it was stuck on its way, and its
-//!    client has gone on since.
-//! 3. A first attempt after another first one is a new call: there are clients that use an id
-//!    again.
+//! A client that receives no response retries its call, possibly through a different node. Every
+//! attempt carries the same call ID and an increasing attempt number. Three rules apply:
 //!
-//! Attempts are numbered over all calls, and the lowest numbers are forgotten first. The row of a
-//! call is that of its last attempt; the numbers of the ones before lead to nothing any more.
+//! 1. If an earlier attempt took effect, a retry returns the same outcome and changes nothing.
+//! 2. An attempt that arrives after a higher-numbered attempt changes nothing. Such an attempt was
+//!    delayed in transit, and the client is no longer waiting for it.
+//! 3. If two attempts in a row both have number 1, the second starts a new call, because some
+//!    clients reuse call IDs.
 //!
-//! Invariant: each number from `State::first_attempt` up to `State::next_attempt` has a row.
+//! Each stored attempt also gets a sequence number that is unique across all calls, and attempts
+//! expire in that order. A call's row describes only its latest attempt, so the sequence numbers of
+//! its earlier attempts become stale.
+//!
+//! Invariant: there is a row for every sequence number in
+//! `State::first_attempt..State::next_attempt`.
 
 use bytes::Bytes;
 use squorum_proto::meta as proto;
@@ -23,21 +27,25 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
-/// How long a call is remembered after its last attempt, by the log's time, unless too many come
-/// after it. SDKs give up within a minute or two.
+/// Time for which a client's call is retained after its latest attempt, measured by the log clock.
+/// The call is evicted earlier if [`ATTEMPTS_MAX`] is reached. SDKs stop retrying within a minute
+/// or two.
 pub const ATTEMPT_MEMORY_MS: u64 = 5 * 60 * 1000;
 
-/// Attempts that are remembered at most: over 200 a second for as long as one is. Only a hash of an
-/// id is kept, and the longest outcome has a queue's ARN, so that all attempts take 25 MB at the
-/// worst, none of it in memory.
+/// Maximum number of retained attempts, which is enough for over 200 attempts per second throughout
+/// the retention period.
+///
+/// Call IDs are stored as hashes, and the largest outcome contains one queue ARN. The rows
+/// therefore use at most 25 MB of disk, and they are not held in memory.
 pub const ATTEMPTS_MAX: u64 = 65_536;
 
-/// Attempts that one entry forgets at most, beyond those that it brings.
+/// Maximum number of expired attempts that one entry deletes. Attempts that are evicted to stay
+/// within [`ATTEMPTS_MAX`] are not counted.
 const SWEEP_ATTEMPTS_PER_ENTRY: usize = 64;
 
 const WHAT: &str = "attempt row";
 
-/// The outcome of an attempt whose command need not run; `None` if the command has to run.
+/// Returns the outcome of a repeated or late attempt, or `None` if the command must be executed.
 pub(super) fn outcome_of<V: View>(
     context: &Context<'_, V>,
     attempt: Attempt,
@@ -56,7 +64,7 @@ pub(super) fn outcome_of<V: View>(
     }
 }
 
-/// Keeps what an attempt came to, unless there was a higher one.
+/// Stores the outcome of an attempt, unless a higher-numbered attempt is already stored.
 pub(super) fn keep<V: View>(
     context: &mut Context<'_, V>,
     attempt: Attempt,
@@ -85,14 +93,15 @@ pub(super) fn keep<V: View>(
     Ok(())
 }
 
-/// `None` for what did nothing.
+/// Encodes an outcome for storage. Returns `None` if the command had no effect.
 fn encode_outcome(outcome: &Outcome) -> Option<Kept> {
     match outcome {
-        // The client has its queue, whichever call created it.
+        // The client's request succeeded, even though a different call created the queue.
         Outcome::CreateQueue(CreateQueueOutcome::Exists(record)) => {
             Some(Kept::Created(record.info.id.0))
         }
-        // A later attempt does not find the queue, but has to wait for its end.
+        // A retry cannot look up the deleted queue by name, so it needs the ID to wait for the
+        // deletion to finish.
         Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
             Some(Kept::DroppingQueue(queue.0))
         }
@@ -100,7 +109,7 @@ fn encode_outcome(outcome: &Outcome) -> Option<Kept> {
     }
 }
 
-/// Forgets some of the attempts whose time is over.
+/// Deletes a bounded number of expired attempts.
 pub(super) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     let mut forgotten = 0;
     while context.state.first_attempt < context.state.next_attempt {
@@ -132,8 +141,8 @@ fn forget_oldest<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError
     Ok(())
 }
 
-/// The call of the oldest remembered attempt, and its row, unless a later attempt has replaced the
-/// row. Some attempt has to be remembered.
+/// Returns the call ID and the row of the oldest retained attempt. The row is `None` if a later
+/// attempt has replaced it. At least one attempt must be stored.
 fn oldest<V: View>(
     context: &Context<'_, V>,
 ) -> Result<(RequestId, Option<proto::AttemptRow>), StoreError> {

@@ -1,4 +1,4 @@
-//! Outcomes as they are kept.
+//! Converts outcomes to and from their stored form.
 
 use squorum_proto::meta::call_row::Outcome as Kept;
 use squorum_proto::{MalformedError, meta as proto};
@@ -12,7 +12,7 @@ use crate::command::{
 };
 use crate::{FeatureLevel, Outcome};
 
-/// `None` for what did nothing.
+/// Encodes an outcome for storage. Returns `None` if the command had no effect.
 pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
     let unit = proto::Unit {};
     Some(match outcome {
@@ -39,7 +39,8 @@ pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
         Outcome::Identities(IdentitiesOutcome::Changed { revision }) => {
             Kept::IdentitiesChanged(*revision)
         }
-        // `Bootstrap` names its cluster and `WorkDone` its work, so a repetition changes nothing.
+        // `Bootstrap` and `WorkDone` are idempotent, because they identify the cluster or the work
+        // item that they apply to.
         Outcome::Rejected(_)
         | Outcome::RaiseFeatureLevel(_)
         | Outcome::CreateQueue(_)
@@ -58,7 +59,8 @@ pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
     })
 }
 
-/// Decodes every outcome but those that need the command, too: queues that were created or deleted.
+/// Decodes a stored outcome. Fails for `Created` and `Dropping`, which can only be reconstructed
+/// with the help of the command.
 pub(super) fn decode(kept: Kept) -> Result<Outcome, MalformedError> {
     let task = |task: proto::MoveTask| MoveTask::try_from(&task).map(Box::new);
     Ok(match kept {

@@ -1,14 +1,17 @@
-//! What calls came to: a command that is proposed again has the first one's outcome, and no second
-//! effect, whatever other calls did in between.
+//! Deduplicates repeated proposals.
 //!
-//! Whoever proposes a command does not always hear what became of it, and then proposes it again
-//! under the id of its call. The outcome of a command that did something is kept under that id. One
-//! that did nothing may as well run anew: nobody can tell it from a call that came later.
+//! A node does not always learn the outcome of a command that it proposed. In that case it proposes
+//! the command again with the same call ID. If the first proposal took effect, its outcome was
+//! stored under that ID. The repeated proposal then returns the stored outcome and changes nothing,
+//! regardless of any commands that were applied in between.
 //!
-//! Clients repeat their calls, too, when they get no answer: [`attempts`].
+//! The outcome of a command that had no effect is not stored. Executing such a command again is
+//! safe, because the result is the same as if the call had arrived later.
 //!
-//! Invariant: each number from `State::first_call` up to `State::next_call` has a row that names a
-//! call, and that call has its row.
+//! Retries by clients are handled separately, in [`attempts`].
+//!
+//! Invariant: every sequence number in `State::first_call..State::next_call` has a row that
+//! contains a call ID, and that call ID has a row with the outcome.
 
 mod attempts;
 mod kept;
@@ -26,23 +29,29 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
-/// How long a call is remembered at least, by the log's time, unless too many come after it. A node
-/// proposes a call again for 5 s. What comes later than that has hung in a connection, or in a
-/// process that stood still; both end within seconds as well, and the rest is room for clocks that
-/// are set right meanwhile.
+/// Time for which the outcome of a call is retained, measured by the log clock. The outcome is
+/// evicted earlier if [`CALLS_MAX`] is reached.
+///
+/// A node retries a proposal for 5 s. A duplicate can arrive later than that if a connection or a
+/// process stalls, but such stalls also last only seconds. The remaining time is a margin for clock
+/// adjustments.
 pub const CALL_MEMORY_MS: u64 = 60_000;
 
-/// Calls that are remembered at most: over 3,000 a second for as long as a node proposes one again,
-/// more than meta takes, since every call is an entry of its own and most have shards to tell. At
-/// some hundred bytes of rows a call that is a few megabytes, and none of it is held in memory.
+/// Maximum number of retained calls.
+///
+/// This limit covers over 3,000 calls per second during the period in which a node retries a
+/// proposal. The metadata group cannot reach that rate, because every call needs its own entry and
+/// most calls must also update shards. At a few hundred bytes per call, the rows use a few
+/// megabytes of disk, and they are not held in memory.
 pub const CALLS_MAX: u64 = 16_384;
 
-/// Calls that one entry forgets at most, beyond those that it brings.
+/// Maximum number of expired calls that one entry deletes. Calls that are evicted to stay within
+/// [`CALLS_MAX`] are not counted.
 const SWEEP_CALLS_PER_ENTRY: usize = 64;
 
 const WHAT: &str = "call row";
 
-/// What an earlier command of the call came to, if it did something.
+/// Returns the stored outcome of `call`, if an earlier proposal of the call took effect.
 fn outcome_of<V: View>(
     context: &Context<'_, V>,
     call: RequestId,
@@ -52,7 +61,7 @@ fn outcome_of<V: View>(
     row.map(|row| told_again(context, row, command)).transpose()
 }
 
-/// A kept outcome, for a later command of the same call.
+/// Reconstructs the outcome of a repeated command from the stored row.
 fn told_again<V: View>(
     context: &Context<'_, V>,
     row: proto::CallRow,
@@ -69,7 +78,8 @@ fn told_again<V: View>(
         (Kept::Dropping(_), Command::DeleteQueue(delete)) => {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(delete.queue))
         }
-        // Ids are random: only a broken node uses one twice.
+        // Call IDs are random, so only a faulty node would use the same ID for two different
+        // commands.
         (Kept::Created(_) | Kept::Dropping(_), _) => {
             Outcome::Rejected(MetaRejection::Malformed("call id"))
         }
@@ -77,7 +87,7 @@ fn told_again<V: View>(
     })
 }
 
-/// Keeps what a command came to, if it did something.
+/// Stores the outcome of a command, unless the command had no effect.
 fn keep<V: View>(
     context: &mut Context<'_, V>,
     call: RequestId,
@@ -101,8 +111,7 @@ fn keep<V: View>(
     Ok(())
 }
 
-/// Forgets some of the calls and attempts whose time is over: `background_work` says that more are
-/// left.
+/// Deletes a bounded number of expired calls and attempts. Sets `background_work` if more remain.
 pub(crate) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     sweep_calls(context)?;
     attempts::sweep(context)
@@ -125,9 +134,9 @@ fn sweep_calls<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> 
     Ok(())
 }
 
-/// The oldest remembered call, and when it came. Some call has to be remembered.
+/// Returns the ID and the time of the oldest retained call. At least one call must be stored.
 fn oldest<V: View>(context: &Context<'_, V>) -> Result<(RequestId, Timestamp), StoreError> {
-    let missing = || rows::corrupt(WHAT, "it is missing");
+    let missing = || rows::corrupt(WHAT, "the row is missing");
     let number = keys::call_number(context.state.first_call);
     let id: Option<Bytes> = context.txn.get(&number)?;
     let call = RequestId::decode(&id.ok_or_else(missing)?);

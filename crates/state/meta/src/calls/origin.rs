@@ -7,16 +7,16 @@ use crate::command::{Command, RequestId, attempt};
 use crate::context::Context;
 use crate::{MetaError, MetaRejection, Outcome};
 
-/// What a command is proposed for, if it says so.
+/// The optional IDs by which a repeated command is recognized.
 pub(crate) struct Origin {
-    /// A node's call: the node proposes the command until the outcome is known.
+    /// The ID that the proposing node reuses each time it retries the proposal.
     call: Option<RequestId>,
-    /// An attempt of a client's call.
+    /// The call ID and attempt number that the client supplied.
     attempt: Option<Attempt>,
 }
 
 impl Origin {
-    /// At feature level 1 nobody knows attempts.
+    /// Reads the IDs from a command. The client's attempt is ignored at feature level 1.
     pub(crate) fn decode<V>(
         context: &Context<'_, V>,
         command: &proto::Command,
@@ -31,7 +31,7 @@ impl Origin {
         })
     }
 
-    /// Runs the command, or answers what it came to before.
+    /// Executes the command, or returns its stored outcome if it is a duplicate.
     pub(crate) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,
@@ -64,8 +64,10 @@ impl Origin {
     }
 }
 
-/// The outcome of a late attempt: the refusal that its command gets now. The later attempt got the
-/// same one, unless other calls have changed something since.
+/// Returns the outcome to report for a late attempt, given the outcome of a dry run of its command.
+///
+/// If the dry run failed, its error is reported. The higher-numbered attempt received the same
+/// error, unless other calls have changed the state since then.
 fn refusal_now(outcome: Outcome) -> Outcome {
     match kept::encode(&outcome) {
         None => outcome,

@@ -5,33 +5,35 @@ use squorum_types::{Feature, NodeId};
 use crate::context::Context;
 use crate::membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 
-/// Takes a node in, alone or in the place of another.
+/// Admits a node to the cluster, either as an additional member or as a replacement for an existing
+/// member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdmitNode {
     pub node: NodeId,
     pub address: String,
     pub replaces: Option<NodeId>,
-    /// The feature level of the node's program, at most the cluster's: while that is 1, entries
-    /// leave it out.
+    /// The highest feature level that the node supports, capped at the cluster's level. The field
+    /// is omitted from log entries when the level is 1.
     pub feature_level: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AdmitRejection {
-    #[error("node {0} was a member before and is never one again: empty its data directory")]
+    #[error("node {0} was removed from the cluster and cannot rejoin; empty its data directory to \
+         join as a new node")]
     WasRemoved(NodeId),
-    #[error("node {0} is no member")]
+    #[error("node {0} is not a member of the cluster")]
     NoSuchMember(NodeId),
     #[error("node {0} is leaving the cluster")]
     IsLeaving(NodeId),
-    /// Somebody else is to take its place.
-    #[error("node {0} is being replaced already; remove its replacement first")]
+    /// The member to be replaced already has a replacement, whose ID is given.
+    #[error("the member is already being replaced by node {0}; remove that node first")]
     BeingReplaced(NodeId),
-    #[error("a cluster has at most {ACTIVE_MAX} members")]
+    #[error("a cluster can have at most {ACTIVE_MAX} members")]
     TooMany,
     #[error(
-        "node {node} runs an older version, without feature level {needed}, which the cluster uses: \
-         start it with the version of the others"
+        "node {node} runs an older version that does not support the cluster's feature \
+         level {needed}; start it with the same version as the other members"
     )]
     IsOlder { node: NodeId, needed: u32 },
 }
@@ -62,7 +64,8 @@ impl From<&proto::AdmitNode> for AdmitNode {
     }
 }
 
-/// Whom the new node is to replace in the end.
+/// Handles a request to replace `old`, and returns the active member that the new node will
+/// replace, if any.
 fn replace(
     membership: &mut ClusterMembership,
     old: NodeId,
@@ -77,7 +80,8 @@ fn replace(
         MemberState::Leaving => return Err(AdmitRejection::IsLeaving(old)),
         MemberState::Admitted | MemberState::Joining => {}
     }
-    // The old node is not active yet: the new one replaces whomever the old one was to replace.
+    // The old node has not finished joining, so the new node inherits the member that the old node
+    // was going to replace.
     member.state = MemberState::Leaving;
     Ok(member.replaces.take())
 }
@@ -94,7 +98,7 @@ fn check_room(membership: &ClusterMembership) -> Result<(), AdmitRejection> {
 }
 
 impl AdmitNode {
-    /// A repeated command has the outcome of the first one.
+    /// Applies the command. Admitting the same node again succeeds and changes nothing.
     pub(super) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,
@@ -114,13 +118,14 @@ impl AdmitNode {
         Ok(result)
     }
 
-    /// A refusal changes nothing.
+    /// Adds the node to `membership`, which is left unchanged on error.
     pub(crate) fn change(self, membership: &mut ClusterMembership) -> Result<(), AdmitRejection> {
         if membership.is_removed(self.node) {
             return Err(AdmitRejection::WasRemoved(self.node));
         }
         if let Some(member) = membership.member(self.node) {
-            // A repetition: a node that waits is no member, and its id is its own.
+            // Node IDs are unique and only non-members request admission, so this command must be a
+            // retry.
             return match member.state {
                 MemberState::Leaving => Err(AdmitRejection::IsLeaving(self.node)),
                 _ => Ok(()),

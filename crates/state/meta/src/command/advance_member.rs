@@ -5,11 +5,12 @@ use squorum_types::NodeId;
 use crate::context::Context;
 use crate::membership::{self, ClusterMembership, MemberState};
 
-/// A member has reached the end of the state that it is in.
+/// Moves a joining or leaving member to its next state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AdvanceMember {
     pub node: NodeId,
-    /// Nothing happens if the member is in another state, so a repetition does no harm.
+    /// The expected current state. The command is ignored if the member is in a different state,
+    /// which makes it safe to retry.
     pub from: MemberState,
 }
 
@@ -38,7 +39,7 @@ impl AdvanceMember {
         Ok(())
     }
 
-    /// False if it changes nothing.
+    /// Advances the member, and returns `true` if `membership` changed.
     pub(crate) fn change(self, membership: &mut ClusterMembership) -> bool {
         let member = membership.member_mut(self.node);
         let Some(member) = member.filter(|member| member.state == self.from) else {

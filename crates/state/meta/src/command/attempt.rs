@@ -1,4 +1,4 @@
-//! Which attempt of a client's call a command is, on the wire.
+//! Protobuf encoding of a client's call ID and attempt number.
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_types::Attempt;

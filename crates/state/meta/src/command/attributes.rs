@@ -1,11 +1,12 @@
-//! AWS's names of attributes, in the order of its CreateQueue reference.
+//! Compares queue attributes. Attributes are reported by their AWS names and checked in the order
+//! of the AWS reference for CreateQueue.
 
 use squorum_types::{
     AttributeChanges, FifoAttributes, QueueArn, QueueAttributes, RedriveAllowPolicy,
     RedrivePermission, RedrivePolicy,
 };
 
-/// The first given attribute whose current value is another.
+/// Returns the name of the first attribute in `given` that differs from its current value.
 pub(super) fn first_difference(
     given: &AttributeChanges,
     current: &QueueAttributes,
@@ -18,7 +19,8 @@ fn first_common_difference(
     given: &AttributeChanges,
     current: &QueueAttributes,
 ) -> Option<&'static str> {
-    // Names every field, so that a new attribute cannot be forgotten here.
+    // The pattern lists every field so that adding an attribute causes a compile error until it is
+    // handled.
     let AttributeChanges {
         delay_seconds: delay,
         maximum_message_bytes: bytes,
@@ -55,7 +57,8 @@ fn first_common_difference(
             visibility,
             &current.visibility_timeout_seconds,
         ),
-        // Policies are compared by what they say, not by their text.
+        // Redrive policies are compared by their parsed values, because equivalent JSON can be
+        // formatted differently.
         differs(
             "RedrivePolicy",
             &redrive.as_ref().map(|policy| policy.as_ref().map(target)),
@@ -85,7 +88,7 @@ fn target(policy: &RedrivePolicy) -> (&QueueArn, u32) {
     (&policy.target, policy.receives_max)
 }
 
-/// Without a policy all are allowed.
+/// Returns the effective redrive permission. A queue without a policy allows all source queues.
 fn permission(policy: &Option<RedriveAllowPolicy>) -> &RedrivePermission {
     let policy = policy.as_ref();
     policy.map_or(&RedrivePermission::AllowAll, |policy| &policy.permission)
@@ -128,7 +131,7 @@ const CONTENT_BASED_DEDUPLICATION: &str = "ContentBasedDeduplication";
 const DEDUPLICATION_SCOPE: &str = "DeduplicationScope";
 const FIFO_THROUGHPUT_LIMIT: &str = "FifoThroughputLimit";
 
-/// The first given attribute that only a FIFO queue has.
+/// Returns the name of the first attribute in `given` that is valid only for FIFO queues.
 pub(super) fn first_fifo_only(given: &AttributeChanges) -> Option<&'static str> {
     if given.content_based_deduplication.is_some() {
         Some(CONTENT_BASED_DEDUPLICATION)

@@ -10,28 +10,30 @@ use crate::{
     MetaError, cluster, keys, rows,
 };
 
-/// Founds the cluster, once.
+/// Initializes the cluster. Repeating the command does not initialize the cluster again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bootstrap {
     pub cluster_id: ClusterId,
-    /// At least 1.
+    /// Number of shards, which must be at least 1.
     pub shard_count: u16,
     pub receipt_handle_key: ReceiptHandleKey,
-    /// The founding node.
+    /// The node that bootstraps the cluster.
     pub node: NodeId,
     pub settings: ClusterSettings,
     pub feature_level: FeatureLevel,
-    /// The founding nodes, in the order of their ids.
+    /// The initial members, sorted by node ID.
     pub members: Vec<Member>,
-    /// Who may use the cluster from its first request on; `None`: anybody.
+    /// Initial records, such as root access keys, that restrict access from the first request
+    /// onward. If `None`, the cluster starts with authentication disabled.
     pub identities: Option<Box<ChangeIdentities>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapOutcome {
-    /// By this command, or before under the same id and then with the values of that time.
+    /// The cluster was bootstrapped by this command or by an earlier command with the same cluster
+    /// ID. In the second case, the existing values are returned.
     Bootstrapped(Box<Cluster>),
-    /// Nothing happened: there is a cluster already.
+    /// A cluster with a different ID already exists, so nothing was changed.
     OtherCluster(ClusterId),
 }
 
@@ -75,7 +77,7 @@ impl Bootstrap {
                 return Ok(BootstrapOutcome::OtherCluster(cluster.id));
             }
             let bootstrapped = BootstrapOutcome::Bootstrapped(Box::new(cluster.clone()));
-            // Clusters were founded before members were kept.
+            // Clusters that were bootstrapped by early versions have no membership row yet.
             if context.membership()?.members.is_empty() {
                 put_initial_members(context, self.members);
             }

@@ -1,4 +1,7 @@
-//! Users, roles, access keys and policies: rows that only front ends understand.
+//! Writes to the generic record store.
+//!
+//! Records are key-value pairs that describe users, roles, access keys, policies and topics. The
+//! state machine stores them without interpreting their contents.
 
 use std::fmt;
 
@@ -10,16 +13,19 @@ use squorum_types::Feature;
 use crate::context::Context;
 use crate::{Cluster, keys, rows};
 
-/// Rows that one change names, at most.
+/// Maximum number of items in each of the three lists of a [`ChangeRecords`] command.
 pub const IDENTITY_ROWS_MAX: usize = 64;
-/// Bytes of a row's key and of its value, at most.
+/// Maximum size of a record's key, in bytes.
 pub const IDENTITY_KEY_BYTES_MAX: usize = 512;
+/// Maximum size of a record's value, in bytes.
 pub const IDENTITY_VALUE_BYTES_MAX: usize = 256 * 1024;
 
-/// Changes rows together: all of them, or none if one has another revision than was expected.
+/// Writes and deletes records atomically. Nothing is changed unless every record in `expected` has
+/// the expected revision.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct ChangeIdentities {
-    /// Keys of rows with the revisions that they must have; 0: there must be no such row.
+    /// Record keys and the revisions that the records must have. Revision 0 requires that the
+    /// record does not exist.
     pub expected: Vec<(Bytes, u64)>,
     pub puts: Vec<(Bytes, Bytes)>,
     pub deletes: Vec<Bytes>,
@@ -30,9 +36,9 @@ pub enum IdentitiesOutcome {
     Changed {
         revision: u64,
     },
-    /// Somebody was faster.
+    /// A record did not have the expected revision, because a concurrent change was applied first.
     Stale,
-    /// The cluster's feature level does not have this.
+    /// The cluster's feature level does not support records.
     NotYet,
 }
 
@@ -121,7 +127,7 @@ impl ChangeIdentities {
     }
 }
 
-/// Values may hold secrets.
+/// Omits the values, which may contain secrets.
 impl fmt::Debug for ChangeIdentities {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let puts: Vec<_> = self.puts.iter().map(|(key, _)| key).collect();

@@ -15,20 +15,23 @@ use crate::{
     Cluster, MetaRejection, Outcome, QueueKey, QueueRecord, WorkKind, deleted_names, keys, rows,
 };
 
-/// Creates a queue, or finds the one that has the name and the given attributes.
+/// Creates a queue, or returns the existing queue if its name and the specified attributes match.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateQueue {
     pub key: QueueKey,
-    /// Defaults with the given values put in. FIFO attributes exactly if the name is a FIFO name.
+    /// The specified attributes merged with the defaults. FIFO attributes are present if and only
+    /// if the name ends in `.fifo`.
     pub attributes: QueueAttributes,
-    /// The given values alone: only these are compared when the queue exists.
+    /// The attributes that the client specified. If the queue already exists, only these attributes
+    /// are compared.
     pub given: AttributeChanges,
-    /// At least 1, and 1 for a FIFO queue that deduplicates over all groups.
+    /// Number of partitions, at least 1. Must be exactly 1 for a FIFO queue that deduplicates
+    /// across message groups.
     pub partition_count: u16,
     pub request_id: RequestId,
-    /// Compared like the given values when the queue exists.
+    /// The queue's tags. If the queue already exists, it must have all of these tags.
     pub tags: QueueTags,
-    /// The name may be used again at once after its queue was deleted, instead of after 60 s.
+    /// Whether to skip the 60 s wait before the name of a deleted queue can be reused.
     pub allows_recent_deletion: bool,
     /// See [`QueueInfo::deduplication_key`]. Must be 0 below feature level 6.
     pub deduplication_key: u32,
@@ -36,18 +39,19 @@ pub struct CreateQueue {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CreateQueueOutcome {
-    /// By this command or an earlier one of the same call. The record is as it is now: after an
-    /// earlier one it may have been changed, or even deleted, since.
+    /// The queue was created by this command or by an earlier proposal of the same call. The record
+    /// shows the current state, so after a retry the queue may already be modified or deleted.
     Created(Box<QueueRecord>),
-    /// There was one already, and all given attributes are equal.
+    /// The queue already exists, and all specified attributes match.
     Exists(Box<QueueRecord>),
-    /// AWS's name of the first attribute that differs.
+    /// The queue already exists with different attributes. Contains the AWS name of the first
+    /// attribute that differs.
     NameExists { attribute: &'static str },
-    /// A given tag has another value, or the queue does not have it.
+    /// The queue already exists, and a specified tag is missing or has a different value.
     TagsDiffer,
-    /// It cannot have the dead-letter queue that it was given.
+    /// The queue cannot use the dead-letter queue in its redrive policy.
     RedriveRejected(RedriveError),
-    /// The name is blocked for 60 s after its queue was deleted.
+    /// A queue with the same name was deleted less than 60 s ago.
     DeletedRecently,
 }
 
@@ -127,7 +131,7 @@ impl CreateQueue {
         let record = context.live_queue(queue)?;
         assert!(
             record.is_some(),
-            "a name leads to a queue that is not dropping"
+            "a name row must refer to a live queue"
         );
         Ok(record)
     }
@@ -158,7 +162,7 @@ impl CreateQueue {
         context: &mut Context<'_, V>,
         cluster: &Cluster,
     ) -> Result<CreateQueueOutcome, StoreError> {
-        // Whether the sweep has been here must not matter.
+        // Check the time explicitly, because an expired row may not have been swept yet.
         let clock = context.state.clock;
         let deleted = rows::get_deleted_name(&context.txn, &self.key)?;
         if let Some(deleted) = deleted.filter(|name| deleted_names::is_blocked(clock, name.at)) {
@@ -183,8 +187,8 @@ impl CreateQueue {
         Ok(CreateQueueOutcome::Created(Box::new(record)))
     }
 
-    /// The queue that an earlier command of the call has made, as it is now; if it is gone, as it was
-    /// then.
+    /// Returns the queue that an earlier proposal of this call created. If the queue no longer
+    /// exists, its original record is reconstructed from the command.
     pub(crate) fn made<V: View>(
         &self,
         context: &Context<'_, V>,
@@ -243,7 +247,8 @@ fn deduplicates_by_group(attributes: &QueueAttributes) -> bool {
     fifo.is_some_and(|fifo| fifo.deduplication_scope == DeduplicationScope::MessageGroup)
 }
 
-/// Deduplication over all groups must see them all in one partition.
+/// Returns `true` if the queue can have several partitions. Deduplication across message groups
+/// requires all groups to be in the same partition.
 fn may_be_cut(attributes: &QueueAttributes) -> bool {
     !attributes.is_fifo() || deduplicates_by_group(attributes)
 }

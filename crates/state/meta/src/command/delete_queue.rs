@@ -6,7 +6,7 @@ use super::redrive;
 use crate::context::Context;
 use crate::{Cluster, QueueKey, WorkKind, deleted_names, keys, rows};
 
-/// Takes a queue's name away at once and has its shards drop it.
+/// Deletes a queue. The name is removed immediately, and the shards drop the messages afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DeleteQueue {
     pub queue: QueueId,
@@ -14,12 +14,13 @@ pub struct DeleteQueue {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DeleteQueueOutcome {
-    /// By this command, an earlier one of the same call, or another call that is not done yet: the
-    /// work item says which shards have not dropped it.
+    /// The deletion is in progress. It was started by this command, by an earlier proposal of the
+    /// same call, or by another call. The queue's work item lists the shards that have not dropped
+    /// the queue yet.
     Dropping(QueueId),
-    /// Every shard has dropped it, for another call.
+    /// Another call deleted the queue, and every shard has already dropped it.
     Dropped,
-    /// No queue ever had this id.
+    /// The queue ID was never assigned.
     NoSuchQueue,
 }
 
@@ -67,7 +68,8 @@ impl DeleteQueue {
             rows::change_tags(&mut context.txn, self.queue, tags);
             redrive::retarget(context, (&key, self.queue), policy, None);
             deleted_names::remember(context, &record)?;
-            // A shard that drops the queue needs neither new settings nor a purge.
+            // Pending configuration changes and purges are unnecessary once the queue is being
+            // dropped.
             for kind in [WorkKind::Configure, WorkKind::Purge] {
                 if let Some(item) = rows::get_work(&context.txn, self.queue, kind)? {
                     context.end_work(&item);

@@ -1,4 +1,5 @@
-//! The commands, one a file: typed form, outcome, effect.
+//! The commands of the metadata group. Each submodule defines a command's type, its outcome and how
+//! it is applied.
 
 mod admit_node;
 mod advance_member;
@@ -52,10 +53,10 @@ use squorum_types::{Attempt, NodeId};
 use crate::context::Context;
 use crate::{Cluster, ClusterSettings, FeatureLevel, MetaError, Outcome, cluster};
 
-/// What can be proposed to the control group.
+/// A command that can be proposed to the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Lets time pass.
+    /// Advances the log clock and continues any pending cleanup.
     Tick,
     Bootstrap(Bootstrap),
     RaiseFeatureLevel(FeatureLevel),
@@ -69,7 +70,7 @@ pub enum Command {
     CancelMove(CancelMove),
     ReportMove(ReportMove),
     AdmitNode(AdmitNode),
-    /// Has a member leave.
+    /// Starts removing a member from the cluster.
     RemoveNode(NodeId),
     AdvanceMember(AdvanceMember),
     NameMembers(NameMembers),
@@ -123,7 +124,8 @@ impl From<&Command> for proto::Command {
 }
 
 impl Command {
-    /// A proposal of a call: however often it is made, the command takes effect once.
+    /// Encodes the command with a call ID, so that it takes effect only once even if it is proposed
+    /// repeatedly.
     pub fn of_call(&self, call: RequestId) -> proto::Command {
         proto::Command {
             call_id: call.encode(),
@@ -131,8 +133,9 @@ impl Command {
         }
     }
 
-    /// The same for an attempt of a client's call, of which one takes effect, through whichever
-    /// nodes they come.
+    /// Like [`encode_with_call`](Self::encode_with_call), but also includes the client's attempt.
+    /// At most one attempt of a client's call takes effect, even if the attempts arrive through
+    /// different nodes.
     pub fn of_attempt(&self, call: RequestId, attempt: Attempt) -> proto::Command {
         proto::Command {
             attempt: Some(attempt::encode(attempt)),
@@ -140,8 +143,10 @@ impl Command {
         }
     }
 
-    /// The outer error: a newer version wrote the command. The inner one: no version writes such a
-    /// command.
+    /// Decodes a command.
+    ///
+    /// The outer error means that a newer version wrote the command, and it is fatal. The inner
+    /// error means that the command is invalid in every version.
     pub(crate) fn decode(
         command: &proto::Command,
     ) -> Result<Result<Command, MalformedError>, MetaError> {
@@ -195,14 +200,14 @@ impl Command {
     }
 }
 
-/// Runs a command of a founded cluster.
+/// Executes a command in a cluster that has been bootstrapped.
 pub(crate) fn run<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,
     command: Command,
 ) -> Result<Outcome, MetaError> {
     let outcome = match command {
-        Command::Tick | Command::Bootstrap(_) => unreachable!("needs no founded cluster"),
+        Command::Tick | Command::Bootstrap(_) => unreachable!("Tick and Bootstrap are handled by the caller"),
         Command::RaiseFeatureLevel(level) => {
             raise_feature_level::apply(context, cluster, level).map(Outcome::RaiseFeatureLevel)?
         }

@@ -1,5 +1,5 @@
-//! Tasks that send a dead-letter queue's messages on: started and cancelled by clients, reported by
-//! the leader's mover.
+//! Message move tasks, which redrive the messages of a dead-letter queue. Clients start and cancel
+//! tasks, and a worker on the leader reports their progress.
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{Cursor, StoreError, View};
@@ -10,32 +10,33 @@ use super::request_id::RequestId;
 use crate::context::Context;
 use crate::{QueueKey, QueueRecord, keys, rows};
 
-/// Tasks of one queue that are remembered, the active one included.
+/// Maximum number of tasks retained per queue, including the active task.
 const TASKS_MAX: usize = 10;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StartMove {
-    /// The dead-letter queue.
+    /// The dead-letter queue to move messages from.
     pub queue: QueueId,
-    /// `None`: each message goes back to the queue that it came from.
+    /// The queue to move messages to. If `None`, each message returns to its source queue.
     pub destination: Option<QueueArn>,
     pub messages_per_second_max: Option<u32>,
     /// See [`MoveTask::allowed_destinations`].
     pub allowed_destinations: Option<Vec<QueueId>>,
-    /// Messages in the queue when the task starts.
+    /// Number of messages in the dead-letter queue when the task starts.
     pub to_move: u64,
-    /// Becomes the task's id.
+    /// The request ID, which is also used as the task ID.
     pub request_id: RequestId,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartMoveOutcome {
-    /// By this command or an earlier one of the same call.
+    /// The task was started by this command or by an earlier proposal of the same call.
     Started(Box<MoveTask>),
     AlreadyRunning,
-    /// No queue's dead letters go there.
+    /// No queue uses this queue as its dead-letter queue.
     NotADeadLetterQueue,
-    /// There is none, or it is another kind of queue.
+    /// The destination does not exist, or its type (standard or FIFO) differs from that of the
+    /// dead-letter queue.
     NoSuchDestination,
     NoSuchQueue,
 }
@@ -48,19 +49,19 @@ pub struct CancelMove {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CancelMoveOutcome {
-    /// By this command, or by another call.
+    /// The task is being cancelled, by this command or by another call.
     Cancelling(Box<MoveTask>),
     NotRunning,
     NoSuchTask,
 }
 
-/// How far the active task is.
+/// Records the progress of a queue's active move task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReportMove {
     pub queue: QueueId,
     pub number: u64,
     pub moved: u64,
-    /// `None`: it goes on.
+    /// The final status of the task, or `None` if it is still running.
     pub end: Option<MoveStatus>,
 }
 
@@ -226,7 +227,8 @@ impl ReportMove {
         })
     }
 
-    /// Without effect on a task that has ended, or is gone with its queue.
+    /// Updates the task. The report is ignored if the task has finished or its queue has been
+    /// deleted.
     pub(super) fn apply<V: View>(self, context: &mut Context<'_, V>) -> Result<(), StoreError> {
         let mut tasks = rows::get_move_tasks(&context.txn, self.queue)?;
         let task = tasks.iter_mut().find(|task| task.number == self.number);

@@ -28,7 +28,8 @@ impl From<&NameMembers> for proto::NameMembers {
 }
 
 impl NameMembers {
-    /// The command that brings `membership` up to date with the names that members report, if it is not.
+    /// Returns a command that stores the names that members report, or `None` if `membership` is
+    /// already up to date.
     pub fn for_changes(
         membership: &ClusterMembership,
         reported: impl Fn(NodeId) -> Option<String>,
@@ -52,7 +53,7 @@ impl NameMembers {
         })
     }
 
-    /// Ignores nodes that are not members.
+    /// Stores the names, ignoring any node that is not a member.
     pub(super) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,

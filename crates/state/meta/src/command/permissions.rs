@@ -1,5 +1,5 @@
-//! Statements of a queue's policy. They change the policy as it is when the command is applied, so
-//! none is lost between calls at the same time.
+//! Commands that add and remove statements in a queue policy. The policy is edited when the command
+//! is applied, so concurrent calls cannot overwrite each other's changes.
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
@@ -30,10 +30,10 @@ pub struct RemovePermission {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PermissionOutcome {
-    /// By this command or an earlier one of the same call.
+    /// The policy was changed by this command or by an earlier proposal of the same call.
     Changed,
     Rejected(PermissionError),
-    /// It never was, or was deleted.
+    /// The queue does not exist or has been deleted.
     NoSuchQueue,
 }
 
@@ -67,7 +67,7 @@ impl AddPermission {
         let accounts = add.accounts.iter().map(|account| AccountId::parse(account));
         let accounts = accounts.collect::<Option<Vec<_>>>();
         let accounts = accounts.filter(|all| (1..=PERMISSION_ACCOUNTS_MAX).contains(&all.len()));
-        // They become parts of a JSON text as they are.
+        // Action names are inserted into the JSON policy without escaping.
         let is_action = |action: &String| {
             action == "*" || action.bytes().all(|byte| byte.is_ascii_alphabetic())
         };

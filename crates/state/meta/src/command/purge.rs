@@ -7,22 +7,22 @@ use super::request_id::RequestId;
 use crate::context::Context;
 use crate::{Cluster, WorkKind};
 
-/// Has a queue's shards remove all its messages.
+/// Deletes all messages in a queue by scheduling a purge on each of its shards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Purge {
     pub queue: QueueId,
     pub request_id: RequestId,
-    /// It may follow another one at once, instead of after 60 s.
+    /// Whether to skip the 60 s wait that is normally required between two purges.
     pub allows_recent_purge: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PurgeOutcome {
-    /// By this command or an earlier one of the same call.
+    /// The purge was started by this command or by an earlier proposal of the same call.
     Purging { purge_id: u64 },
-    /// The last purge was less than 60 s ago.
+    /// The queue was already purged less than 60 s ago.
     InProgress,
-    /// It never was, or was deleted.
+    /// The queue does not exist or has been deleted.
     NoSuchQueue,
 }
 

@@ -9,12 +9,14 @@ use crate::{Cluster, FEATURE_LEVEL, FeatureLevel, MetaError};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RaiseFeatureLevelOutcome {
     Raised(FeatureLevel),
-    /// It was there or higher already.
+    /// The cluster was already at or above the requested level.
     Unchanged(FeatureLevel),
 }
 
-/// Levels never sink. A program that does not know the new minimum stops here, before it meets
-/// what it does not know.
+/// Raises the cluster's feature level, which never decreases.
+///
+/// Fails if this binary does not support the new minimum level. The node then stops before it
+/// reaches any entry that uses an unsupported feature.
 pub(super) fn apply<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,

@@ -1,4 +1,5 @@
-//! Which queues send their dead letters where.
+//! Validates redrive policies and maintains the index from dead-letter queues to their source
+//! queues.
 
 use std::ops::Range;
 
@@ -9,7 +10,7 @@ use squorum_types::{Feature, QueueArn, QueueAttributes, QueueId, RedriveError, R
 use crate::context::Context;
 use crate::{Cluster, QueueKey, QueueRecord, WorkKind, keys, read, rows};
 
-/// Why a queue may not have its redrive policy; `None` if it may, or has none.
+/// Validates the redrive policy in `attributes`. Returns `None` if the policy is valid or absent.
 pub(super) fn rejection<V: View>(
     context: &Context<'_, V>,
     key: &QueueKey,
@@ -40,7 +41,7 @@ pub(super) fn rejection<V: View>(
     Ok((!allowed).then_some(RedriveError::NotAllowed))
 }
 
-/// Notes where a queue's dead letters go from now on.
+/// Updates the index of dead-letter sources after a queue's redrive policy has changed.
 pub(super) fn retarget<V: View>(
     context: &mut Context<'_, V>,
     (key, queue): (&QueueKey, QueueId),
@@ -62,8 +63,8 @@ pub(super) fn retarget<V: View>(
     }
 }
 
-/// Has the shards of all queues hear that their dead-letter queue is another one now, of the same
-/// name.
+/// Reconfigures every queue whose redrive policy refers to `target`. This is needed when the
+/// dead-letter queue is recreated under the same name, because it then has a new ID.
 pub(super) fn reconfigure_sources<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,
@@ -75,7 +76,8 @@ pub(super) fn reconfigure_sources<V: View>(
     Ok(())
 }
 
-/// Reconfigures the sources whose permission to use `target` differs from what `before` gave them.
+/// Reconfigures the source queues that gained or lost permission to use `target` when its redrive
+/// allow policy changed.
 pub(super) fn apply_allow_policy<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,
@@ -98,8 +100,8 @@ pub(super) fn apply_allow_policy<V: View>(
     Ok(())
 }
 
-/// Reconfigures every source that its dead-letter queue denies. Runs once, when the cluster reaches
-/// [`Feature::RedriveAllowPolicy`].
+/// Reconfigures every source queue that is not allowed to use its dead-letter queue. Runs once,
+/// when the cluster enables [`Feature::RedriveAllowPolicy`].
 pub(super) fn apply_all_allow_policies<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,
@@ -113,7 +115,7 @@ pub(super) fn apply_all_allow_policies<V: View>(
     Ok(())
 }
 
-/// Returns the live queues in a range of the index of dead-letter sources.
+/// Returns the live source queues in the given range of the dead-letter index.
 fn sources<V: View>(
     context: &Context<'_, V>,
     range: Range<Vec<u8>>,

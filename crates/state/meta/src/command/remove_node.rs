@@ -6,13 +6,14 @@ use crate::membership::{ClusterMembership, MemberState};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RemoveRejection {
-    #[error("node {0} is no member")]
+    #[error("node {0} is not a member of the cluster")]
     NoSuchMember(NodeId),
-    #[error("node {0} is the last member")]
+    #[error("cannot remove node {0} because it is the last member")]
     LastMember(NodeId),
 }
 
-/// Has a member leave. Whoever was to replace it joins all the same.
+/// Starts removing a member. If another node was joining to replace the member, that node continues
+/// to join as an additional member.
 pub(super) fn apply<V: View>(
     context: &mut Context<'_, V>,
     node: NodeId,
@@ -26,7 +27,7 @@ pub(super) fn apply<V: View>(
     Ok(result)
 }
 
-/// A refusal changes nothing.
+/// Marks `node` as leaving. `membership` is left unchanged on error.
 pub(crate) fn remove_member(
     membership: &mut ClusterMembership,
     node: NodeId,

@@ -1,8 +1,8 @@
 use bytes::Bytes;
 use squorum_proto::MalformedError;
 
-/// Names one call of a client: random, and the same in every retry of its proposal, so that a
-/// retry finds its own effect instead of having it twice.
+/// A random ID for one client call. Every retry of the proposal carries the same ID, which lets the
+/// state machine detect that the call has already taken effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub [u8; 16]);
 
@@ -16,7 +16,7 @@ impl RequestId {
         id.map(RequestId).map_err(|_| MalformedError("request id"))
     }
 
-    /// `None` if there is none.
+    /// Decodes an optional ID. Returns `None` if `bytes` is empty.
     pub(crate) fn decode_optional(bytes: &Bytes) -> Result<Option<RequestId>, MalformedError> {
         let given = !bytes.is_empty();
         given.then(|| RequestId::decode(bytes)).transpose()

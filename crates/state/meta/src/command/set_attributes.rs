@@ -8,25 +8,27 @@ use super::request_id::RequestId;
 use crate::context::Context;
 use crate::{Cluster, MetaRejection, Outcome, QueueKey};
 
-/// Gives a queue new attributes and a new version, which its shards then have to apply.
+/// Changes a queue's attributes, increments its version and schedules the new configuration for its
+/// shards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetAttributes {
     pub queue: QueueId,
     pub changes: AttributeChanges,
     pub request_id: RequestId,
-    /// Nothing changes if the values cannot stand together. What another call has set meanwhile is
-    /// known only where the command is applied.
+    /// Whether to reject the command if the resulting attributes are incompatible with each other.
+    /// The check must run when the command is applied, because the proposer cannot see concurrent
+    /// changes.
     pub rejects_conflicts: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SetAttributesOutcome {
-    /// By this command or an earlier one of the same call.
+    /// The attributes were set by this command or by an earlier proposal of the same call.
     Set,
     Conflict(AttributeConflict),
-    /// It cannot have the dead-letter queue that it was given.
+    /// The queue cannot use the dead-letter queue in the new redrive policy.
     RedriveRejected(RedriveError),
-    /// It never was, or was deleted.
+    /// The queue does not exist or has been deleted.
     NoSuchQueue,
 }
 
@@ -73,7 +75,8 @@ impl SetAttributes {
                 return Ok(Outcome::SetAttributes(conflict));
             }
             let before = record.info.attributes.clone();
-            // What was fixed at creation stays, whatever the attributes say now.
+            // Only the attributes change. Properties that were derived from them at creation, such
+            // as the partition count, stay the same.
             self.changes.apply_to(&mut record.info.attributes);
             let (key, attributes) = (QueueKey::of(&record.info), &record.info.attributes);
             if matches!(self.changes.redrive_policy, Some(Some(_)))

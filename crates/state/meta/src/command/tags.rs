@@ -1,4 +1,4 @@
-//! Tags of queues.
+//! Commands that add and remove queue tags.
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
@@ -8,14 +8,14 @@ use squorum_types::{QueueId, QueueTags};
 use crate::context::Context;
 use crate::rows;
 
-/// Adds tags to a queue, in place of those with equal keys.
+/// Adds tags to a queue, overwriting existing tags that have the same keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TagQueue {
     pub queue: QueueId,
     pub tags: QueueTags,
 }
 
-/// Removes tags from a queue, as far as it has them.
+/// Removes tags from a queue. Keys that the queue does not have are ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UntagQueue {
     pub queue: QueueId,
@@ -25,9 +25,9 @@ pub struct UntagQueue {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TagsOutcome {
     Changed,
-    /// It would have more than [`TAGS_MAX`]; none is added.
+    /// The queue would have more than [`TAGS_MAX`] tags, so no tags were added.
     TooMany,
-    /// It never was, or was deleted.
+    /// The queue does not exist or has been deleted.
     NoSuchQueue,
 }
 
@@ -110,7 +110,7 @@ pub(crate) fn encode_tags(tags: &QueueTags) -> Vec<proto::Tag> {
     tags.collect()
 }
 
-/// Tags that are given in one call.
+/// Decodes the tags of a single request. Fails if there are more than [`TAGS_MAX`].
 pub(super) fn decode_tags(tags: &[proto::Tag]) -> Result<QueueTags, MalformedError> {
     if tags.len() > TAGS_MAX {
         return Err(MalformedError("tags"));

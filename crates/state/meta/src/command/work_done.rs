@@ -8,24 +8,24 @@ use squorum_types::{QueueId, ShardId};
 use crate::context::Context;
 use crate::{WorkKind, keys, rows};
 
-/// The controller's report that shards have applied what a work item asks.
+/// Reports that one or more shards have applied a work item. Proposed by the controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkDone {
     pub queue: QueueId,
     pub kind: WorkKind,
-    /// Of the item that was done.
+    /// The [number](crate::WorkItem::number) of the work item that was applied.
     pub number: u64,
-    /// Shards that have applied it, `None`: all that it waits for.
+    /// The shards that applied the work item. `None` means all pending shards.
     pub shards: Option<BTreeSet<ShardId>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorkDoneOutcome {
-    /// No shard is left.
+    /// All shards have applied the work item.
     Ended,
-    /// These are left.
+    /// The listed shards have not applied the work item yet.
     Pending(Vec<ShardId>),
-    /// There is no such item (any more): it ended, or a later one took its place.
+    /// The work item does not exist. It may have been completed, or replaced by a newer item.
     Stale,
 }
 
@@ -85,8 +85,8 @@ impl WorkDone {
         context.end_work(&item);
         if self.kind == WorkKind::Drop {
             let record = rows::get_queue(&context.txn, self.queue)?;
-            let record = record.expect("a queue's row stays until it is dropped everywhere");
-            assert!(record.dropping, "only a deleted queue is dropped");
+            let record = record.expect("a queue row must exist until every shard has dropped the queue");
+            assert!(record.dropping, "only a deleted queue can be dropped");
             context.txn.delete(keys::queue(self.queue));
             context.changed(&record);
         }

@@ -1,4 +1,4 @@
-//! Who leads what.
+//! Decides which member should lead each Raft group.
 
 use std::collections::BTreeMap;
 
@@ -6,26 +6,28 @@ use squorum_types::{GroupId, NodeId};
 
 use crate::ClusterMembership;
 
-/// A member that has been alive and caught up for less may be about to go again: every transfer is
-/// a short pause for clients.
+/// Minimum time for which a member must be reachable and caught up before it receives a leadership.
+/// This avoids transfers to unstable members, since every transfer briefly pauses clients.
 pub const STEADY_MS_MIN: u64 = 5_000;
 
-/// Entries that a successor may lack beyond the member that has most: it is sent them first.
+/// Maximum number of entries by which a successor can trail the most up-to-date candidate. The
+/// missing entries are sent before the transfer.
 const SUCCESSOR_LAG_MAX: u64 = 64;
 
-/// A group that this node leads, as it sees the other members.
+/// A group that this node leads, and the state of its followers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LedGroup {
     pub group: GroupId,
-    /// For how long each has been alive and caught up without a break; others are missing.
+    /// The time for which each member has been continuously reachable and caught up. Members that
+    /// are unreachable or lagging are omitted.
     pub steady_ms: BTreeMap<NodeId, u64>,
 }
 
-/// A member that could take over.
+/// A member that could take over as leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Candidate {
     pub node: NodeId,
-    /// Index of the last entry that it surely has.
+    /// The index of the last entry that is known to be replicated to the member.
     pub matched_index: u64,
 }
 
@@ -35,7 +37,8 @@ pub struct Transfer {
     pub to: NodeId,
 }
 
-/// The members that groups may be led by, in the order of their ids: those that stay.
+/// Returns the members that are eligible to lead groups, sorted by ID. Members that are being
+/// replaced are excluded, unless there are no other active members.
 pub fn leaders(membership: &ClusterMembership) -> Vec<NodeId> {
     let staying = membership.active();
     let staying: Vec<_> = staying
@@ -47,17 +50,18 @@ pub fn leaders(membership: &ClusterMembership) -> Vec<NodeId> {
     staying
 }
 
-/// Who should lead a group when all are well, so that every member leads its share. `members` in
-/// the order of their ids; the same at every node.
+/// Returns the member that should lead `group` in a healthy cluster, so that leaderships are spread
+/// evenly. `members` must be sorted by ID, so that every node computes the same result.
 pub fn preferred_leader(group: GroupId, members: &[NodeId]) -> Option<NodeId> {
     let turn = (group.0 as usize).checked_rem(members.len())?;
     members.get(turn).copied()
 }
 
-/// The leaderships that `node` should give to others, of the groups that it leads. Where all
-/// members are steady, every group comes to its preferred leader and stays there; a group whose
-/// preferred leader is away stays where it is, unless `node` is none of the members: whoever is about
-/// to leave gives its groups to anybody.
+/// Returns the leadership transfers that `node` should start for the groups that it leads.
+///
+/// A group moves to its preferred leader once that member is stable, and otherwise keeps its
+/// current leader. If `node` is not in `members` because it is about to leave, it transfers its
+/// groups to any stable member.
 pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> Vec<Transfer> {
     let stays = members.contains(&node);
     let transfers = led.iter().filter_map(|led| {
@@ -79,8 +83,10 @@ pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> V
     transfers.collect()
 }
 
-/// Who takes a group over from a leader that is about to end: one of those that have come furthest,
-/// which differs from group to group, so that the load spreads.
+/// Chooses a new leader for `group` when the current leader is shutting down.
+///
+/// Only the most up-to-date candidates are considered. The choice among them depends on the group
+/// ID, which spreads the load.
 pub fn successor(group: GroupId, candidates: &[Candidate]) -> Option<NodeId> {
     let furthest = candidates.iter().map(|c| c.matched_index).max()?;
     let near = candidates.iter();
@@ -101,8 +107,8 @@ mod tests {
         nodes.map(|(node, ms)| (NodeId(node), ms)).collect()
     }
 
-    /// Any leaders at first, all members steady: one round later every group is with its preferred
-    /// leader, shares differ by one group at most, and nothing moves any more.
+    /// If all members are stable, one round of transfers moves every group to its preferred leader.
+    /// Afterwards the leader counts differ by at most one, and no further transfers are planned.
     #[test]
     fn leaders_come_to_rest_balanced() {
         for member_count in 1..=3 {

@@ -1,11 +1,11 @@
-//! Who takes part in a group, and how far members are on their way in or out.
+//! Plans the changes that bring each Raft group in line with the cluster membership.
 //!
-//! 1. A node votes only once it has nearly all of the log, so that a change never keeps a group
-//!    waiting.
-//! 2. A change is made only if a majority of its voters is alive and has what counts: no change takes
-//!    a group below its quorum.
-//! 3. A replacement and the member that it replaces change places in one step.
-//! 4. A leader is not taken out: its leadership goes first.
+//! 1. A node becomes a voter only after it has replicated nearly all of the log, so a change never
+//!    stalls the group.
+//! 2. The voters change only if a majority of the new voters is alive and caught up, so a change
+//!    never causes a loss of quorum.
+//! 3. A replacement and the member that it replaces are swapped in a single change.
+//! 4. A leader is never removed. It must transfer its leadership first.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -15,19 +15,21 @@ use squorum_types::{GroupId, GroupMembership, NodeId};
 use crate::command::AdvanceMember;
 use crate::membership::{ClusterMembership, Member, MemberState};
 
-/// Entries that a node may lack when it is made a voter: some are always on their way.
+/// Maximum number of entries by which a learner can lag when it is promoted to voter. Some lag must
+/// be allowed, because entries are always in flight.
 const LAG_ENTRIES_MAX: u64 = 1_000;
 
-/// A group as its leader sees it.
+/// The state of a Raft group, as observed by its leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservedGroup {
     pub leader: NodeId,
-    /// The last one in the log.
+    /// The latest membership in the group's log.
     pub membership: GroupMembership,
-    /// The last one in the log is committed.
+    /// Whether `membership` has been committed.
     pub is_committed: bool,
     pub last_log_index: u64,
-    /// Index of the last entry that each other member surely has.
+    /// For each of the other members, the index of the last entry that is known to be replicated to
+    /// it.
     pub matched_indexes: BTreeMap<NodeId, u64>,
 }
 
@@ -35,24 +37,27 @@ pub struct ObservedGroup {
 pub enum MembershipChange {
     AddLearners(BTreeSet<NodeId>),
     RemoveLearners(BTreeSet<NodeId>),
-    /// Through a joint configuration. Voters that are not among them leave the group.
+    /// Replaces the set of voters using joint consensus. Current voters that are not in the new set
+    /// leave the group.
     SetVoters(BTreeSet<NodeId>),
 }
 
 impl fmt::Display for MembershipChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (what, nodes) = match self {
-            MembershipChange::AddLearners(nodes) => ("learners come:", nodes),
-            MembershipChange::RemoveLearners(nodes) => ("learners go:", nodes),
-            MembershipChange::SetVoters(nodes) => ("voters are:", nodes),
+            MembershipChange::AddLearners(nodes) => ("add learners", nodes),
+            MembershipChange::RemoveLearners(nodes) => ("remove learners", nodes),
+            MembershipChange::SetVoters(nodes) => ("set voters to", nodes),
         };
         f.write_str(what)?;
         nodes.iter().try_for_each(|node| write!(f, " {node}"))
     }
 }
 
-/// What the leader of a group should change next, if anything. `ready`: nodes that are alive and
-/// would survive a crash as members, the leader too.
+/// Returns the next membership change that the group's leader should make, if any.
+///
+/// `ready` contains the nodes, including the leader, that are alive and have durably recorded that
+/// they are members.
 pub fn membership_change(
     membership: &ClusterMembership,
     group: &ObservedGroup,
@@ -73,7 +78,8 @@ pub fn membership_change(
     if (target != *voters || group.membership.is_joint) && has_quorum(&target) {
         return Some(MembershipChange::SetVoters(target));
     }
-    // Any other change would finish the one that is half done, whoever is up.
+    // Any other change would complete the pending joint change, even if the new voters have no
+    // quorum.
     if group.membership.is_joint {
         return None;
     }
@@ -98,7 +104,7 @@ fn takes_part(member: &Member) -> bool {
     matches!(member.state, MemberState::Joining | MemberState::Active)
 }
 
-/// Who is brought up to date to take a member's place.
+/// Returns the node that is catching up to replace `node`, if any.
 fn replacement(membership: &ClusterMembership, node: NodeId) -> Option<NodeId> {
     let replacement = membership.replacement_of(node);
     let replacement = replacement.filter(|other| other.state == MemberState::Joining);
@@ -132,9 +138,11 @@ fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
     matched.is_some_and(|matched| matched + LAG_ENTRIES_MAX >= group.last_log_index)
 }
 
-/// What a member that has reached the end of its state goes on to, if there is one. `groups`: what is
-/// committed, of every group; those whose leader is not known are missing. `heard`: nodes that
-/// answer as members, which they do once they know that they are.
+/// Returns a command that advances a member to its next state, if any member is ready to advance.
+///
+/// `groups` contains the committed membership of each group that has a known leader. `responding`
+/// contains the nodes that respond as members, which they do once they have learned of their
+/// admission.
 pub fn next_step(
     membership: &ClusterMembership,
     groups: &BTreeMap<GroupId, GroupMembership>,

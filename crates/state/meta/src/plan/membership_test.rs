@@ -15,7 +15,7 @@ fn member(node: u64, state: MemberState) -> Member {
     }
 }
 
-/// Members 1 to 3 are active.
+/// Returns a membership in which nodes 1 to 3 are active, unless `others` overrides them.
 fn membership(others: impl IntoIterator<Item = Member>) -> ClusterMembership {
     let mut membership = ClusterMembership::default();
     for node in 1..=3 {
@@ -37,7 +37,7 @@ fn replacing(node: u64, replaced: u64, state: MemberState) -> Member {
     }
 }
 
-/// Led by 1; learners lack nothing.
+/// Returns a group that is led by node 1 and whose replicas are all caught up.
 fn group(
     voters: impl IntoIterator<Item = u64>,
     learners: impl IntoIterator<Item = u64>,
@@ -76,7 +76,7 @@ fn a_node_that_joins_learns_first_and_votes_once_it_has_nearly_all() {
     let mut half_done = group(1..=4, []);
     half_done.membership.is_joint = true;
     assert_eq!(plan(half_done), Some(votes));
-    // It has not written down that it takes part.
+    // Node 4 has not durably recorded its membership yet.
     let group = group(1..=3, [4]);
     assert_eq!(membership_change(&membership, &group, &nodes(1..=3)), None);
 }
@@ -92,7 +92,7 @@ fn a_replacement_changes_places_in_one_step() {
         membership_change(&membership, &group([1, 2, 4], []), &ready),
         None
     );
-    // Who is replaced may be alive, and may lead.
+    // The member that is being replaced may still be alive, and may even be the leader.
     let mut led = group(1..=3, [4]);
     led.leader = NodeId(3);
     let beside = MembershipChange::SetVoters(nodes(1..=4));
@@ -111,7 +111,7 @@ fn who_leaves_is_taken_out_but_not_while_it_leads() {
     );
     group.leader = NodeId(3);
     assert_eq!(membership_change(&membership, &group, &nodes(1..=3)), None);
-    // A learner that nobody knows any more.
+    // A learner that is leaving the cluster is removed from the group.
     let gone = self::group([1, 2], [3]);
     let dropped = Some(MembershipChange::RemoveLearners(nodes([3])));
     assert_eq!(
@@ -122,7 +122,7 @@ fn who_leaves_is_taken_out_but_not_while_it_leads() {
 
 #[test]
 fn no_change_goes_below_a_quorum() {
-    // Of the two that would remain, one is not there.
+    // One of the two remaining voters would be down.
     let leaving = membership([member(3, MemberState::Leaving)]);
     let change =
         |membership, ready| membership_change(membership, &group(1..=3, [4]), &nodes(ready));
@@ -175,8 +175,8 @@ fn members_go_on_once_every_group_has_them_or_has_them_no_more() {
     assert_eq!(step(&leaving, group_of(&[1, 2], &[]), 2, &[]), left);
 }
 
-/// Whatever is admitted, replaced and removed, whoever is down for a while and whoever leads: at every
-/// moment a majority of the voters is up, and when all is quiet the active members vote.
+/// Applies random admissions, replacements, removals, outages and leader changes. Every new set of
+/// voters must have a live majority, and the voters must eventually equal the active members.
 #[test]
 fn groups_come_to_what_the_membership_says() {
     for seed in 0..2_000_u64 {
@@ -190,7 +190,7 @@ fn groups_come_to_what_the_membership_says() {
             if !is_quiet && random.below(6) == 0 {
                 disturb(&mut membership, &mut next, &mut random);
             }
-            // One of those that count may be down, and only one.
+            // At most one voter is down at a time.
             let down = (!is_quiet && random.below(2) == 0)
                 .then(|| {
                     voters
@@ -205,7 +205,8 @@ fn groups_come_to_what_the_membership_says() {
             if up.len() <= voters.len() / 2 {
                 continue;
             }
-            // A balancer takes leaderships from those that are about to leave.
+            // Simulate the balancer, which moves leadership away from members that are about to
+            // leave.
             let stays = |node: &&NodeId| {
                 membership.member(**node).is_some_and(takes_part)
                     && membership.replacement_of(**node).is_none()
@@ -255,7 +256,7 @@ fn disturb(membership: &mut ClusterMembership, next: &mut u64, random: &mut Rand
     let chosen = random.below(membership.members.len() as u64) as usize;
     let chosen = membership.members[chosen].node;
     if random.below(3) == 0 {
-        // Refused: the last one.
+        // Removing the last member fails, which is harmless in this test.
         let _ = crate::command::remove_member(membership, chosen);
     } else {
         let admit = crate::command::AdmitNode {
@@ -265,7 +266,7 @@ fn disturb(membership: &mut ClusterMembership, next: &mut u64, random: &mut Rand
             feature_level: 1,
         };
         *next += 1;
-        // Refused: too many, or somebody else replaces it.
+        // Admission fails if the cluster is full or the member already has a replacement.
         let _ = admit.change(membership);
     }
 }

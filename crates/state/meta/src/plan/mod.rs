@@ -1,4 +1,4 @@
-//! Pure decisions about where things go.
+//! Pure functions that decide the placement of leaders, replicas and partitions.
 
 mod leaders;
 mod membership;

@@ -1,15 +1,20 @@
 use squorum_types::{DeduplicationScope, QueueAttributes};
 
-/// Beyond this, more partitions of a FIFO queue cost polls and gain nothing.
+/// Maximum number of partitions for a FIFO queue. More partitions would add polling overhead
+/// without increasing throughput.
 const FIFO_PARTITIONS_MAX: u16 = 8;
 
-/// One partition keeps so many cores busy. With more partitions than that a queue is slower, not faster:
-/// each has a log of its own, whose entries hold less.
+/// Number of CPU cores that one partition can keep busy. Using more partitions than the cores
+/// warrant slows a queue down, because its messages are spread over more logs and each entry holds
+/// fewer of them.
 const CORES_PER_PARTITION: u32 = 4;
 
-/// Into how many partitions a new queue is cut, by nodes with so many cores each. A standard queue gets
-/// one per node, so that every node has one that it may lead; at most one per shard, because two in one
-/// shard share its log. A FIFO queue gets several only if deduplication looks at each message group alone.
+/// Returns the number of partitions for a new queue.
+///
+/// A standard queue gets one partition per node, so that every node can lead one. A FIFO queue gets
+/// several partitions only if it deduplicates per message group, and their number depends on the
+/// total number of cores. The result never exceeds `shard_count`, because two partitions in the
+/// same shard would share a log.
 pub fn partition_count(
     attributes: &QueueAttributes,
     shard_count: u16,

@@ -1,5 +1,7 @@
-//! A policy's text and where its statements stand in it. JSON is only walked over here, never
-//! written anew: a writer of numbers and escapes may change from version to version.
+//! Locates the statements in the text of a policy.
+//!
+//! The JSON is scanned but never re-serialized, because a serializer's formatting of numbers and
+//! escapes can change between versions.
 
 use std::ops::Range;
 
@@ -8,7 +10,7 @@ use serde::de::IgnoredAny;
 #[derive(Debug)]
 pub(super) struct Document<'a> {
     text: &'a str,
-    /// Where the value of `Statement` is, or where the member can be put in if there is none.
+    /// The position of the `Statement` value, or the position at which to insert one.
     place: Place,
     pub(super) statements: Vec<Statement<'a>>,
 }
@@ -16,14 +18,14 @@ pub(super) struct Document<'a> {
 #[derive(Debug)]
 pub(super) struct Statement<'a> {
     pub(super) text: &'a str,
-    /// Its `Sid`.
+    /// The statement's `Sid`.
     pub(super) label: Option<String>,
 }
 
 #[derive(Debug)]
 enum Place {
     Value(Range<usize>),
-    /// Before the closing brace, after other members or none.
+    /// The position of the closing brace. `first` is true if the object has no other members.
     NewMember {
         at: usize,
         first: bool,
@@ -31,8 +33,8 @@ enum Place {
 }
 
 impl<'a> Document<'a> {
-    /// `None` unless the text is an object and its `Statement`, if there is one, an object or a list
-    /// of objects.
+    /// Parses a policy. Returns `None` if the text is not a JSON object, or if its `Statement` is
+    /// neither an object nor an array of objects.
     pub(super) fn parse(text: &'a str) -> Option<Document<'a>> {
         let mut scanner = Scanner { text, at: 0 };
         let members = scanner.members()?;
@@ -41,7 +43,7 @@ impl<'a> Document<'a> {
         if scanner.at < text.len() {
             return None;
         }
-        // Readers of JSON let the last of equal names count.
+        // If a key occurs more than once, JSON parsers use the last occurrence.
         let place = members.iter().rfind(|(name, _)| name == "Statement");
         let Some((_, value)) = place else {
             let (at, first) = (end - 1, members.is_empty());
@@ -67,7 +69,7 @@ impl<'a> Document<'a> {
         })
     }
 
-    /// The same text with these statements in place of its own.
+    /// Returns the text of the policy with its statements replaced by `statements`.
     pub(super) fn with_statements(&self, statements: &[&str]) -> String {
         let list = format!("[{}]", statements.join(","));
         let (range, new) = match &self.place {
@@ -90,21 +92,23 @@ impl<'a> Statement<'a> {
     }
 }
 
-/// Walks over valid JSON. Everything it is asked for is `None` where the text is something else.
+/// A cursor over JSON text. Its methods return `None` if the text does not contain the expected
+/// element.
 struct Scanner<'a> {
     text: &'a str,
     at: usize,
 }
 
 impl Scanner<'_> {
-    /// The members of an object: names and where their values are.
+    /// Scans an object, and returns the name of each member and the byte range of its value.
     fn members(&mut self) -> Option<Vec<(String, Range<usize>)>> {
         let mut members = Vec::new();
         self.list(b'{', b'}', |scanner| {
             let name = scanner.value()?;
             let name = &scanner.text[name];
             name.starts_with('"').then_some(())?;
-            // A name with half of a surrogate pair is no text at all, and none that we look for.
+            // A name with an unpaired surrogate cannot be decoded. Treat it as empty, since it
+            // cannot match any name of interest.
             let name = serde_json::from_str(name).unwrap_or_default();
             scanner.take(b':').then_some(())?;
             members.push((name, scanner.value()?));
@@ -122,7 +126,7 @@ impl Scanner<'_> {
         Some(elements)
     }
 
-    /// What stands between two brackets, separated by commas.
+    /// Scans a comma-separated list between `open` and `close`, calling `item` for each element.
     fn list(
         &mut self,
         open: u8,
@@ -133,7 +137,7 @@ impl Scanner<'_> {
         if self.take(close) {
             return Some(());
         }
-        // Every round takes at least one byte of the text.
+        // The loop terminates because every iteration consumes at least one byte.
         loop {
             item(self)?;
             if self.take(close) {
@@ -149,7 +153,8 @@ impl Scanner<'_> {
         self.at += rest.iter().take_while(|byte| space(byte)).count();
     }
 
-    /// Whether this byte comes next.
+    /// Skips whitespace and consumes `byte` if it comes next. Returns `true` if the byte was
+    /// consumed.
     fn take(&mut self, byte: u8) -> bool {
         self.skip_space();
         let found = self.text.as_bytes().get(self.at) == Some(&byte);
@@ -157,7 +162,7 @@ impl Scanner<'_> {
         found
     }
 
-    /// Where the next value is, of any kind.
+    /// Scans the next JSON value and returns its byte range.
     fn value(&mut self) -> Option<Range<usize>> {
         self.skip_space();
         let start = self.at;

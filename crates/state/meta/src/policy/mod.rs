@@ -1,5 +1,7 @@
-//! Statements of a queue's policy: added and removed without touching the rest of its text, so that
-//! what the owner wrote stays as it was and every replica and version makes the same of it.
+//! Adds and removes statements in a queue policy.
+//!
+//! The rest of the text is left untouched. This preserves the owner's formatting and guarantees
+//! that every replica and every version produces the same bytes.
 
 mod document;
 #[cfg(test)]
@@ -10,7 +12,8 @@ use squorum_types::{Permission, PermissionError, QueueArn};
 
 use self::document::Document;
 
-/// The policy with one statement more; the first one makes a policy as AWS does.
+/// Returns `policy` with a statement for `permission` appended. If there is no policy yet, creates
+/// one in the format that AWS uses.
 pub(crate) fn with_statement(
     policy: Option<&str>,
     queue: &QueueArn,
@@ -42,7 +45,8 @@ pub(crate) fn with_statement(
     }
 }
 
-/// The policy without the statement of a label; `None` if it was the last one.
+/// Returns `policy` without the statement whose `Sid` is `label`, or `None` if no statements
+/// remain.
 pub(crate) fn without_statement(
     policy: Option<&str>,
     label: &str,
@@ -58,7 +62,7 @@ pub(crate) fn without_statement(
     Ok((!others.is_empty()).then(|| document.with_statements(&others)))
 }
 
-/// No text in a permission needs an escape.
+/// Formats a permission as a JSON statement. Its fields have been validated and need no escaping.
 fn statement(queue: &QueueArn, permission: &Permission) -> String {
     let Permission {
         label,
@@ -75,7 +79,7 @@ fn statement(queue: &QueueArn, permission: &Permission) -> String {
     )
 }
 
-/// AWS makes a list of more than one alone.
+/// Formats a single value as itself and several values as a JSON array, as AWS does.
 fn one_or_list(values: impl Iterator<Item = String>) -> String {
     let mut values: Vec<String> = values.collect();
     match values.len() {

@@ -26,7 +26,7 @@ fn add(policy: Option<&str>, label: &str) -> Result<String, PermissionError> {
     with_statement(policy, &queue(), &receive(label))
 }
 
-/// The policies equal AWS's own answers, to the byte.
+/// The expected policies are byte-for-byte identical to those that AWS returns.
 #[test]
 fn the_first_statement_makes_a_policy() {
     let one = add(None, "a").unwrap();
@@ -50,7 +50,7 @@ fn the_first_statement_makes_a_policy() {
     assert_eq!(without_statement(None, "b"), missing);
 }
 
-/// What the owner wrote stays as it is, down to spaces, escapes and numbers.
+/// Whitespace, escapes and number formats in the existing policy are preserved.
 #[test]
 fn a_policy_of_the_owner_is_extended() {
     let new = add(None, "n").unwrap();
@@ -125,7 +125,8 @@ fn a_policy_has_twenty_statements_and_8_kib_at_most() {
     assert_eq!(too_long, Err(PermissionError::PolicyTooLong));
 }
 
-/// Damaged policies are read as a JSON reader reads them, or refused; what is added goes again.
+/// A corrupted policy is either rejected or interpreted as a JSON parser would interpret it. An
+/// added statement can always be removed again.
 #[test]
 fn damaged_policies_are_not_made_worse() {
     let base = r#"{"Version":"x","Statement":[{"Sid":"a","Action":["b",{"Sid":"n"}]},{"Sid":"\"]}"}],"Id":1e5}"#;
@@ -143,5 +144,5 @@ fn damaged_policies_are_not_made_worse() {
         }
         extended += u64::from(crate::fuzzing::policy(&bytes));
     }
-    assert!(extended > 1_000, "only {extended} could be read");
+    assert!(extended > 1_000, "only {extended} policies could be parsed");
 }

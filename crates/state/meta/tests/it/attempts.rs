@@ -1,4 +1,5 @@
-//! A client's call that is made again, through any node, takes effect once.
+//! Tests that a client's call takes effect only once, even if it is retried through a different
+//! node.
 
 use squorum_meta::command::{
     AddPermission, Bootstrap, DeleteQueue, DeleteQueueOutcome, PermissionOutcome, Purge,
@@ -21,12 +22,12 @@ const START_MS: u64 = 1_000_000;
 struct Run {
     store: MemoryStore,
     meta: Meta,
-    /// Every attempt is a call of its own between nodes.
+    /// Counter for node-level call IDs. Each attempt by a client gets a new one.
     calls: u64,
 }
 
 impl Run {
-    /// With a queue.
+    /// Creates a cluster at the given feature level, with one queue.
     fn new(level: u32) -> Run {
         let store = MemoryStore::new();
         let meta = Meta::open(&store).unwrap();
@@ -69,7 +70,7 @@ impl Run {
         tags["k"].clone()
     }
 
-    /// Rows of the two tables of attempts.
+    /// Counts the rows in the two tables that store attempts.
     fn rows(&self) -> usize {
         let mut cursor = self.store.scan(&[0, 0, 0, 0, 14]..&[0, 0, 0, 0, 16]);
         let cursor = cursor.as_mut().unwrap();
@@ -81,7 +82,7 @@ impl Run {
     }
 }
 
-/// Nodes give each proposal of a purge an id of its own.
+/// Returns a purge command. A node generates a new request ID for every attempt.
 fn purge(number: u64) -> Command {
     Command::Purge(Purge {
         queue: QUEUE,
@@ -146,7 +147,8 @@ fn a_later_attempt_has_the_first_ones_outcome() {
     assert_eq!(run.attempt(5, 1, &remove(13)), missing);
 }
 
-/// Who finds no queue asks by a command about none, and learns which one it was.
+/// If a retry cannot find the queue by name, the node proposes deleting queue 0 and receives the
+/// original queue ID in the outcome.
 #[test]
 fn a_deletion_is_known_when_the_queue_is_gone() {
     let mut run = Run::new(2);
@@ -164,7 +166,7 @@ fn a_deletion_is_known_when_the_queue_is_gone() {
     run.apply(START_MS + 60_000, (&next).into());
     assert_eq!(run.attempt(1, 3, &delete(2)), dropping);
     let queue = read::queue(&run.store, QueueId(2)).unwrap();
-    assert!(!queue.unwrap().dropping, "another queue of that name");
+    assert!(!queue.unwrap().dropping, "a new queue with the same name must survive");
 }
 
 #[test]
@@ -181,7 +183,7 @@ fn an_attempt_that_comes_after_a_higher_one_does_nothing() {
     assert_eq!(run.attempt(4, 1, &add(2)), CHANGED);
     let late = Outcome::Rejected(MetaRejection::LateAttempt);
     assert_eq!(run.attempt(3, 1, &remove(3)), late);
-    // What was refused is tried again.
+    // A call that was rejected is executed again when it is retried.
     assert_eq!(run.attempt(3, 3, &remove(4)), CHANGED);
 }
 
@@ -195,7 +197,7 @@ fn a_first_attempt_after_a_first_one_is_a_new_call() {
     assert_eq!(run.attempt(2, 1, &add(1)), CHANGED);
     let twice = permission_refused(PermissionError::LabelExists);
     assert_eq!(run.attempt(2, 1, &add(2)), twice);
-    assert_eq!(run.attempt(2, 2, &add(3)), twice, "of the second call");
+    assert_eq!(run.attempt(2, 2, &add(3)), twice, "a retry of the second call");
 }
 
 #[test]
@@ -223,7 +225,7 @@ fn a_call_is_forgotten_when_its_last_attempt_is_old() {
     assert_eq!(
         run.rows(),
         2,
-        "the other call and what came before are gone"
+        "the other call and the earlier attempt should have expired"
     );
     run.attempt_at(second + ATTEMPT_MEMORY_MS - 1, 1, 3, &tag("again"));
     assert_eq!(run.tag(), "other");

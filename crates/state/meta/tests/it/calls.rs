@@ -1,4 +1,5 @@
-//! A command that is proposed again has the first one's outcome, whatever happened in between.
+//! Tests that a repeated proposal returns the original outcome, regardless of the commands applied
+//! in between.
 
 use std::path::Path;
 
@@ -28,7 +29,7 @@ struct Run {
 }
 
 impl Run {
-    /// With a queue that the call 1 has made.
+    /// Creates a cluster with one queue, which is created by call 1.
     fn new() -> Run {
         let (store, meta) = bootstrapped();
         let mut run = Run { store, meta };
@@ -49,7 +50,7 @@ impl Run {
         applied.unwrap().outcomes.pop().unwrap()
     }
 
-    /// The queue's version, delay and policy.
+    /// Returns the queue's version, delay and policy.
     fn attributes(&self) -> (u64, u32, Option<String>) {
         let info = read::queue(&self.store, QUEUE).unwrap().unwrap().info;
         let attributes = info.attributes;
@@ -61,7 +62,7 @@ impl Run {
         tags.get(tag).cloned()
     }
 
-    /// Rows of the two tables of calls.
+    /// Counts the rows in the two tables that store calls.
     fn rows(&self) -> usize {
         let mut cursor = self.store.scan(&[0, 0, 0, 0, 12]..&[0, 0, 0, 0, 14]);
         let cursor = cursor.as_mut().unwrap();
@@ -72,7 +73,7 @@ impl Run {
         rows
     }
 
-    /// Goes on with a copy of the rows, as a replica does that a snapshot was sent to.
+    /// Replaces the store with a copy of its rows, like a replica that installs a snapshot.
     fn copy(&mut self) {
         let range = key_range();
         let mut rows = Vec::new();
@@ -164,12 +165,12 @@ fn a_creation_is_its_calls_also_when_the_queue_is_gone() {
     };
     run.call(2, &set_delay(5));
     let (info, dropping) = created(run.call(1, &create("a")));
-    assert_eq!((info.version, dropping), (2, false), "as it is now");
+    assert_eq!((info.version, dropping), (2, false), "the current record is returned");
     run.call(3, &DELETE);
     assert!(created(run.call(1, &create("a"))).1);
     run.call(4, &dropped());
     let (info, _) = created(run.call(1, &create("a")));
-    assert_eq!((info.id, info.version), (QUEUE, 1), "as it was made");
+    assert_eq!((info.id, info.version), (QUEUE, 1), "the original record is returned");
     assert_eq!(info.created_at.0, 1_000_000);
     assert_eq!(read::queue(&run.store, QUEUE).unwrap(), None);
 }
@@ -197,7 +198,7 @@ fn permissions_are_added_and_removed_once() {
     assert_eq!(run.call(6, &remove("l")), changed);
     run.call(7, &set_delay(3));
     assert_eq!(run.call(6, &remove("l")), changed);
-    // The first call's statement does not come again.
+    // Repeating the first call does not restore the removed statement.
     assert_eq!(run.call(2, &add("l")), changed);
     assert_eq!(run.attributes(), (6, 3, None));
 }
@@ -233,7 +234,7 @@ fn a_task_is_cancelled_also_when_it_has_ended() {
         request_id: request(3),
     }));
     let Outcome::StartMove(StartMoveOutcome::Started(started)) = run.call(3, &start) else {
-        panic!("not started");
+        panic!("the task did not start");
     };
     let cancel = Command::CancelMove(CancelMove {
         queue: QUEUE,
@@ -254,7 +255,7 @@ fn a_task_is_cancelled_also_when_it_has_ended() {
     assert_eq!(run.call(3, &start), again);
 }
 
-/// What did nothing is a call like any other when it comes again.
+/// A command that had no effect is executed normally when it is proposed again.
 #[test]
 fn a_refusal_is_not_kept() {
     let mut run = Run::new();
@@ -292,15 +293,15 @@ fn a_call_is_forgotten_when_its_time_is_over() {
     let start = 1_000_000;
     run.call_at(start, 2, &tag("first"));
     run.call_at(start + 1, 3, &tag("second"));
-    // The entry that lets the time be over still knows the call.
+    // Expired calls are swept at the end of an entry, so this entry still detects the duplicate.
     run.call_at(start + CALL_MEMORY_MS, 2, &tag("first"));
     assert_eq!(run.value("k").as_deref(), Some("second"));
-    assert_eq!(run.rows(), 2, "the third call");
+    assert_eq!(run.rows(), 2, "only the third call should remain");
     run.call_at(start + CALL_MEMORY_MS, 2, &tag("first"));
     assert_eq!(run.value("k").as_deref(), Some("first"));
 }
 
-/// However many calls there are in a minute, and however many are over at one moment.
+/// Both the number of retained calls and the cleanup work per entry are bounded.
 #[test]
 fn calls_are_bounded_and_swept_by_budget() {
     let mut run = Run::new();
@@ -315,7 +316,7 @@ fn calls_are_bounded_and_swept_by_budget() {
         apply(&run.store, &mut run.meta, &entry).unwrap();
     }
     assert_eq!(run.rows(), 2 * most);
-    // The queue's creation was forgotten, not yet the first tag.
+    // The call that created the queue has been evicted, but the first tagging call has not.
     run.call(9, &tag("last"));
     run.call(11, &tag("many"));
     assert_eq!(run.value("k").as_deref(), Some("last"));
@@ -348,7 +349,7 @@ fn an_id_that_is_none_is_refused() {
     let applied = apply(&run.store, &mut run.meta, &entry).unwrap();
     let rejected = Outcome::Rejected(MetaRejection::Malformed("request id"));
     assert_eq!(applied.outcomes, [rejected]);
-    // Nor does one call do two things.
+    // Reusing a call ID for a different command is also rejected.
     let twice = Outcome::Rejected(MetaRejection::Malformed("call id"));
     assert_eq!(run.call(1, &tag("v")), twice);
 }

@@ -1,5 +1,7 @@
-//! Many random runs by seed against the reference, on replicas that restart, crash and are copied:
-//! `SQUORUM_SEED=n` plays one of them, `SQUORUM_LONG=1` many more.
+//! Randomized tests that compare the state machine with a reference model, while replicas restart,
+//! crash and install snapshots.
+//!
+//! Set `SQUORUM_SEED=n` to run a single seed, or `SQUORUM_LONG=1` to run many more seeds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,11 +40,11 @@ fn does_what_the_reference_does() {
     println!("{seen:?}");
     assert!(
         seen.len() == OUTCOME_KINDS || crate::seed().is_some(),
-        "the commands do not reach every outcome: {seen:?}"
+        "the generated commands did not produce every kind of outcome: {seen:?}"
     );
 }
 
-/// Variants of [`Seen`].
+/// Number of variants of [`ModelOutcome`].
 const OUTCOME_KINDS: usize = 40;
 
 fn kind_of(outcome: &Seen) -> String {
@@ -92,7 +94,7 @@ impl Run {
         self.outcomes
     }
 
-    /// One entry on the leader and on the reference.
+    /// Applies one random entry to both the leader and the model, and compares the results.
     fn step(&mut self) {
         let now_ms = self.generator.now_ms(self.model.clock);
         let first_stamp = self.generator.random.once_in(30);
@@ -159,7 +161,7 @@ impl Run {
         }
     }
 
-    /// Everything that can be read is what the reference has.
+    /// Checks that every query returns the same result as the model.
     fn check_reads(&mut self) {
         let view = self.leader.store.snapshot();
         assert_eq!(self.leader.meta.clock().0, self.model.clock);
@@ -258,7 +260,7 @@ impl Run {
         assert_eq!(listed, sources);
     }
 
-    /// Reads all work in small pages.
+    /// Reads all work items in small pages and compares them with the model.
     fn check_work(&mut self, view: &impl View) {
         let page = 1 + self.chance.below(4) as usize;
         let mut items: Vec<WorkItem> = Vec::new();
@@ -288,7 +290,7 @@ impl Run {
         assert_eq!(items, expected);
     }
 
-    /// What happens to processes.
+    /// Randomly restarts, crashes, flushes, copies or advances a replica.
     fn disturb(&mut self) {
         let end = self.log.entries.len();
         match self.chance.below(20) {
@@ -310,7 +312,8 @@ impl Run {
         }
     }
 
-    /// After a minute of log time and enough ticks, only rows of what there is are left.
+    /// Advances the log clock by a minute, ticks until cleanup is complete, and checks that no
+    /// expired rows remain.
     fn drain(&mut self) {
         self.apply(&entry(self.model.clock + 60_000, &[]));
         while self.apply(&entry(0, &[Command::Tick])).background_work {}
@@ -339,11 +342,11 @@ impl Run {
         while cursor.next().unwrap().is_some() {
             found += 1;
         }
-        assert_eq!(found, rows, "rows are left over or missing");
+        assert_eq!(found, rows, "unexpected number of rows");
     }
 }
 
-/// A command that nobody makes: it must be refused and do nothing.
+/// Corrupts a command, and returns it together with the expected rejection.
 fn spoil(command: &Command) -> (proto::Command, Seen) {
     use squorum_proto::meta::command::Operation;
     let mut spoilt = proto::Command::from(command);

@@ -1,4 +1,4 @@
-//! Rules that random commands do not reach.
+//! Tests for edge cases that the randomized tests do not cover.
 
 use prost::Message;
 use squorum_meta::command::{
@@ -31,7 +31,7 @@ fn delete(queue: u64) -> Command {
     })
 }
 
-/// An entry of a newer version stops the node before anything of it happens.
+/// An entry that was written by a newer version fails without changing any state.
 #[test]
 fn refuses_entries_that_it_does_not_know() {
     let newer = FeatureLevel {
@@ -42,7 +42,7 @@ fn refuses_entries_that_it_does_not_know() {
         minimum: FEATURE_LEVEL + 1,
         known: FEATURE_LEVEL,
     });
-    // Command.operation number 39 with an empty message.
+    // An empty message in field 39 of `Command`, which is unassigned.
     let command = proto::Command::decode([0xba, 0x02, 0x00].as_slice()).unwrap();
     let no_kind = proto::WorkDone {
         queue: 1,
@@ -99,7 +99,8 @@ fn does_not_open_what_a_newer_version_left() {
     store.commit(batch).unwrap();
     let error = Meta::open(&store).unwrap_err();
     let (needed, known) = (FEATURE_LEVEL + 1, FEATURE_LEVEL);
-    let text = format!("cluster needs feature level {needed}, this version of squorum has {known}");
+    let text = format!("the cluster needs feature level {needed}, but this version of squorum supports only \
+         level {known}; use a newer version");
     assert_eq!(error.to_string(), text);
 }
 
@@ -138,7 +139,8 @@ fn the_clock_goes_forward_by_steps() {
     run(u64::MAX, false, start + step * 10);
 }
 
-/// AWS's two rules of sixty seconds, to the millisecond, and what retries find.
+/// Checks the exact boundaries of AWS's 60-second limits on purging and recreating a queue, and the
+/// outcomes of retries.
 #[test]
 fn the_life_of_a_queue() {
     let (store, mut meta) = bootstrapped();
@@ -176,7 +178,7 @@ fn the_life_of_a_queue() {
     assert_eq!(run(1_139_999, create(5)), deleted_recently);
     assert_eq!(id_of(run(1_140_000, create(5))), Some(2));
 
-    // The old queue is still being dropped.
+    // The deleted queue is still being dropped.
     let items = read::work(&store, None, 10).unwrap();
     let items: Vec<_> = items.iter().map(|item| (item.queue.0, item.kind)).collect();
     assert_eq!(items, [(1, WorkKind::Drop), (2, WorkKind::Configure)]);
@@ -191,7 +193,7 @@ fn the_life_of_a_queue() {
     assert!(read::queue(&store, QueueId(2)).unwrap().is_some());
 }
 
-/// A simulated clock may begin at 0.
+/// A simulated clock can start at 0, which must not be mistaken for a recent purge or deletion.
 #[test]
 fn nothing_was_deleted_or_purged_at_the_beginning_of_time() {
     let store = MemoryStore::new();
@@ -228,7 +230,8 @@ fn bootstrap_again_changes_nothing() {
     );
 }
 
-/// What would break a queue for ever is refused, not believed.
+/// The state machine validates parameters that would permanently break a queue, instead of trusting
+/// the proposer.
 #[test]
 fn refuses_queues_that_make_no_sense() {
     let (store, mut meta) = bootstrapped();
@@ -263,8 +266,8 @@ fn refuses_queues_that_make_no_sense() {
     assert_eq!(read::work(&store, None, 1).unwrap(), []);
 }
 
-/// As long as proposals did not bear the id of their call, retries of an earlier call than the last
-/// one counted as a new call. Logs have such commands.
+/// Existing logs contain commands without a call ID. For these commands, only a retry of the most
+/// recent call is detected, and a retry of an older call is applied again.
 #[test]
 fn only_the_last_change_of_attributes_is_remembered() {
     let (store, mut meta) = bootstrapped();
@@ -295,7 +298,7 @@ fn only_the_last_change_of_attributes_is_remembered() {
     assert_eq!(set(10, 2), (4, 10));
 }
 
-/// However many names are forgotten at one moment, no entry does much.
+/// Each entry does a bounded amount of cleanup, even if many names expire at the same time.
 #[test]
 fn deleted_names_are_swept_by_budget() {
     let (store, mut meta) = bootstrapped();

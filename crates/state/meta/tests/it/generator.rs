@@ -1,4 +1,5 @@
-//! Random commands over few names and few values, so that they meet.
+//! Generates random commands. Names and values come from small sets, so that commands often
+//! conflict.
 
 use std::collections::VecDeque;
 
@@ -20,14 +21,14 @@ use squorum_types::{
 use crate::model::Model;
 use crate::support::{SHARD_COUNT, create, default_key, found, key, request};
 
-/// Of permissions.
+/// Labels for policy statements.
 const LABELS: [&str; 3] = ["l1", "l2", "l3"];
-/// Commands that may be proposed again.
+/// Number of recent commands that are eligible for a retry.
 const RETRIES: usize = 24;
 
 pub(crate) struct Generator {
     pub(crate) random: Random,
-    /// Of the first entry: a wall clock's, or next to the beginning of time.
+    /// The timestamp of the first entry, which is either a realistic time or close to zero.
     start_ms: u64,
     requests: u64,
     recent: VecDeque<(Command, Option<RequestId>)>,
@@ -43,7 +44,7 @@ impl Generator {
         }
     }
 
-    /// A command, and the id of its call if it has one.
+    /// Returns a random command and its optional call ID.
     pub(crate) fn command(&mut self, model: &Model) -> (Command, Option<RequestId>) {
         if !self.recent.is_empty() && self.random.once_in(6) {
             let position = self.random.below(self.recent.len() as u64) as usize;
@@ -65,7 +66,8 @@ impl Generator {
             3..6 => self.found(),
             6..8 => {
                 let level = 1 + self.random.below(6) as u32;
-                // The sixth is not known yet.
+                // Level 6 is never required as the minimum, because the model does not implement
+                // it.
                 let minimum = if level < 6 { level } else { 1 };
                 Command::RaiseFeatureLevel(FeatureLevel { level, minimum })
             }
@@ -98,7 +100,7 @@ impl Generator {
         }
     }
 
-    /// Over few nodes, so that they come again.
+    /// Returns a membership command. Node IDs come from a small range, so that they recur.
     fn membership(&mut self) -> Command {
         let node = NodeId(11 + self.random.below(12));
         match self.random.below(7) {
@@ -197,7 +199,7 @@ impl Generator {
         texts[self.random.below(texts.len() as u64) as usize]
     }
 
-    /// Mostly of the youngest; sometimes of none.
+    /// Returns a queue ID, which usually belongs to a recent queue and sometimes to no queue.
     fn queue(&mut self, model: &Model) -> QueueId {
         let count = model.queues.len() as u64;
         QueueId((count + 1).saturating_sub(self.random.below(12)))
@@ -247,7 +249,7 @@ impl Generator {
         }
     }
 
-    /// Over three rows; mostly with the revisions that they have.
+    /// Returns a change to up to three records, usually with the correct expected revisions.
     fn identities(&mut self, model: &Model) -> Command {
         let mut change = ChangeIdentities::default();
         for name in ["a", "b", "c"] {
@@ -310,7 +312,7 @@ impl Generator {
         changes.kms_master_key_id =
             number(&[0, 1, 2]).map(|value| (value > 0).then(|| format!("key{value}")));
         changes.policy = number(&[0, 1, 2, 3, 4, 5]).map(|value| {
-            // All in the one way to write them.
+            // These policies are already in normalized form.
             let text = [
                 "",
                 "{}",
@@ -324,7 +326,7 @@ impl Generator {
         changes.redrive_policy = number(&[0, 1, 2, 3]).map(|value| {
             let target = ["a", "b", "a.fifo", "ab.fifo"][value as usize];
             (target != "b").then(|| RedrivePolicy {
-                // Different ways to write one thing.
+                // Vary the text, so that equivalent policies are written differently.
                 text: format!("{target}{}", changes.delay_seconds.is_some()),
                 target: QueueArn::from(&default_key(target)),
                 receives_max: 3,
@@ -358,7 +360,7 @@ impl Generator {
         changes
     }
 
-    /// A report about work that there is, or nearly.
+    /// Returns a completion report for a pending work item, sometimes with the wrong number.
     fn work_done(&mut self, model: &Model) -> Command {
         let items = model.queues.iter().flat_map(|queue| {
             let work = queue.work.iter();
@@ -370,7 +372,7 @@ impl Generator {
         } else {
             items[self.random.below(items.len() as u64) as usize]
         };
-        // The format has no number for drops.
+        // The encoding of a drop has no number.
         if kind != WorkKind::Drop && self.random.once_in(8) {
             number = number.wrapping_add(self.random.below(3)).saturating_sub(1);
         }
@@ -387,7 +389,8 @@ impl Generator {
         })
     }
 
-    /// The next stamp: mostly a little later, sometimes far ahead or behind.
+    /// Returns the next timestamp. It is usually slightly after `clock`, but sometimes far ahead or
+    /// in the past.
     pub(crate) fn now_ms(&mut self, clock: u64) -> u64 {
         match self.random.below(12) {
             0 => self.random.below(clock + 1),

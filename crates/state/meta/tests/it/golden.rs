@@ -1,5 +1,7 @@
-//! The bytes of every entry and every row. What stands in `golden.txt` is on disks: a difference
-//! is a broken format, not an old file.
+//! Golden tests for the encoding of log entries and rows.
+//!
+//! The bytes in the `golden*.txt` files exist on users' disks. If a test fails, the format has been
+//! broken. Do not update the files to make it pass.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -59,8 +61,8 @@ fn without_redrive(changes: AttributeChanges) -> AttributeChanges {
     }
 }
 
-/// Every command and every kind of row.
-#[allow(clippy::too_many_lines, reason = "a table")]
+/// Returns commands that cover every original command type and row type.
+#[allow(clippy::too_many_lines, reason = "the function is one long table")]
 fn commands() -> Vec<Command> {
     let id = QueueId;
     let remove_texts = AttributeChanges {
@@ -181,7 +183,8 @@ fn hex(bytes: &[u8]) -> String {
     })
 }
 
-/// Of later versions: the rows above are as the first ones left them.
+/// Returns commands that were added in later versions. They have a separate golden file so that the
+/// original file never changes.
 fn later_commands() -> Vec<Command> {
     let text = |text: &str| text.to_owned();
     let tags: QueueTags = [("k", "v"), ("ä", "")]
@@ -247,7 +250,7 @@ fn later_commands() -> Vec<Command> {
     ]
 }
 
-/// Every kind of outcome that is kept.
+/// Returns commands with call IDs that cover the stored outcomes.
 fn commands_of_calls() -> Vec<proto::Command> {
     let commands = [commands(), later_commands().split_off(4)].concat();
     let calls = (900..).map(request);
@@ -257,7 +260,7 @@ fn commands_of_calls() -> Vec<proto::Command> {
         .collect()
 }
 
-/// Of clients that may make a call again, which takes feature level 2.
+/// Returns commands with client attempt numbers, which require feature level 2.
 fn commands_of_attempts() -> Vec<proto::Command> {
     let found = Command::Bootstrap(Bootstrap {
         feature_level: FeatureLevel::at(2),
@@ -279,7 +282,7 @@ fn commands_of_attempts() -> Vec<proto::Command> {
     [vec![(&found).into()], attempts.into()].concat()
 }
 
-/// The fields that feature level 6 added.
+/// Returns commands that use the fields added in feature level 6.
 fn commands_of_level_6() -> Vec<Command> {
     let policy = |id: &str| AttributeChanges {
         policy: Some(Some("{}".to_owned())),
@@ -364,6 +367,6 @@ fn the_formats_are_what_they_were() {
         ),
     ] {
         let formats = formats(commands);
-        assert!(formats == golden, "formats are now:\n{formats}");
+        assert!(formats == golden, "the encoding has changed to:\n{formats}");
     }
 }

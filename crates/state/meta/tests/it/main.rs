@@ -1,4 +1,5 @@
-//! Meta against a naive reference, its formats, and its rules one by one.
+//! Integration tests for the metadata state machine, including model-based tests and golden tests
+//! of its formats.
 #![allow(clippy::unwrap_used)]
 
 mod attempts;
@@ -15,7 +16,7 @@ mod policies;
 mod replica;
 mod support;
 
-/// A size for the run: `short` unless `SQUORUM_LONG` is set.
+/// Returns `long` if `SQUORUM_LONG` is set, and `short` otherwise.
 fn size(short: usize, long: usize) -> usize {
     if std::env::var_os("SQUORUM_LONG").is_some() {
         long
@@ -24,7 +25,7 @@ fn size(short: usize, long: usize) -> usize {
     }
 }
 
-/// The one seed to play, from `SQUORUM_SEED`.
+/// Returns the seed in `SQUORUM_SEED`, if it is set.
 fn seed() -> Option<u64> {
     std::env::var("SQUORUM_SEED")
         .ok()

@@ -1,4 +1,5 @@
-//! The reference of the roster: a list of what became of each node, in the order in which they came.
+//! A reference model of the membership. It lists every node that was ever admitted, in order of
+//! admission.
 
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
@@ -9,7 +10,7 @@ use crate::model::Seen;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ModelMembers {
     nodes: Vec<ModelNode>,
-    /// Ids, as they went.
+    /// The IDs of removed nodes, in order of removal.
     gone: Vec<NodeId>,
 }
 
@@ -17,7 +18,7 @@ pub(crate) struct ModelMembers {
 struct ModelNode {
     node: NodeId,
     address: String,
-    /// `None`: removed.
+    /// The node's state, or `None` if it has been removed.
     state: Option<MemberState>,
     replaces: Option<NodeId>,
 }
@@ -138,7 +139,8 @@ impl ModelMembers {
         Seen::Done
     }
 
-    /// As the rows should have it, but for the version.
+    /// Returns the expected membership. The model does not track versions, so the caller supplies
+    /// one.
     pub(crate) fn membership(&self, version: u64) -> ClusterMembership {
         let members = self.nodes.iter().filter_map(|known| {
             Some(Member {

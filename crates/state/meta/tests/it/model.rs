@@ -1,4 +1,5 @@
-//! The naive reference: every queue that ever was in one list, walked from end to end.
+//! A simple reference model of the state machine. It stores every queue ever created in one list
+//! and uses linear searches.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -24,7 +25,7 @@ use squorum_types::{
     RedriveError, RedrivePermission, RedrivePolicy, ShardId, Timestamp,
 };
 
-/// What the outside can see of an outcome.
+/// The externally visible part of an outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Seen {
     Done,
@@ -79,7 +80,7 @@ pub(crate) struct SeenQueue {
 impl From<&QueueRecord> for SeenQueue {
     fn from(record: &QueueRecord) -> Self {
         let mut info = record.info.clone();
-        // What a policy says; its text is a test of its own.
+        // Compare policies by content. Their exact formatting is tested separately.
         info.attributes = policies::normalized(info.attributes);
         SeenQueue {
             info,
@@ -111,7 +112,7 @@ impl Seen {
 }
 
 impl From<&Outcome> for Seen {
-    #[allow(clippy::too_many_lines, reason = "a line for each outcome")]
+    #[allow(clippy::too_many_lines, reason = "the match has one arm per outcome")]
     fn from(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Done => Seen::Done,
@@ -203,7 +204,7 @@ pub(crate) struct ModelQueue {
     pub(crate) deleted_at: Option<u64>,
     pub(crate) dropped: bool,
     pub(crate) work: BTreeMap<WorkKind, (u64, BTreeSet<ShardId>)>,
-    /// The newest first; all that there ever were.
+    /// All move tasks that the queue has ever had, newest first.
     pub(crate) tasks: Vec<MoveTask>,
     pub(crate) tags: QueueTags,
 }
@@ -220,20 +221,20 @@ pub(crate) struct ModelCluster {
 pub(crate) struct Model {
     pub(crate) clock: u64,
     pub(crate) cluster: Option<ModelCluster>,
-    /// The queue with id `n` stands at `n - 1`.
+    /// All queues. The queue with ID `n` is at index `n - 1`.
     pub(crate) queues: Vec<ModelQueue>,
-    /// Positions in `queues`, in the order of deletion.
+    /// Indexes into `queues`, in order of deletion.
     deletions: Vec<usize>,
     pub(crate) members: ModelMembers,
     pub(crate) ended: Vec<(QueueId, WorkKind, u64)>,
     pub(crate) new_work: bool,
-    /// Revisions by key.
+    /// The revision of each record, by key.
     pub(crate) identities: BTreeMap<Bytes, u64>,
     pub(crate) identity_revision: u64,
     calls: VecDeque<ModelCall>,
 }
 
-/// A call that is remembered.
+/// A call whose outcome is retained.
 #[derive(Clone, Debug)]
 struct ModelCall {
     id: RequestId,
@@ -242,7 +243,8 @@ struct ModelCall {
 }
 
 impl Model {
-    /// Applies a command of a call, whether it is its first or not.
+    /// Applies a command that has a call ID, and deduplicates it if the call has already taken
+    /// effect.
     pub(crate) fn apply_call(&mut self, command: &Command, id: RequestId) -> Seen {
         if matches!(command, Command::Tick | Command::Bootstrap(_)) || self.cluster.is_none() {
             return self.apply(command);
@@ -424,7 +426,7 @@ impl Model {
             && self.clock - queue.deleted_at.unwrap() < 60_000
         {
             if queue.created_by == create.request_id {
-                // As it was when it was deleted.
+                // Return the queue's state at the time of its deletion.
                 return Seen::Created(queue.seen.clone());
             }
             let settings = self.cluster.as_ref().unwrap().settings;
@@ -449,7 +451,7 @@ impl Model {
         }
     }
 
-    /// Live queues whose dead-letter queue does not allow them.
+    /// Returns the live queues that are not allowed to use their dead-letter queue.
     fn denied_sources(&self) -> Vec<QueueId> {
         let live = self.queues.iter().filter(|it| it.deleted_at.is_none());
         let denied = live.filter(|queue| {
@@ -459,7 +461,7 @@ impl Model {
         denied.map(|queue| queue.seen.info.id).collect()
     }
 
-    /// Live queues that name this one, in the order of their names.
+    /// Returns the live queues that use `target` as their dead-letter queue, sorted by name.
     pub(crate) fn dead_letter_sources(&self, target: &QueueKey) -> Vec<QueueId> {
         let sources = self.queues.iter().filter(|queue| {
             let policy = queue.seen.info.attributes.redrive_policy.as_ref();
@@ -527,7 +529,7 @@ impl Model {
         self.new_work = true;
     }
 
-    /// A queue that was not deleted.
+    /// Returns the queue with the given ID, unless it has been deleted.
     fn get(&mut self, id: QueueId) -> Option<&mut ModelQueue> {
         let position = usize::try_from(id.0).ok()?.checked_sub(1)?;
         let queue = self.queues.get_mut(position)?;
@@ -585,7 +587,7 @@ impl Model {
         Seen::Set
     }
 
-    /// Notes that a call has changed the queue's attributes.
+    /// Records that a request has changed the queue's attributes.
     fn set_by(&mut self, id: QueueId, request: RequestId) {
         let clock = self.clock;
         let queue = self.get(id).unwrap();
@@ -822,8 +824,8 @@ fn conflict(changes: &AttributeChanges, current: &QueueAttributes) -> Option<Att
     wrong.then_some(AttributeConflict::ThroughputLimitWithoutScope)
 }
 
-/// Compares texts, one attribute after the other.
-#[allow(clippy::too_many_lines, reason = "a table")]
+/// Returns the first attribute that differs, comparing the values by their debug output.
+#[allow(clippy::too_many_lines, reason = "the function is one long table")]
 fn difference(given: &AttributeChanges, current: &QueueAttributes) -> Option<&'static str> {
     fn text<T: std::fmt::Debug>(value: Option<T>) -> Option<String> {
         value.map(|value| format!("{value:?}"))
@@ -847,7 +849,8 @@ fn difference(given: &AttributeChanges, current: &QueueAttributes) -> Option<&'s
         ),
         (
             "Policy",
-            // This is compared to the letter, but the reference has no letters.
+            // The state machine compares the exact text, but the model stores only normalized
+            // policies.
             text(
                 given
                     .policy

@@ -1,4 +1,5 @@
-//! Rules of permissions, tags and conflicts that random commands do not reach, or not by themselves.
+//! Tests for permissions, tags and attribute conflicts that the randomized tests do not cover
+//! reliably.
 
 use squorum_meta::command::{
     AddPermission, CreateQueueOutcome, DeleteQueue, PermissionOutcome, Purge, PurgeOutcome,
@@ -21,7 +22,7 @@ struct Run {
 }
 
 impl Run {
-    /// With a queue of this name.
+    /// Creates a cluster with one queue called `name`.
     fn new(name: &str) -> Run {
         let (store, meta) = bootstrapped();
         let mut run = Run { store, meta };
@@ -90,7 +91,8 @@ fn tag(count: usize, value: &str) -> Command {
     }))
 }
 
-/// A gateway that hears no answer proposes again: the label that it finds then is its own.
+/// A gateway that receives no response proposes the command again. The retry must not fail because
+/// of the label that the first proposal added.
 #[test]
 fn a_permission_is_added_and_removed_once() {
     let mut run = Run::new("a");
@@ -102,7 +104,7 @@ fn a_permission_is_added_and_removed_once() {
     assert_eq!(run.one(add("l", 3)), rejected(PermissionError::LabelExists));
     assert_eq!(run.record().info.version, 2);
     let work = read::work_of(&run.store, QUEUE, WorkKind::Configure).unwrap();
-    assert_eq!(work.map(|item| item.number), Some(2), "shards hear of it");
+    assert_eq!(work.map(|item| item.number), Some(2), "the shards must be reconfigured");
 
     assert!(changed(&run.one(remove("l", 4))));
     assert!(changed(&run.one(remove("l", 4))), "a retry");
@@ -160,7 +162,7 @@ fn a_queue_has_fifty_tags_at_most() {
             .into(),
     }));
     assert_eq!(run.one(more.clone()), outcome(TagsOutcome::TooMany));
-    assert_eq!(run.tags()["0"], "new", "all or none");
+    assert_eq!(run.tags()["0"], "new", "a rejected command must not change any tag");
     let untag = Command::UntagQueue(Box::new(UntagQueue {
         queue: QUEUE,
         keys: vec!["49".to_owned(), "49".to_owned(), "none".to_owned()],
@@ -170,7 +172,7 @@ fn a_queue_has_fifty_tags_at_most() {
     assert_eq!(run.tags().len(), 50);
     let malformed = Outcome::Rejected(MetaRejection::Malformed("tags"));
     assert_eq!(run.one(tag(51, "")), malformed);
-    assert_eq!(run.record().info.version, 1, "shards need not hear of tags");
+    assert_eq!(run.record().info.version, 1, "changing tags must not reconfigure the shards");
 }
 
 #[test]
@@ -213,7 +215,8 @@ fn tags_go_with_their_queue_and_count_when_it_is_created_again() {
     );
 }
 
-/// Each call was well by itself; the second one came from a node that had not heard of the first.
+/// Each call is valid in isolation. The second call comes from a node that has not applied the
+/// first call yet.
 #[test]
 fn values_that_cannot_stand_together_are_refused_where_they_meet() {
     let mut run = Run::new("a.fifo");
@@ -252,7 +255,7 @@ fn values_that_cannot_stand_together_are_refused_where_they_meet() {
     assert_eq!(run.record().info.version, 5);
 }
 
-/// The rules of sixty seconds do not hold for a call that says so, and hold for the next again.
+/// A command can opt out of the 60-second limits, but the limits still apply to the next command.
 #[test]
 fn recent_deletions_and_purges_may_be_allowed() {
     let mut run = Run::new("a");

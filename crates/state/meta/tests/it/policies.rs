@@ -1,9 +1,10 @@
-//! The naive reference of policies: read into a tree, changed there, written anew.
+//! A simple reference implementation of policy editing that parses the JSON, changes the tree and
+//! serializes it again.
 
 use serde_json::{Value, json};
 use squorum_types::{Permission, PermissionError, QueueAttributes};
 
-/// What a policy says, in one way to say it. What is no JSON stays as it is.
+/// Returns a policy in normalized form. Text that is not valid JSON is returned unchanged.
 pub(crate) fn normal(policy: &str) -> String {
     serde_json::from_str(policy).map_or(policy.to_owned(), |value: Value| value.to_string())
 }

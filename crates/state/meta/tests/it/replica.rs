@@ -1,4 +1,4 @@
-//! A replica as the node runs it: the state, and how far it is applied, in one batch.
+//! A test replica. Like a real node, it commits the state and the applied index in a single batch.
 
 use std::path::Path;
 
@@ -8,10 +8,10 @@ use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, Overlay, Store, Txn, View};
 
-/// In the table that belongs to consensus.
+/// The key of the applied index, which is in the consensus layer's table.
 const APPLIED: &[u8] = &[0, 0, 0, 0, 0, b'a'];
 
-/// Encoded entries and the digest after each.
+/// The encoded entries and the digest after each entry.
 #[derive(Default)]
 pub(crate) struct Log {
     pub(crate) entries: Vec<Vec<u8>>,
@@ -36,8 +36,8 @@ impl Replica {
         }
     }
 
-    /// Applies entries up to `end` in one batch; their digests must be the ones of the first
-    /// replica that applied them.
+    /// Applies the entries up to `end` in one batch. Checks each digest against that of the first
+    /// replica that applied the entry.
     pub(crate) fn apply_to(&mut self, log: &mut Log, end: usize) -> Vec<MetaApplyResult> {
         let mut txn = Overlay::new(&self.store);
         let mut applied = Vec::new();
@@ -56,20 +56,20 @@ impl Replica {
         applied
     }
 
-    /// A new process over the same state.
+    /// Simulates a clean restart by reopening the store.
     pub(crate) fn restart(&mut self) {
         let opened = Replica::open(self.store.clone());
-        assert_eq!(opened.meta, self.meta, "memory equals the rows");
+        assert_eq!(opened.meta, self.meta, "the in-memory state must match the stored rows");
         assert_eq!(opened.applied, self.applied);
         *self = opened;
     }
 
-    /// A new process over what a crash left.
+    /// Simulates a crash by reopening the store from the data that survived.
     pub(crate) fn crash(&mut self, seed: u64) {
         *self = Replica::open(self.store.crash(seed));
     }
 
-    /// A new replica made of this one's rows.
+    /// Creates a new replica from a snapshot of this replica.
     pub(crate) fn copy(&self) -> Replica {
         let snapshot = self.store.snapshot();
         let range = key_range();

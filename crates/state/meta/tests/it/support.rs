@@ -48,7 +48,7 @@ pub(crate) fn request(number: u64) -> RequestId {
     RequestId(id)
 }
 
-/// As the front end and the node make it.
+/// Builds a `CreateQueue` command in the same way as the API layer and the node.
 pub(crate) fn create(key: QueueKey, given: AttributeChanges, request_id: RequestId) -> CreateQueue {
     let mut attributes = if key.name.is_fifo() {
         QueueAttributes::fifo()
@@ -93,7 +93,7 @@ pub(crate) fn apply(
     Ok(applied)
 }
 
-/// A founded cluster at 1,000,000 ms.
+/// Returns a cluster that was bootstrapped at 1,000,000 ms.
 pub(crate) fn bootstrapped() -> (MemoryStore, Meta) {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
